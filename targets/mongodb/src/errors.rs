@@ -82,7 +82,8 @@ fn look_up(error: &Error) -> (Certainty, &'static str) {
         ErrorKind::Authentication { .. } => (DidNotHappen, "refused"),
         // The driver uses this label for errors that occur while it opens a connection, so nothing was sent.
         _ if error.contains_label(SYSTEM_OVERLOADED_ERROR) => (DidNotHappen, "not-connected"),
-        ErrorKind::ConnectionPoolCleared { .. } => (DidNotHappen, "not-connected"),
+        // If a server stops answering, the driver also interrupts the calls that it has already sent, with this error.
+        ErrorKind::ConnectionPoolCleared { .. } => (MayHaveHappened, "connection-lost"),
         ErrorKind::Command(command) => server(command.code),
         ErrorKind::Write(WriteFailure::WriteError(write)) => server(write.code),
         // The primary has the change, but may lose it.
