@@ -210,7 +210,7 @@ impl Case<'_> {
                     self.names(names, Shape::words());
                     if self.cluster.nodes().iter().all(|n| names.contains(&n.name)) {
                         self.refuse(
-                            "there is nobody to cut all nodes off from",
+                            "a partition needs a node on its other side",
                             "name only those of one side",
                         );
                     }
@@ -361,10 +361,7 @@ impl Case<'_> {
     fn leader(&mut self) {
         if self.system.primaries().is_none() {
             self.refuse(
-                format!(
-                    "{} has no leader that could be asked for",
-                    self.system.name()
-                ),
+                format!("{} does not report a leader", self.system.name()),
                 "use `at: one`",
             );
         }
@@ -469,7 +466,7 @@ impl Case<'_> {
                 Err(error) => error.to_string(),
             };
             self.refuse(
-                format!("{why}, so a cut could not be told from the usual state"),
+                format!("{why}, so a probe could not confirm a cut"),
                 format!("let the nodes reach each other on TCP port {PROBE_PORT}"),
             );
         }

@@ -255,11 +255,11 @@ fn impossible_shapes_are_skipped_with_a_reason() {
     );
     assert_eq!(
         why(3, partition(Shape::Leader, false)),
-        "this system has no leader that could be asked for"
+        "this system does not report a leader"
     );
     assert_eq!(
         why(2, partition(Shape::Nodes(names(&["n1", "n2"])), false)),
-        "there is nobody to cut all nodes off from"
+        "a partition needs a node on its other side"
     );
     assert_eq!(
         why(

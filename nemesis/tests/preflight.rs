@@ -157,7 +157,7 @@ fn everything_impossible_is_told_at_once() {
         [
             "partition: a ring of majorities needs four nodes, and there are 3; use `at: one` or `at: halves`",
             "partition: there is no node \"leadr\" (did you mean leader?); use one, halves, minority, ring, bridge, one-way, leader, or one of n1, n2, n3",
-            "kill: toy has no leader that could be asked for; use `at: one`",
+            "kill: toy does not report a leader; use `at: one`",
             "kill: there is no node \"n9\" (did you mean n1?); use one, minority, majority, all, leader, or one of n1, n2, n3",
         ]
     );

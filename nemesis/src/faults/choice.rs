@@ -12,6 +12,20 @@ use crate::{
     plan::{Leaders, Skip, View},
 };
 
+/// Writes the methods `aim` and `places` of a fault that keeps its possible targets in the field `at`.
+macro_rules! aims {
+    () => {
+        fn aim(&mut self, at: &str) -> bool {
+            self.at.push($crate::at::Aim::read(at));
+            true
+        }
+        fn places(&self) -> String {
+            $crate::faults::choice::places(&self.at)
+        }
+    };
+}
+pub(super) use aims;
+
 /// Returns the possible places as text for people.
 pub(super) fn places<P: Place>(at: &[P]) -> String {
     at.iter().map(Place::write).collect::<Vec<_>>().join(" or ")
@@ -33,9 +47,7 @@ pub(super) fn leader(
     notes: &mut Vec<String>,
 ) -> Result<String, Skip> {
     match view.leaders {
-        Leaders::NotAsked => Err(Skip(
-            "this system has no leader that could be asked for".into(),
-        )),
+        Leaders::NotAsked => Err(Skip("this system does not report a leader".into())),
         Leaders::Said(leaders, why) => match leaders.as_slice() {
             [] => Err(Skip(format!("no node says that it leads{why}"))),
             [one] => Ok(one.clone()),

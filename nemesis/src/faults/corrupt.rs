@@ -111,13 +111,7 @@ impl Fault for Corrupt {
             case.refuse("`age` is a minute at most", "choose a shorter one");
         }
     }
-    fn aim(&mut self, at: &str) -> bool {
-        self.at.push(Aim::read(at));
-        true
-    }
-    fn places(&self) -> String {
-        choice::places(&self.at)
-    }
+    choice::aims!();
     fn plan(&self, view: &View<'_>, seed: u64) -> Result<Plan, Skip> {
         let mut rng = Pcg64::seed_from_u64(seed ^ 0x5901);
         let how = self.how.choose(&mut rng).copied().unwrap_or(Damage::Flip);

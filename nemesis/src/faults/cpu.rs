@@ -52,13 +52,7 @@ impl Fault for Cpu {
             case.refuse("`threads` goes from 1 to 1024", "choose one of these");
         }
     }
-    fn aim(&mut self, at: &str) -> bool {
-        self.at.push(Aim::read(at));
-        true
-    }
-    fn places(&self) -> String {
-        choice::places(&self.at)
-    }
+    choice::aims!();
     fn plan(&self, view: &View<'_>, seed: u64) -> Result<Plan, Skip> {
         let load = json!({ "cpu": { "threads": self.threads, "nice": self.nice.unwrap_or(0) } });
         pressure::plan(

@@ -57,20 +57,14 @@ impl Fault for CrashLoop {
         About {
             does: "kills the processes of a node and starts them, again and again",
             needs: "processes that schism started, on the nodes",
-            verified: "a loop on the node has seen the process gone, once and more often",
+            verified: "a loop on the node has seen the process end repeatedly",
             healed: "the loop has ended; the process is started, and runs",
         }
     }
     fn check(&self, case: &mut Case<'_>) {
         case.processes(&self.at);
     }
-    fn aim(&mut self, at: &str) -> bool {
-        self.at.push(Aim::read(at));
-        true
-    }
-    fn places(&self) -> String {
-        choice::places(&self.at)
-    }
+    choice::aims!();
     fn plan(&self, view: &View<'_>, seed: u64) -> Result<Plan, Skip> {
         let processes = process::controlled(view)?;
         let tenths = |time: Option<Time>, default: u64| {

@@ -33,7 +33,7 @@ pub struct Descriptors {
 impl Fault for Descriptors {
     fn about(&self) -> About {
         About {
-            does: "lets the processes of a node open no more files and connections",
+            does: "prevents the processes of a node from opening more files or connections",
             needs: "root, and processes that schism started, with pid files, on the nodes",
             verified: "the limit of the processes, from /proc",
             healed: "the limit is what it was before",
@@ -44,13 +44,7 @@ impl Fault for Descriptors {
         case.processes(&[]);
         case.pid_files();
     }
-    fn aim(&mut self, at: &str) -> bool {
-        self.at.push(Aim::read(at));
-        true
-    }
-    fn places(&self) -> String {
-        choice::places(&self.at)
-    }
+    choice::aims!();
     fn plan(&self, view: &View<'_>, seed: u64) -> Result<Plan, Skip> {
         let processes = process::controlled(view)?;
         let spare = self.spare.unwrap_or(0);

@@ -124,7 +124,7 @@ impl Trouble {
 impl Fault for Disk {
     fn about(&self) -> About {
         About {
-            does: "lets the disk under a node's data fail reads, writes or syncs, be full, read-only or slow, for all files or some",
+            does: "makes the disk with a node's data full, read-only or slow, or fails its reads, writes or syncs, for all files or some",
             needs: "root, /dev/fuse on the nodes, and a target that says where its data is",
             verified: "the same is done to a file next to the data, and fails or is late; a failure of fewer than 0.7 % of the calls may be missed",
             healed: "nothing fails any more; the process runs",
@@ -144,13 +144,7 @@ impl Fault for Disk {
             case.refuse("`delay` goes from 1 ms to 10 s", "leave it out");
         }
     }
-    fn aim(&mut self, at: &str) -> bool {
-        self.at.push(Aim::read(at));
-        true
-    }
-    fn places(&self) -> String {
-        choice::places(&self.at)
-    }
+    choice::aims!();
     fn plan(&self, view: &View<'_>, seed: u64) -> Result<Plan, Skip> {
         let mut rng = Pcg64::seed_from_u64(seed ^ 0xd15c);
         let how: &[Trouble] = match self.how.as_slice() {

@@ -65,7 +65,7 @@ impl Fill {
 impl Fault for Fill {
     fn about(&self) -> About {
         About {
-            does: "fills the file system in which the data of a node is",
+            does: "fills the file system that holds the data of a node",
             needs: "root, and data on a small file system of its own, never the root file system",
             verified: "the file system says that nothing is free",
             healed: "the file that filled it is gone; the process runs",
@@ -96,13 +96,7 @@ impl Fault for Fill {
             );
         }
     }
-    fn aim(&mut self, at: &str) -> bool {
-        self.at.push(Aim::read(at));
-        true
-    }
-    fn places(&self) -> String {
-        choice::places(&self.at)
-    }
+    choice::aims!();
     fn plan(&self, view: &View<'_>, seed: u64) -> Result<Plan, Skip> {
         let processes = process::controlled(view)?;
         let data = view

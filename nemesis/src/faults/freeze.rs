@@ -47,7 +47,7 @@ pub struct Freeze {
 impl Fault for Freeze {
     fn about(&self) -> About {
         About {
-            does: "freezes the processes of a node with all their descendants, as a container that is suspended",
+            does: "freezes the processes of a node with all their descendants, as if their container were suspended",
             needs: "root, writable control groups on the nodes, and processes that schism started, with pid files",
             verified: "the kernel says that the group is frozen",
             healed: "the processes are thawed and in the group they were in",
@@ -70,13 +70,7 @@ impl Fault for Freeze {
             case.refuse(format!("{node}: {why}"), "use pause");
         }
     }
-    fn aim(&mut self, at: &str) -> bool {
-        self.at.push(Aim::read(at));
-        true
-    }
-    fn places(&self) -> String {
-        choice::places(&self.at)
-    }
+    choice::aims!();
     fn plan(&self, view: &View<'_>, seed: u64) -> Result<Plan, Skip> {
         let processes = process::controlled(view)?;
         process::each(

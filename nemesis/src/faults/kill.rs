@@ -40,20 +40,14 @@ impl Fault for Kill {
         About {
             does: "kills the processes of a node with SIGKILL, and starts them again with the data they have",
             needs: "processes that schism started, on the nodes",
-            verified: "the process is gone, and nobody takes connections at the port for clients",
-            healed: "it is started, and runs",
+            verified: "the process is gone, and the port for clients accepts no connections",
+            healed: "the process is started again",
         }
     }
     fn check(&self, case: &mut Case<'_>) {
         case.processes(&self.at);
     }
-    fn aim(&mut self, at: &str) -> bool {
-        self.at.push(Aim::read(at));
-        true
-    }
-    fn places(&self) -> String {
-        choice::places(&self.at)
-    }
+    choice::aims!();
     fn plan(&self, view: &View<'_>, seed: u64) -> Result<Plan, Skip> {
         process::plan(&DEED, &self.at, view, seed)
     }

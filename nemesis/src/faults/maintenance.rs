@@ -65,7 +65,7 @@ impl Fault for Maintenance {
             does: "does what operators do from time to time: compacts history, defragments a database",
             needs: "root, and a target that knows such chores, with its tools on the nodes",
             verified: "a value that the node reports, or its data on disk, has changed",
-            healed: "nothing is to be undone",
+            healed: "there is nothing to undo",
         }
     }
     fn check(&self, case: &mut Case<'_>) {
@@ -98,13 +98,7 @@ impl Fault for Maintenance {
             );
         }
     }
-    fn aim(&mut self, at: &str) -> bool {
-        self.at.push(Aim::read(at));
-        true
-    }
-    fn places(&self) -> String {
-        choice::places(&self.at)
-    }
+    choice::aims!();
     fn plan(&self, view: &View<'_>, seed: u64) -> Result<Plan, Skip> {
         let administration = view
             .system

@@ -62,7 +62,7 @@ impl Fault for Membership {
             does: "removes members from the cluster, and adds them again with no data of their own",
             needs: "root, and a target whose members can leave and join, with its tools on the nodes",
             verified: "the others no longer list the member",
-            healed: "they list it, and it serves",
+            healed: "the others list the member again, and it serves clients",
         }
     }
     fn check(&self, case: &mut Case<'_>) {
@@ -90,13 +90,7 @@ impl Fault for Membership {
             case.refuse("a majority cannot leave", "use `at: one` or `at: minority`");
         }
     }
-    fn aim(&mut self, at: &str) -> bool {
-        self.at.push(Aim::read(at));
-        true
-    }
-    fn places(&self) -> String {
-        choice::places(&self.at)
-    }
+    choice::aims!();
     fn plan(&self, view: &View<'_>, seed: u64) -> Result<Plan, Skip> {
         let membership = view
             .system

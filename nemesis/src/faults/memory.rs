@@ -31,10 +31,10 @@ pub struct Memory {
 impl Fault for Memory {
     fn about(&self) -> About {
         About {
-            does: "takes memory on a node, as much as was said but never more than is free",
+            does: "takes the given amount of memory on a node, but never more than is free",
             needs: "root; nodes that share a machine share its memory, too",
             verified: "the memory that is resident, from /proc",
-            healed: "the process that has it is gone",
+            healed: "the process that held the memory is gone",
         }
     }
     fn check(&self, case: &mut Case<'_>) {
@@ -43,13 +43,7 @@ impl Fault for Memory {
             case.refuse("nothing is taken", "say how many `megabytes`");
         }
     }
-    fn aim(&mut self, at: &str) -> bool {
-        self.at.push(Aim::read(at));
-        true
-    }
-    fn places(&self) -> String {
-        choice::places(&self.at)
-    }
+    choice::aims!();
     fn plan(&self, view: &View<'_>, seed: u64) -> Result<Plan, Skip> {
         let load = json!({ "memory": { "megabytes": self.megabytes.unwrap_or(1024) } });
         pressure::plan(Kind::Memory, "take memory of", &self.at, view, seed, |_| {

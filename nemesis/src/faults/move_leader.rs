@@ -30,9 +30,9 @@ impl Fault for MoveLeader {
     fn about(&self) -> About {
         About {
             does: "hands the leadership to another node",
-            needs: "a target that can be told who shall lead, with its tools on the nodes",
+            needs: "a target with a command that moves its leader, with its tools on the nodes",
             verified: "the other node says that it leads",
-            healed: "nothing is to be undone: any node may lead",
+            healed: "there is nothing to undo: any node may lead",
         }
     }
     fn check(&self, case: &mut Case<'_>) {
@@ -52,20 +52,17 @@ impl Fault for MoveLeader {
         };
         if case.system.administration().is_some_and(cannot) {
             case.refuse(
-                format!("{} cannot be told who shall lead", case.system.name()),
+                format!(
+                    "{} has no command that moves its leader",
+                    case.system.name()
+                ),
                 "use kill@leader",
             );
         }
     }
-    fn aim(&mut self, at: &str) -> bool {
-        self.at.push(Aim::read(at));
-        true
-    }
-    fn places(&self) -> String {
-        choice::places(&self.at)
-    }
+    choice::aims!();
     fn plan(&self, view: &View<'_>, seed: u64) -> Result<Plan, Skip> {
-        let nobody = || Skip("this target cannot be told who shall lead".into());
+        let nobody = || Skip("this target has no command that moves its leader".into());
         let administration = view.system.administration().ok_or_else(nobody)?;
         let mut rng = Pcg64::seed_from_u64(seed);
         let mut notes = Vec::new();

@@ -20,7 +20,7 @@ pub(super) fn mark(view: &View<'_>, node: &Node, seed: u64) -> String {
 pub(crate) fn line(command: &Command) -> Result<String, Skip> {
     if command.stdin.is_some() {
         return Err(Skip(
-            "a command that must be told something cannot be part of a script".into(),
+            "a command that reads standard input cannot be part of a script".into(),
         ));
     }
     quote(&command.argv).map_err(|error| Skip(error.to_string()))

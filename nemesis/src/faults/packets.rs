@@ -200,7 +200,7 @@ impl Fault for Packets {
         About {
             does: "delays, loses, doubles, reorders, corrupts or slows down packets between nodes",
             needs: "tc netem, or iptables with NFQUEUE, and root on the nodes; or a system that delays and loses messages itself",
-            verified: "pings between the nodes are late, lost, doubled, overtaken, damaged or slow, as was asked",
+            verified: "pings between the nodes are late, lost, doubled, overtaken, damaged or slow, as requested",
             healed: "its queue and rules, or its qdisc, are removed, and pings are as they were",
         }
     }
@@ -254,14 +254,7 @@ impl Fault for Packets {
         }
     }
 
-    fn aim(&mut self, at: &str) -> bool {
-        self.at.push(Aim::read(at));
-        true
-    }
-
-    fn places(&self) -> String {
-        choice::places(&self.at)
-    }
+    choice::aims!();
 
     fn wants_leader(&self, nodes: usize, has_leader: bool, seed: u64) -> bool {
         let mut rng = Pcg64::seed_from_u64(seed);

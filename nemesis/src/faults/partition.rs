@@ -78,7 +78,7 @@ const FLAPS: std::ops::RangeInclusive<Duration> =
 impl Fault for Partition {
     fn about(&self) -> About {
         About {
-            does: "cuts links between nodes, so that what is sent does not arrive and nobody is told",
+            does: "cuts links between nodes, so that packets are dropped silently",
             needs: "nftables or iptables on the nodes and root, or a system that cuts its links itself",
             verified: "connections across the cut fail, those inside the sides succeed, and packets are counted as dropped",
             healed: "its own table or chain is removed, and every link is seen to work",

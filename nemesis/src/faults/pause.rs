@@ -38,22 +38,16 @@ const DEED: Deed = Deed {
 impl Fault for Pause {
     fn about(&self) -> About {
         About {
-            does: "stops the processes of a node with SIGSTOP, and lets them go on",
+            does: "stops the processes of a node with SIGSTOP, and resumes them later",
             needs: "processes that schism started, on the nodes",
             verified: "the process is stopped, and so is any process that accepts connections at the port for clients",
-            healed: "SIGCONT, and it runs",
+            healed: "the process gets SIGCONT, and runs again",
         }
     }
     fn check(&self, case: &mut Case<'_>) {
         case.processes(&self.at);
     }
-    fn aim(&mut self, at: &str) -> bool {
-        self.at.push(Aim::read(at));
-        true
-    }
-    fn places(&self) -> String {
-        choice::places(&self.at)
-    }
+    choice::aims!();
     fn plan(&self, view: &View<'_>, seed: u64) -> Result<Plan, Skip> {
         process::plan(&DEED, &self.at, view, seed)
     }

@@ -79,8 +79,8 @@ pub struct Power {
 impl Fault for Power {
     fn about(&self) -> About {
         About {
-            does: "lets a node lose its power and boot again with the disk that it had",
-            needs: "a lab, or `command`: what a node runs to end at once and boot again; root there",
+            does: "cuts the power of a node, and boots it again with the same disk",
+            needs: "a lab, or root on the nodes and a `command` that reboots a node at once",
             verified: "the node has booted again, and the process is gone",
             healed: "the process is started, and runs",
         }
@@ -113,13 +113,7 @@ impl Fault for Power {
             }
         }
     }
-    fn aim(&mut self, at: &str) -> bool {
-        self.at.push(Aim::read(at));
-        true
-    }
-    fn places(&self) -> String {
-        choice::places(&self.at)
-    }
+    choice::aims!();
     fn plan(&self, view: &View<'_>, seed: u64) -> Result<Plan, Skip> {
         let processes = process::controlled(view)?;
         process::each(Kind::Power, "power loss of", &self.at, view, seed, |node| {

@@ -47,7 +47,7 @@ pub struct ReadOnly {
 impl Fault for ReadOnly {
     fn about(&self) -> About {
         About {
-            does: "makes the data directories of a node read-only; what is open for writing stays so",
+            does: "makes the data directories of a node read-only; files that are already open stay writable",
             needs: "root that may mount, and a target that says where its data is",
             verified: "the kernel says that nobody can write there",
             healed: "the mount is gone, and root can write there; the process runs",
@@ -58,13 +58,7 @@ impl Fault for ReadOnly {
         case.data_files();
         case.root();
     }
-    fn aim(&mut self, at: &str) -> bool {
-        self.at.push(Aim::read(at));
-        true
-    }
-    fn places(&self) -> String {
-        choice::places(&self.at)
-    }
+    choice::aims!();
     fn plan(&self, view: &View<'_>, seed: u64) -> Result<Plan, Skip> {
         let processes = process::controlled(view)?;
         let data = view

@@ -81,20 +81,14 @@ impl Fault for RollingRestart {
             does: "restarts nodes one after the other, as for an upgrade",
             needs: "root, and processes that schism started, with pid files, on the nodes",
             verified: "each node runs a new process",
-            healed: "whatever is down is started, and runs",
+            healed: "processes that are down are started again",
         }
     }
     fn check(&self, case: &mut Case<'_>) {
         case.processes(self.at());
         case.pid_files();
     }
-    fn aim(&mut self, at: &str) -> bool {
-        self.at.push(Aim::read(at));
-        true
-    }
-    fn places(&self) -> String {
-        choice::places(&self.at)
-    }
+    choice::aims!();
     fn plan(&self, view: &View<'_>, seed: u64) -> Result<Plan, Skip> {
         let processes = process::controlled(view)?;
         let gap = self.gap.map_or(Duration::from_secs(3), |time| time.0);

@@ -119,7 +119,7 @@ pub(super) fn drawn<'a>(
             order.sort_by_key(|n| !names.contains(&n.name));
             let left = order.iter().filter(|n| names.contains(&n.name)).count();
             if left == size {
-                return Err(Skip("there is nobody to cut all nodes off from".into()));
+                return Err(Skip("a partition needs a node on its other side".into()));
             }
             (left, Links::split(size, left))
         }

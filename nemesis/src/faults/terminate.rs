@@ -30,8 +30,8 @@ impl Fault for Terminate {
         About {
             does: "asks the processes of a node to end with SIGTERM, and starts them again with the data they have",
             needs: "processes that schism started, on the nodes",
-            verified: "the process is gone, and nobody takes connections at the port for clients",
-            healed: "it is started, and runs",
+            verified: "the process is gone, and the port for clients accepts no connections",
+            healed: "the process is started again",
         }
     }
     fn check(&self, case: &mut Case<'_>) {
@@ -47,13 +47,7 @@ impl Fault for Terminate {
             );
         }
     }
-    fn aim(&mut self, at: &str) -> bool {
-        self.at.push(Aim::read(at));
-        true
-    }
-    fn places(&self) -> String {
-        choice::places(&self.at)
-    }
+    choice::aims!();
     fn plan(&self, view: &View<'_>, seed: u64) -> Result<Plan, Skip> {
         let processes = process::controlled(view)?;
         let act = |node: &Node| {

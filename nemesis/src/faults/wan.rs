@@ -70,7 +70,7 @@ impl Wan {
 impl Fault for Wan {
     fn about(&self) -> About {
         About {
-            does: "puts the nodes in regions of the world, with the delays there are between them",
+            does: "puts the nodes in regions of the world, with realistic delays between them",
             needs: "tc netem, or iptables with NFQUEUE, and root on the nodes; or a system that delays messages itself",
             verified: "pings between regions are slower by the expected time, and pings within a region are not",
             healed: "its queue and rules, or its qdisc, are removed, and pings are as fast as before",

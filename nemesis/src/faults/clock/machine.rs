@@ -39,7 +39,7 @@ pub(super) fn check(case: &mut Case<'_>) {
     if let Ok(ours) = fs::read_to_string("/proc/sys/kernel/random/boot_id") {
         kernels.insert(
             ours.trim().to_owned(),
-            "this machine, which is no node".into(),
+            "this machine, which is not a node".into(),
         );
     }
     for (node, answer) in nodes.iter().zip(answers) {

@@ -169,14 +169,7 @@ impl Fault for WrongClock {
         }
     }
 
-    fn aim(&mut self, at: &str) -> bool {
-        self.at.push(Aim::read(at));
-        true
-    }
-
-    fn places(&self) -> String {
-        choice::places(&self.at)
-    }
+    choice::aims!();
 
     fn plan(&self, view: &View<'_>, seed: u64) -> Result<Plan, Skip> {
         let mut rng = Pcg64::seed_from_u64(seed);
