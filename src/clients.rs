@@ -196,7 +196,12 @@ impl<W: Workload> Driven for Of<W> {
                 W::checkers(history, &assumed, &expect).unwrap_or_default()
             }))
         });
-        driver(opening.clients.clone(), load, setup)
+        driver(
+            opening.clients.clone(),
+            load,
+            W::waits_at_the_end(&conditions),
+            setup,
+        )
     }
 }
 
@@ -213,6 +218,7 @@ fn unserved<W: Workload>(service: &Service) -> Failure {
 fn driver<O: Codec>(
     clients: Clients<O>,
     load: Load<O>,
+    waits_at_the_end: Duration,
     setup: Setup<'_>,
 ) -> Result<Box<dyn AnyClients>, Failure> {
     let Setup {
@@ -255,6 +261,7 @@ fn driver<O: Codec>(
         driver,
         calls: Some(calls),
         last: Some(load.last),
+        waits_at_the_end,
     }))
 }
 
@@ -262,6 +269,7 @@ struct Typed<O: Codec> {
     driver: Driver<O, Clients<O>>,
     calls: Option<Boxed<O>>,
     last: Option<Boxed<O>>,
+    waits_at_the_end: Duration,
 }
 
 impl<O: Codec> AnyClients for Typed<O> {
@@ -280,7 +288,7 @@ impl<O: Codec> AnyClients for Typed<O> {
         cap: Duration,
     ) -> BoxFuture<'a, Result<PhaseSummary, RunError>> {
         let last = self.last.take().unwrap_or_else(nothing);
-        Box::pin(self.driver.run(last, stop, cap))
+        Box::pin(self.driver.run(last, stop, cap + self.waits_at_the_end))
     }
 
     fn cut_off(&self) -> CutOff {

@@ -31,6 +31,8 @@ pub(crate) struct Looks<O: Operation> {
     pub(crate) is_read: fn(&O::Call) -> bool,
     /// Returns true if a call can change the system's state.
     pub(crate) changes: fn(&O::Call) -> bool,
+    /// The periods of work, if the system works in the background.
+    pub(crate) at_work: Option<checkers::AtWork<O>>,
     /// Returns true if a successful call reveals something about the system's state, as a compare-and-set does.
     pub(crate) shows: fn(&O::Call) -> bool,
     /// True if the final calls of a run read every key again.
@@ -91,6 +93,7 @@ pub(crate) fn judge<O: Codec>(
     let Looks {
         is_read,
         changes,
+        at_work,
         shows,
         back,
         each,
@@ -122,7 +125,7 @@ pub(crate) fn judge<O: Codec>(
                 let last = meta.phases.final_reads.map(|window| window.from);
                 coverage = coverage.changes(changes).final_reads_from(last);
                 if !meta.faults.is_empty() {
-                    coverage = coverage.faults(faults.clone());
+                    coverage = coverage.faults(faults.clone()).at_work(at_work);
                 }
                 if !back {
                     coverage = coverage.of_any_key();

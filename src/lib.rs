@@ -18,6 +18,8 @@ mod config;
 mod containers;
 mod delta_debugging;
 mod exit;
+#[cfg(test)]
+mod generated;
 mod index;
 mod judge;
 mod logs;
@@ -41,6 +43,7 @@ mod style;
 mod subject;
 mod terminal;
 mod tested_adapters;
+mod track_record;
 mod ui;
 
 use std::process::ExitCode;

@@ -18,27 +18,10 @@ impl Rate {
         self.hits += u32::from(hit);
     }
 
-    /// Returns the 95 % confidence interval of the true rate. This is the score interval of Wilson, "Probable
-    /// inference, the law of succession, and statistical inference" (1927). It works for few tries and for rates near 0
-    /// and 1, where the usual interval has no width.
+    /// Returns the 95 % confidence interval of the true rate.
     pub(crate) fn interval(self) -> (f64, f64) {
-        /// The 97.5th percentile of the normal distribution.
-        const Z: f64 = 1.959_963_984_540_054;
-        if self.tries == 0 {
-            return (0.0, 1.0);
-        }
-        let n = f64::from(self.tries);
-        let share = f64::from(self.hits) / n;
-        let scale = 1.0 / (1.0 + Z * Z / n);
-        let centre = scale * (share + Z * Z / (2.0 * n));
-        let half = scale * Z * (share * (1.0 - share) / n + Z * Z / (4.0 * n * n)).sqrt();
-        let low = if self.hits == 0 { 0.0 } else { centre - half };
-        let high = if self.hits == self.tries {
-            1.0
-        } else {
-            centre + half
-        };
-        (low, high)
+        let interval = reports::across::wilson(self.hits.into(), self.tries.into());
+        (interval.low, interval.high)
     }
 }
 

@@ -31,6 +31,7 @@ pub(crate) struct Made {
     variant: fn(&Mapping) -> Option<String>,
     usual: fn() -> Mapping,
     about: &'static [(&'static str, &'static str)],
+    defaults: &'static [(&'static str, &'static str)],
 }
 
 /// A target, and its description for users.
@@ -56,6 +57,7 @@ impl Entry {
             variant: |options| P::variant(&read::<P>(options).ok()?),
             usual: usual::<P>,
             about: P::OPTIONS,
+            defaults: P::DEFAULTS,
         };
         // Names of options live as long as the program, like those of the built-in targets.
         let options = (made.usual)().into_iter().filter_map(|(name, _)| {
@@ -102,7 +104,7 @@ impl Entry {
     /// Creates the system with these options for servers that are already running.
     pub(crate) fn attached(&self, options: &Mapping, servers: Servers) -> Result<Service, Failure> {
         let Target::Product(made) = self.target else {
-            let why = format!("{} is not asked in this way", self.name);
+            let why = format!("{} does not support --at", self.name);
             return Err(Failure::usage(why));
         };
         let service = (made.attached)(&self.own(options), servers);
@@ -115,6 +117,14 @@ impl Entry {
         match self.target {
             Target::Product(made) | Target::Program(made) => (made.variant)(&self.own(options)),
             Target::Embedded | Target::Adapter => None,
+        }
+    }
+
+    /// Returns the defaults of a run that differ for this target, by their keys in a configuration.
+    pub(crate) fn defaults(&self) -> &'static [(&'static str, &'static str)] {
+        match self.target {
+            Target::Product(made) | Target::Program(made) => made.defaults,
+            Target::Embedded | Target::Adapter => &[],
         }
     }
 
@@ -185,6 +195,12 @@ const OPTIONAL: &[fn() -> Entry] = &[
     Entry::of::<nats::Product>,
     #[cfg(feature = "redis")]
     Entry::of::<redis_target::Product>,
+    #[cfg(feature = "mapreduce")]
+    Entry::of::<jobs::MapReduce>,
+    #[cfg(feature = "spark")]
+    Entry::of::<jobs::Spark>,
+    #[cfg(feature = "storm")]
+    Entry::of::<jobs::Storm>,
     #[cfg(feature = "sqs")]
     Entry::of::<sqs::Product>,
     #[cfg(feature = "zookeeper")]
@@ -221,6 +237,12 @@ pub(crate) const LACKING: &[&str] = &[
     "nats",
     #[cfg(not(feature = "redis"))]
     "redis",
+    #[cfg(not(feature = "mapreduce"))]
+    "mapreduce",
+    #[cfg(not(feature = "spark"))]
+    "spark",
+    #[cfg(not(feature = "storm"))]
+    "storm",
     #[cfg(not(feature = "sqs"))]
     "sqs",
     #[cfg(not(feature = "zookeeper"))]
@@ -279,7 +301,7 @@ fn adapter() -> &'static Entry {
     ADAPTER.get_or_init(|| Entry {
         target: Target::Adapter,
         name: "adapter",
-        about: "a database of yours, as the file of an adapter describes it",
+        about: "your own database, described by an adapter file",
         options: vec!["at"],
         needs_cluster: true,
     })

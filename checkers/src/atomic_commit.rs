@@ -77,16 +77,8 @@ impl Checker<Rows> for AllOrNothing {
             .filter(|s| matches!((&s.outcome, s.call.op), (Outcome::Ok(_), RowsOp::Write(_))));
         let committed = committed.count() as u64;
         findings.or_else(|| match reads {
-            0 => Verdict::Unknown(Cause {
-                code: "atomic-commit/never-read".to_owned(),
-                text: "no table was ever read".to_owned(),
-                remedy: "check the errors of the reads".to_owned(),
-            }),
-            n if n == empty => Verdict::Unknown(Cause {
-                code: "atomic-commit/nothing-seen".to_owned(),
-                text: "no read ever saw a row".to_owned(),
-                remedy: "check the errors of the writes".to_owned(),
-            }),
+            0 => Verdict::Unknown(Cause::of("atomic-commit/never-read")),
+            n if n == empty => Verdict::Unknown(Cause::of("atomic-commit/nothing-seen")),
             _ => Verdict::Pass(evidence(
                 [
                     ("ok reads", reads),

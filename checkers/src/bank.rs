@@ -205,11 +205,7 @@ impl Checker<Bank> for Balances {
             }
         }
         findings.or_else(|| match reads {
-            0 => Verdict::Unknown(Cause {
-                code: "bank/never-read".to_owned(),
-                text: "the accounts were never read".to_owned(),
-                remedy: "check the errors of the reads, or add reads to the workload".to_owned(),
-            }),
+            0 => Verdict::Unknown(Cause::of("bank/never-read")),
             _ => Verdict::Pass(evidence(
                 [("ok reads", reads), ("ok transfers", transfers)],
                 Vec::new(),

@@ -8,6 +8,7 @@
 mod agreements;
 mod collections;
 mod doubts;
+mod jobs;
 mod logs;
 mod registers;
 mod sessions;
@@ -15,7 +16,7 @@ mod staleness;
 
 use std::fmt::Write;
 
-use crate::{txn::Anomaly, words::capital};
+use crate::{Cause, txn::Anomaly, words::capital};
 
 /// The meaning of a finding's code.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -51,7 +52,7 @@ pub struct Doubt {
 /// A part of the catalogue: its heading, an introduction, and its rows.
 type Part = (&'static str, &'static str, Vec<Row>);
 
-fn parts() -> [Part; 7] {
+fn parts() -> [Part; 8] {
     let txn = Anomaly::ALL.map(|anomaly| {
         let entry = anomaly.entry();
         Row {
@@ -98,6 +99,11 @@ fn parts() -> [Part; 7] {
             logs::rows(),
         ),
         (
+            "Jobs",
+            "The output of each job is compared with its input.",
+            jobs::rows(),
+        ),
+        (
             "Transactions",
             "Lists with append and read, or registers with write and read. A level excludes an anomaly if it implies one of those named.",
             txn.into(),
@@ -113,6 +119,19 @@ pub fn rows() -> Vec<Row> {
 /// Returns all doubts.
 pub fn doubts() -> &'static [Doubt] {
     doubts::DOUBTS
+}
+
+impl Cause {
+    /// Returns the cause of an `unknown` verdict, in the words of the doubt with this code.
+    pub(crate) fn of(code: &str) -> Self {
+        let doubt = doubts().iter().find(|doubt| doubt.code == code);
+        let doubt = doubt.expect("a test checks that the catalogue has every code");
+        Self {
+            code: code.to_owned(),
+            text: doubt.words.to_owned(),
+            remedy: doubt.remedy.to_owned(),
+        }
+    }
 }
 
 /// Returns the meaning of a code, as text for a terminal; `None` if no checker uses the code. Ignores upper and lower case.

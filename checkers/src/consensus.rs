@@ -81,12 +81,7 @@ impl Checker<Consensus> for Agreement {
         let decided = decisions.values().filter(|d| !d.decided.is_empty()).count() as u64;
         let open = decisions.len() as u64 - decided;
         findings.or_else(|| match decided {
-            0 => Verdict::Unknown(Cause {
-                code: "consensus/never-decided".to_owned(),
-                text: "no client ever learned of a decision".to_owned(),
-                remedy: "check the errors of the calls, or give the cluster time to decide"
-                    .to_owned(),
-            }),
+            0 => Verdict::Unknown(Cause::of("consensus/never-decided")),
             _ => Verdict::Pass(evidence(
                 [
                     ("decisions", decided),

@@ -220,11 +220,7 @@ fn judge(history: &History<Counter>, eventual: bool) -> Verdict {
         }
     }
     findings.or_else(|| match reads {
-        0 => Verdict::Unknown(Cause {
-            code: "counter/never-read".to_owned(),
-            text: "the counter was never read".to_owned(),
-            remedy: "check the errors of the reads, or add reads to the workload".to_owned(),
-        }),
+        0 => Verdict::Unknown(Cause::of("counter/never-read")),
         _ => Verdict::Pass(evidence(
             [("values read", reads), ("additions", adds)],
             Vec::new(),

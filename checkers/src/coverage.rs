@@ -16,10 +16,14 @@ use history::{
 
 use crate::{Budget, Cause, Checker, Evidence, Verdict};
 
+/// A function that returns the periods in which a system did work in the background, such as a job. Each has a start and an end.
+pub type AtWork<O> = fn(&History<O>) -> Vec<(Nanos, Nanos)>;
+
 /// A checker of coverage, with the requirements for a history.
 pub struct Coverage<O: Codec> {
     is_read: fn(&O::Call) -> bool,
     changes: Option<fn(&O::Call) -> bool>,
+    at_work: Option<AtWork<O>>,
     asked: bool,
     faults: Vec<FaultSpan>,
     final_reads: Option<Nanos>,
@@ -41,6 +45,7 @@ impl<O: Codec> Coverage<O> {
         Self {
             is_read,
             changes: None,
+            at_work: None,
             asked: false,
             faults: Vec::new(),
             final_reads: None,
@@ -53,6 +58,12 @@ impl<O: Codec> Coverage<O> {
     /// Without such a call, there was nothing that the system could have lost.
     pub fn changes(mut self, changes: fn(&O::Call) -> bool) -> Self {
         self.changes = Some(changes);
+        self
+    }
+
+    /// Requires a fault that hit work in progress, if the run has faults. Without a function, nothing more is required.
+    pub fn at_work(mut self, at_work: Option<AtWork<O>>) -> Self {
+        self.at_work = at_work;
         self
     }
 
@@ -99,16 +110,16 @@ impl<O: Codec> Checker<O> for Coverage<O> {
     fn check(&self, history: &History<O>, _: Budget) -> Verdict {
         match self.judge(history) {
             Ok(evidence) => Verdict::Pass(evidence),
-            Err((code, text, remedy)) => Verdict::Unknown(Cause {
-                code: format!("coverage/{code}"),
+            Err((code, text)) => Verdict::Unknown(Cause {
                 text,
-                remedy: remedy.to_owned(),
+                ..Cause::of(&format!("coverage/{code}"))
             }),
         }
     }
 }
 
-type Gap = (&'static str, String, &'static str);
+/// The evidence that is missing: the code of the doubt without its prefix, and the details of this run.
+type Gap = (&'static str, String);
 
 /// The start times and the end times of all reads, each sorted.
 struct Reads {
@@ -147,7 +158,6 @@ impl<O: Codec> Coverage<O> {
             return Err((
                 "no-reads",
                 "no read succeeded, so nothing could be checked".to_owned(),
-                "check the errors of the reads, or add reads to the workload",
             ));
         }
         let mut evidence = Evidence {
@@ -156,6 +166,7 @@ impl<O: Codec> Coverage<O> {
         };
         if self.asked {
             self.judge_faults(&reads, history, &mut evidence)?;
+            self.judge_work(history, &mut evidence)?;
         }
         if let Some(start) = self.final_reads {
             self.judge_healing()?;
@@ -169,7 +180,6 @@ impl<O: Codec> Coverage<O> {
                 return Err((
                     "nothing-changed",
                     "only reads succeeded, so there was nothing that could be lost".to_owned(),
-                    "check the errors of the other calls, or raise --time or --rate",
                 ));
             }
             evidence.counts.push(("ok changes".to_owned(), done));
@@ -204,7 +214,6 @@ impl<O: Codec> Coverage<O> {
                     "faults were requested, and {} were planned, but none was injected",
                     self.faults.len()
                 ),
-                "raise --time above the interval of the faults, or check the errors of the faults",
             ));
         }
         if verified == 0 {
@@ -213,7 +222,6 @@ impl<O: Codec> Coverage<O> {
                 format!(
                     "no probe confirmed that an injected fault took effect (faults injected: {injected})"
                 ),
-                "check the probes in the fault table; the nodes may lack a tool or a privilege",
             ));
         }
         let kinds: BTreeSet<&str> = self.faults.iter().map(|f| f.kind.as_str()).collect();
@@ -263,7 +271,6 @@ impl<O: Codec> Coverage<O> {
                 format!(
                     "one side received no calls during any fault that took effect (number of such faults: {unasked})"
                 ),
-                "make faults last longer than --op-timeout, or raise --concurrency",
             ));
         }
         if judged > 0 && inside == 0 {
@@ -272,10 +279,39 @@ impl<O: Codec> Coverage<O> {
                 format!(
                     "no read succeeded during any fault that took effect (number of such faults: {verified})"
                 ),
-                "raise --time to 60s or more, or make faults shorter and less frequent",
             ));
         }
         Ok(())
+    }
+
+    /// Checks whether a fault hit work in progress.
+    fn judge_work(&self, history: &History<O>, evidence: &mut Evidence) -> Result<(), Gap> {
+        let Some(at_work) = self.at_work else {
+            return Ok(());
+        };
+        let periods = at_work(history);
+        let hit = |fault: &&FaultSpan| {
+            let overlaps = |(from, until): &(Nanos, Nanos)| {
+                fault.injected <= Some(*until) && fault.healed.is_none_or(|healed| *from <= healed)
+            };
+            periods.iter().any(overlaps)
+        };
+        let hits = self
+            .faults
+            .iter()
+            .filter(|fault| fault.took_effect())
+            .filter(hit)
+            .count();
+        evidence
+            .counts
+            .push(("faults during work".to_owned(), hits as u64));
+        match hits {
+            0 => Err((
+                "idle-during-faults",
+                "no fault hit a running job that later succeeded".to_owned(),
+            )),
+            _ => Ok(()),
+        }
     }
 
     /// Checks whether all faults were healed before the last reads.
@@ -289,7 +325,6 @@ impl<O: Codec> Coverage<O> {
             false => Err((
                 "not-healed",
                 format!("not healed before the last reads: {}", left.join("; ")),
-                "run schism heal, and look at why it could not be undone in the fault table",
             )),
         }
     }
@@ -316,12 +351,10 @@ impl<O: Codec> Coverage<O> {
                 read.extend(key);
             }
         }
-        let remedy = "raise the time limit of the final phase; if the nodes do not recover, that is a finding of its own";
         if reads == 0 {
             return Err((
                 "no-final-reads",
                 format!("no read succeeded from {start} on, after all faults were healed"),
-                remedy,
             ));
         }
         let missed: Vec<&Key> = keys.difference(&read).copied().collect();
@@ -333,7 +366,6 @@ impl<O: Codec> Coverage<O> {
                     missed.len(),
                     keys.len()
                 ),
-                remedy,
             ));
         }
         evidence.counts.push(("final reads".to_owned(), reads));

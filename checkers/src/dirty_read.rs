@@ -105,11 +105,7 @@ impl Checker<Documents> for CommittedReads {
             }
         }
         findings.or_else(|| match judged {
-            0 => Verdict::Unknown(Cause {
-                code: "dirty-read/nothing-read-again".to_owned(),
-                text: "no strong read came after a row was acknowledged or read".to_owned(),
-                remedy: "make strong reads at the end, after all faults are healed".to_owned(),
-            }),
+            0 => Verdict::Unknown(Cause::of("dirty-read/nothing-read-again")),
             _ => Verdict::Pass(evidence(
                 [
                     ("rows looked for again", judged),

@@ -55,11 +55,7 @@ impl Checker<Echo> for Repeats {
             }
         }
         findings.or_else(|| match answers {
-            0 => Verdict::Unknown(Cause {
-                code: "echo/none".to_owned(),
-                text: "no call was answered".to_owned(),
-                remedy: "check the errors of the calls".to_owned(),
-            }),
+            0 => Verdict::Unknown(Cause::of("echo/none")),
             n => Verdict::Pass(evidence([("answers", n)], Vec::new())),
         })
     }

@@ -74,11 +74,7 @@ impl Checker<Election> for OneLeaderPerTerm {
         }
         judge_terms(history, &mut findings);
         findings.or_else(|| match answers {
-            0 => Verdict::Unknown(Cause {
-                code: "election/no-leader".to_owned(),
-                text: "no answer ever named a leader".to_owned(),
-                remedy: "check the errors of the calls".to_owned(),
-            }),
+            0 => Verdict::Unknown(Cause::of("election/no-leader")),
             _ => Verdict::Pass(evidence(
                 [
                     ("answers with a leader", answers),

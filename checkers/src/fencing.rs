@@ -93,11 +93,7 @@ impl Checker<Protected> for Fencing {
             }
             (fail @ Verdict::Fail(_), _) | (_, fail @ Verdict::Fail(_)) => fail,
             (_, unknown @ Verdict::Unknown(_)) => unknown,
-            _ if reads == 0 => Verdict::Unknown(Cause {
-                code: "fencing/never-read".to_owned(),
-                text: "no client read the data that the locks protect".to_owned(),
-                remedy: "check the errors of the reads".to_owned(),
-            }),
+            _ if reads == 0 => Verdict::Unknown(Cause::of("fencing/never-read")),
             _ => Verdict::Pass(evidence(
                 [
                     ("ok acquires", acquired.len() as u64),

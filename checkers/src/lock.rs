@@ -104,11 +104,7 @@ impl Checker<Lock> for MutualExclusion {
             judge_tokens(history, key, &held, &mut findings);
         }
         findings.or_else(|| match acquired {
-            0 => Verdict::Unknown(Cause {
-                code: "lock/never-acquired".to_owned(),
-                text: "no lock was ever acquired".to_owned(),
-                remedy: "check the errors of the calls".to_owned(),
-            }),
+            0 => Verdict::Unknown(Cause::of("lock/never-acquired")),
             _ => Verdict::Pass(evidence(
                 [("ok acquires", acquired), ("fencing tokens", tokens)],
                 Vec::new(),

@@ -75,11 +75,7 @@ impl Checker<Monotonic> for TimestampOrder {
         }
         let inserted = adds.values().map(|table| table.len() as u64).sum();
         findings.or_else(|| match (inserted, reads) {
-            (0, _) | (_, 0) => Verdict::Unknown(Cause {
-                code: "monotonic/nothing-read".to_owned(),
-                text: "no row was acknowledged, or no table was read".to_owned(),
-                remedy: "check the errors of the calls".to_owned(),
-            }),
+            (0, _) | (_, 0) => Verdict::Unknown(Cause::of("monotonic/nothing-read")),
             _ => Verdict::Pass(evidence(
                 [("ok adds", inserted), ("ok reads", reads)],
                 Vec::new(),

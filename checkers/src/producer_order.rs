@@ -80,12 +80,7 @@ impl Checker<Queue> for ProducerOrder {
             }
         }
         findings.or_else(|| match producers {
-            0 => Verdict::Unknown(Cause {
-                code: "producer-order/nothing-to-compare".to_owned(),
-                text: "no client had two of its messages delivered".to_owned(),
-                remedy: "make each client put in several messages, and drain the queue at the end"
-                    .to_owned(),
-            }),
+            0 => Verdict::Unknown(Cause::of("producer-order/nothing-to-compare")),
             _ => Verdict::Pass(evidence(
                 [("messages compared", compared), ("producers", producers)],
                 Vec::new(),

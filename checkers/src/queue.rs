@@ -184,9 +184,8 @@ impl Checker<Queue> for Delivery {
         findings.or_else(|| {
             if delivered == 0 || waiting + drained > 0 {
                 return Verdict::Unknown(Cause {
-                    code: "queue/not-drained".to_owned(),
                     text: format!("{delivered} messages came out; {waiting} did not, and the queue was not seen to be empty afterwards; {drained} more may have been taken by a drain of unknown outcome"),
-                    remedy: "drain the queue at the end, after all faults are healed".to_owned(),
+                    ..Cause::of("queue/not-drained")
                 });
             }
             Verdict::Pass(evidence(

@@ -86,11 +86,8 @@ impl<O: Operation> Checker<O> for Stats<O> {
                 _ => format!("no successful calls of: {}", never.join(", ")),
             };
             return Verdict::Unknown(Cause {
-                code: "stats/nothing-succeeded".to_owned(),
                 text,
-                remedy:
-                    "check the errors: the target may be unreachable, or may not support the call"
-                        .to_owned(),
+                ..Cause::of("stats/nothing-succeeded")
             });
         }
         let counts = kinds.iter().flat_map(|(kind, counts)| {

@@ -58,11 +58,7 @@ impl Checker<UniqueIds> for Uniqueness {
             }
         }
         findings.or_else(|| match ids.len() as u64 {
-            0 => Verdict::Unknown(Cause {
-                code: "unique-ids/none".to_owned(),
-                text: "no id was handed out".to_owned(),
-                remedy: "check the errors of the calls".to_owned(),
-            }),
+            0 => Verdict::Unknown(Cause::of("unique-ids/none")),
             n => Verdict::Pass(evidence(
                 [("ids", n), ("calls", history.spans().len() as u64)],
                 Vec::new(),

@@ -67,16 +67,8 @@ impl Checker<Guarded> for GuardedInserts {
         }
         contested += groups.values().filter(|calls| **calls > 1).count() as u64;
         findings.or_else(|| match (first.len() as u64, contested) {
-            (0, _) => Verdict::Unknown(Cause {
-                code: "write-skew/nothing-inserted".to_owned(),
-                text: "no insert succeeded".to_owned(),
-                remedy: "check the errors of the calls".to_owned(),
-            }),
-            (_, 0) => Verdict::Unknown(Cause {
-                code: "write-skew/no-contest".to_owned(),
-                text: "no two inserts went into the same group".to_owned(),
-                remedy: "make several clients insert into each group".to_owned(),
-            }),
+            (0, _) => Verdict::Unknown(Cause::of("write-skew/nothing-inserted")),
+            (_, 0) => Verdict::Unknown(Cause::of("write-skew/no-contest")),
             (inserts, contested) => Verdict::Pass(evidence(
                 [("ok inserts", inserts), ("contested groups", contested)],
                 Vec::new(),

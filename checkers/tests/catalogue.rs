@@ -40,7 +40,7 @@ fn sources(folder: &Path, all: &mut Vec<(String, String)>) {
         }
         let name = path.display().to_string();
         let of_tests = [
-            "agreement.rs",
+            "differential.rs",
             "_tests.rs",
             "/tests",
             "textbook",

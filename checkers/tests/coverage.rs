@@ -5,8 +5,9 @@ use history::{
     History, Nanos, Register,
     dsl::parse,
     fault::{FaultId, FaultSpan},
+    ops::{Job, JobOp},
 };
-use schism_checkers::{Budget, Checker, Coverage, Stats, Verdict};
+use schism_checkers::{Budget, Checker, Counted, Coverage, Stats, Verdict};
 
 /// Returns the history that is drawn in a text. Each column is a nanosecond.
 fn history(drawing: &str) -> History<Register> {
@@ -196,4 +197,39 @@ fn a_kind_of_call_that_never_succeeds_is_unknown_unless_there_were_few() {
     }
     assert_eq!(check("p0: |--write x 1 fail--|").word(), "unknown");
     assert_eq!(check("").word(), "unknown");
+}
+
+#[test]
+fn a_fault_must_hit_an_unfinished_job_that_succeeds() {
+    // Each call takes about 100 ns.
+    let call = |text: String| format!("|-{text:-<96}| ");
+    let read = |(state, records)| {
+        call(format!(
+            r#"output 1 -> {{"state":"{state}","records":[{records}]}}"#
+        ))
+    };
+    for (from, until, end, word) in [
+        (110, 250, "succeeded", "unknown"),
+        (250, 350, "succeeded", "pass"),
+        (340, 350, "succeeded", "pass"),
+        (340, 350, "failed", "unknown"),
+        (440, 550, "succeeded", "unknown"),
+    ] {
+        let working = ("running", "");
+        let reads = [
+            ("waiting", ""),
+            working,
+            working,
+            working,
+            ("running", "1"),
+            (end, "1"),
+        ]
+        .map(read);
+        let drawing = format!("p0: {}{}", call("submit 1 1".into()), reads.concat());
+        let verdict = Coverage::<Job>::new(|call| call.op == JobOp::Read)
+            .at_work(Some(Counted::periods_of_work))
+            .faults(vec![fault(Some(from), until, true)])
+            .check(&parse(&drawing).expect("a drawing"), Budget::default());
+        assert_eq!(verdict.word(), word, "{from} to {until}: {verdict:?}");
+    }
 }

@@ -3,7 +3,7 @@
 #   sudo schism run examples/nightly/artemis.yaml
 target: artemis
 workload: queue
-run: { time: 50s }
+run: { time: 50s, rate: 50/s }
 cases:
   - &cut
     name: pair-alone
@@ -16,3 +16,13 @@ cases:
     <<: *cut
     cluster: { lab: 4 }
     published: null
+  - { name: cluster, cluster: { lab: 4 }, faults: none }
+  # A pair survives one fault at a time, if the brokers have time to copy the messages in between.
+  - name: cluster
+    cluster: { lab: 4 }
+    run: { time: 80s }
+    schedule:
+      script:
+        - { at: 5s, inject: pause@n2, for: 3s }
+        - { at: 15s, inject: { partition: { at: n3 } }, for: 10s }
+        - { at: 40s, inject: kill@n1, for: 25s }

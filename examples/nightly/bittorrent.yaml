@@ -12,8 +12,9 @@ cases:
   - name: saved-later
     faults: crash
     target: { save: later }
+    published: documented (docs/bittorrent.md)
   - name: saved-at-once
     faults: crash
     target: { save: at-once }
   - name: all-faults
-    faults: partition+kill+pause
+    faults: [none, partition+kill+pause]

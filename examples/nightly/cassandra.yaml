@@ -2,7 +2,7 @@
 #   sudo schism run examples/nightly/cassandra.yaml
 target: cassandra
 cluster: { lab: 3 }
-run: { time: 20s }
+run: { time: 20s, rate: 50/s }
 cases:
   - &cut
     name: one-replica
@@ -32,4 +32,6 @@ cases:
   - name: cluster
     workload: register
     run: { time: 60s }
-    faults: partition+kill+pause
+    faults: [none, partition+kill+pause]
+  - { name: cluster-set, workload: set, faults: [none, partition+kill+pause], run: { time: 60s } }
+  - { name: cluster-counter, workload: counter, faults: [none, partition+kill+pause], run: { time: 60s } }

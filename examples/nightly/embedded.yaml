@@ -1,7 +1,7 @@
 # The embedded store: each way to replicate breaks as its theory says, and keeps what it promises. docs/theory.md explains them.
 #   schism run examples/nightly/embedded.yaml --repeat 20
 target: embedded
-run: { time: 12s, op_timeout: 2s }
+run: { time: 12s, op_timeout: 2s, rate: 100/s }
 fault_sets:
   together: { partition: {}, kill: {}, pause: {} }
   long-cut: { partition: { at: leader, every: 7s, for: 6s } }
@@ -16,6 +16,32 @@ cases:
     target: { reads: local }
     expect: { register: linearizable }
     published: documented (docs/theory.md)
+  - name: consensus-local-reads-lose-nothing
+    workload: set
+    faults: partition
+    target: { reads: local }
+  - name: consensus-lease
+    workload: register
+    target: { reads: lease }
+    schedule:
+      script:
+        - { at: 3s, inject: partition@leader, for: 8s }
+  - name: consensus-lease-wrong-clock
+    workload: register
+    target: { reads: lease }
+    schedule:
+      script:
+        - { at: 1s, inject: { clock: { at: leader, how: back, by: 1m } }, for: 10s }
+        - { at: 3s, inject: partition@leader, for: 8s }
+    published: documented (docs/theory.md)
+  - name: lock-fenced
+    workload: lock
+    faults: none
+  - name: lock-unfenced
+    workload: lock
+    faults: none
+    workloads: { lock: { fenced: false } }
+    published: https://martin.kleppmann.com/2016/02/08/how-to-do-distributed-locking.html
   - name: queue-at-least-once
     workload: queue
     faults: together
@@ -37,13 +63,17 @@ cases:
     target: { delivery: at-most-once }
   - name: single
     workload: list-append
-    faults: kill@leader
+    faults: partition+kill
     target: { mode: single }
   - name: primary
     workload: set
     faults: kill@leader
     target: { mode: primary }
     published: documented (docs/theory.md)
+  - name: primary-bank
+    workload: bank
+    faults: partition+kill
+    target: { mode: primary }
   - name: primary-synchronous
     workload: set
     faults: together
@@ -97,6 +127,12 @@ cases:
     published: documented (docs/theory.md)
   - name: sharded-two-phase
     workload: bank
+    faults: none
+    target: { mode: sharded, commits: synchronous }
+    run: { concurrency: 1n, rate: 50/s }
+  # A read of the bank needs every shard, so none succeeds during a fault. Transactions on a few lists do.
+  - name: sharded-two-phase-lists
+    workload: list-append
     faults: partition+kill
     target: { mode: sharded, commits: synchronous }
   - name: sharded-by-range
@@ -107,6 +143,7 @@ cases:
     workload: register
     faults: none
     target: { mode: sharded, reshard: careless }
+    run: { rate: 1000/s }
     published: documented (docs/theory.md)
   - name: sharded-careful
     workload: register

@@ -18,7 +18,7 @@ cases:
     target: { accounts: shared, confirmations: 0 }
     published: https://besu.hyperledger.org/private-networks/concepts/poa
   - name: confirmed
-    faults: partition+kill+pause
+    faults: [none, partition+kill+pause]
     target: { accounts: shared, confirmations: 4 }
   - name: balances-in-memory
     faults: crash
@@ -27,3 +27,4 @@ cases:
   - name: balances-on-disk
     faults: crash
     target: { accounts: shared }
+  - { name: cluster-counter, workload: counter, faults: [none, partition+kill+pause], target: { confirmations: 4 } }

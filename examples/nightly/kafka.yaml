@@ -3,7 +3,7 @@
 #   sudo schism run examples/nightly/kafka.yaml
 target: kafka
 cluster: { lab: 3 }
-run: { time: 30s }
+run: { time: 30s, rate: 50/s }
 cases:
   - &cut
     name: acks-1
@@ -30,4 +30,7 @@ cases:
   - name: cluster
     workload: log
     run: { time: 40s }
-    faults: partition+kill+pause
+    faults: [none, partition+kill+pause]
+  - { name: cluster-queue, workload: queue, faults: [none, partition+kill+pause] }
+  - { name: cluster-set, workload: set, faults: [none, partition+kill+pause] }
+  - { name: cluster-unique-ids, workload: unique-ids, faults: [none, partition+kill+pause] }

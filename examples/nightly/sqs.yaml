@@ -4,7 +4,7 @@
 target: sqs
 cluster: { lab: 1 }
 workload: queue
-run: { time: 40s }
+run: { time: 40s, rate: 50/s }
 fault_sets:
   # The only server is down during this fault, and then needs some seconds to start. The fault is so short that schism does not
   # expect reads in the meantime.
@@ -21,3 +21,9 @@ cases:
   - name: written-at-once
     faults: crash
     target: { storage: disk }
+  - { name: server, faults: none }
+  - name: server
+    schedule:
+      script:
+        - { at: 3s, inject: pause, for: 3s }
+        - { at: 20s, inject: kill, for: 200ms }

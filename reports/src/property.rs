@@ -13,6 +13,7 @@ pub(crate) fn violated(property: &str) -> String {
         "dirty-read" => "not committed",
         "echo" => "not what was said",
         "election" => "more than one leader in a term",
+        "job" => "the output does not match the input",
         "log" => "different logs for different clients",
         "monotonic" => "not in real-time order",
         "mutual-exclusion" => "not mutually exclusive",

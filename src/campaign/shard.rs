@@ -106,7 +106,7 @@ impl Shard {
                 format!("--shard auto: {} is set, and {name} is not", service.index)
             })?;
             let number: Result<u32, _> = text.trim().parse();
-            number.map_err(|_| format!("--shard auto: {name} is {text:?}, which is no number"))
+            number.map_err(|_| format!("--shard auto: {name} is {text:?}, which is not a number"))
         };
         let first = service.first.map_or_else(Ok, number)?;
         let (index, of) = (number(service.index)?, number(service.total)?);
@@ -170,7 +170,7 @@ mod tests {
         let none = auto(&[("CI_NODE_INDEX", "0"), ("CI_NODE_TOTAL", "4")]).unwrap_err();
         assert!(none.contains("counted from 1"), "{none}");
         let word = auto(&[("SHARD_INDEX", "a"), ("SHARD_TOTAL", "4")]).unwrap_err();
-        assert!(word.contains("no number"), "{word}");
+        assert!(word.contains("not a number"), "{word}");
     }
 
     fn runs() -> Vec<(String, Draw, u32)> {

@@ -13,6 +13,7 @@ use crate::{
     run::reach::reach,
     subject,
     terminal::Terminal,
+    track_record::{TrackRecord, Tried},
     ui::Ui,
 };
 
@@ -25,13 +26,16 @@ struct Known {
     faults: Vec<&'static str>,
     /// The settings of the target, each with its default and its description.
     settings: Vec<(String, String, &'static str)>,
+    /// The runs against the real system.
+    tried: Tried,
 }
 
 /// Lists the targets.
 pub(crate) fn list(args: &ListArgs, terminal: &Terminal) -> Result<Exit, Failure> {
+    let record = TrackRecord::published();
     let known: Result<Vec<Known>, Failure> = registry::targets()
         .iter()
-        .map(|entry| known(entry, terminal))
+        .map(|entry| known(entry, &record, terminal))
         .collect();
     let known = known?;
     terminal.print(&match args.json {
@@ -41,7 +45,11 @@ pub(crate) fn list(args: &ListArgs, terminal: &Terminal) -> Result<Exit, Failure
     Ok(Exit::Pass)
 }
 
-fn known(entry: &'static Entry, terminal: &Terminal) -> Result<Known, Failure> {
+fn known(
+    entry: &'static Entry,
+    record: &TrackRecord,
+    terminal: &Terminal,
+) -> Result<Known, Failure> {
     let (workloads, faults) = match entry.target {
         Target::Embedded => {
             let said = RunArgs {
@@ -70,6 +78,7 @@ fn known(entry: &'static Entry, terminal: &Terminal) -> Result<Known, Failure> {
         entry,
         workloads,
         faults,
+        tried: record.tried(entry.name),
         settings: settings
             .map(|(_, name, usual, about)| {
                 let usual = serde_json::to_string(&usual).unwrap_or_default();
@@ -113,6 +122,7 @@ fn as_json(known: &[Known]) -> Value {
         let settings = known.settings.iter();
         json!({
             "target": known.entry.name, "about": known.entry.about, "built": true, "faults_of": known.faults,
+            "tried": known.tried,
             "workloads": workloads.map(|(name, promise)| json!({ "workload": name, "promise": promise })).collect::<Vec<_>>(),
             "settings": settings
                 .map(|(name, usual, about)| json!({ "setting": name, "usual": usual, "about": about }))
@@ -138,6 +148,7 @@ fn as_text(known: &[Known]) -> String {
             "    faults     of the network, the machines and the clocks; of {}\n",
             known.faults.join(", ")
         ));
+        page.push_str(&format!("    tried      {}\n", known.tried));
         for (at, (name, usual, about)) in known.settings.iter().enumerate() {
             let head = if at == 0 { "settings" } else { "" };
             page.push_str(&format!("    {head:<9}  {name}={usual}: {about}\n"));
@@ -151,6 +162,7 @@ fn as_text(known: &[Known]) -> String {
     }
     page.push_str(
         "\nIn brackets: the consistency level that the target promises with default settings. It is checked unless --expect names another.\n\
+         Tried: the runs against the real system that docs/track-record.md lists.\n\
          To test your own system: schism new. To list all faults of a target: schism list faults TARGET --lab 3\n",
     );
     page

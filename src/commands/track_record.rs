@@ -2,7 +2,7 @@
 //! earlier publication about its violation. If a case found a violation and names no publication, the command fails like a run
 //! with a violation.
 //!
-//! The tables of systems without any run here stay as they were. So a machine that tests only some systems can write its part.
+//! The rows of cases without any run here stay as they were. So a machine that tests only some systems can write its part.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -10,11 +10,11 @@ use std::{
     path::{Path, PathBuf},
 };
 
-use embedded::{Conflicts, Quorums};
 use reports::{
     across::{Ending, Entry, Index, wilson},
     escape::markdown,
 };
+use serde::Serialize;
 
 use crate::{
     args::RunArgs,
@@ -23,14 +23,8 @@ use crate::{
     exit::{Exit, Failure},
     registry,
     terminal::Terminal,
+    track_record::TrackRecord,
 };
-
-const TITLE: &str = "# Track record\n";
-const HEAD: &str = "\nWhat each case found, in how many runs, with the 95 % confidence interval of the rate. Unsafe settings are listed \
-                    next to safe ones.\n";
-/// The beginning of the heading above each table.
-const SECTION: &str = "\n## ";
-const COLUMNS: &str = "\n| Case | Settings | Workload, faults | Found | Runs with a violation | Reproduce | Published |\n|---|---|---|---|---|---|---|\n";
 
 /// Writes the table.
 pub(super) fn write(
@@ -39,8 +33,7 @@ pub(super) fn write(
     index: &Index,
     terminal: &Terminal,
 ) -> Result<Exit, Failure> {
-    let mut tables = kept(file)?;
-    let mut written: BTreeMap<String, String> = BTreeMap::new();
+    let mut record = kept(file)?;
     let (mut never, mut news) = (0, Vec::new());
     for config in configs {
         let said = RunArgs {
@@ -48,28 +41,19 @@ pub(super) fn write(
             ..RunArgs::default()
         };
         let cases = campaign::expand(&Sources::of(&said)?, &Flags::default())?;
-        for (system, rows) in rows_of(config, &cases, index) {
-            written.entry(system).or_default().push_str(&rows);
-        }
         for case in &cases {
-            let mut runs = index
-                .entries
-                .iter()
-                .filter(|entry| is_of(entry, case))
-                .peekable();
-            never += usize::from(runs.peek().is_none());
+            let versions = runs_by_version(case, index);
+            never += usize::from(versions.is_empty());
+            let mut runs = versions.values().flatten();
             if case.published.is_none() && runs.any(|entry| entry.verdict == Ending::Fail) {
                 news.push(case.name());
             }
+            for (heading, runs) in versions {
+                record.put(heading, &row(config, case, &runs));
+            }
         }
     }
-    let written = written.into_iter();
-    tables.extend(written.map(|(system, rows)| (system, format!("{COLUMNS}{rows}"))));
-    let mut page = format!("{TITLE}{HEAD}");
-    for (system, table) in tables {
-        page.push_str(&format!("{SECTION}{system}\n{table}"));
-    }
-    files::write(file, |to| to.write_all(page.as_bytes()))
+    files::write(file, |to| to.write_all(record.to_string().as_bytes()))
         .map_err(|e| Failure::infrastructure(format!("{}: {e}", file.display())))?;
     terminal.print(&format!("{}\n", file.display()));
     if never > 0 {
@@ -85,23 +69,17 @@ pub(super) fn write(
     Ok(Exit::Fail)
 }
 
-/// Returns the tables in a file that this command wrote before, by the headings above them.
-fn kept(file: &Path) -> Result<BTreeMap<String, String>, Failure> {
+/// Reads the file that this command wrote before, if there is one.
+fn kept(file: &Path) -> Result<TrackRecord, Failure> {
     let page = match std::fs::read_to_string(file) {
         Ok(page) => page,
-        Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(BTreeMap::new()),
+        Err(error) if error.kind() == io::ErrorKind::NotFound => String::new(),
         Err(error) => return Err(Failure::usage(format!("{}: {error}", file.display()))),
     };
-    if !page.is_empty() && !page.starts_with(TITLE) {
+    TrackRecord::parse(&page).ok_or_else(|| {
         let text = "is not a track record; name another file, or remove this one";
-        return Err(Failure::usage(format!("{}: {text}", file.display())));
-    }
-    let tables = page.split(SECTION).skip(1);
-    let table = |text: &str| {
-        let (system, table) = text.split_once('\n')?;
-        Some((system.to_owned(), table.to_owned()))
-    };
-    Ok(tables.filter_map(table).collect())
+        Failure::usage(format!("{}: {text}", file.display()))
+    })
 }
 
 /// Returns whether a run belongs to this case. This also compares the systems, because cases of several systems may have the
@@ -114,25 +92,31 @@ fn is_of(entry: &Entry, case: &Case) -> bool {
         && variant.is_some_and(|variant| variant.is_empty() || variant.starts_with('-'))
 }
 
-/// Formats the cases of one configuration. Returns the rows for each version of the system, by the heading above them.
-fn rows_of(config: &Path, cases: &[Case], index: &Index) -> BTreeMap<String, String> {
-    let mut rows: BTreeMap<String, String> = BTreeMap::new();
-    for case in cases {
-        let mut of: BTreeMap<String, Vec<&Entry>> = BTreeMap::new();
-        for entry in index.entries.iter().filter(|entry| is_of(entry, case)) {
-            let version = entry.target_version.as_deref().unwrap_or_default();
-            let system = format!(
-                "{} {version}",
-                registry::name_of(&case.config.target.adapter)
-            );
-            of.entry(system.trim().to_owned()).or_default().push(entry);
-        }
-        for (system, entries) in of {
-            let rows = rows.entry(markdown(&system)).or_default();
-            rows.push_str(&row(config, case, &entries));
-        }
+/// Returns the runs of a case for each version of its system, by the heading of the version's table.
+fn runs_by_version<'a>(case: &Case, index: &'a Index) -> BTreeMap<String, Vec<&'a Entry>> {
+    let system = registry::name_of(&case.config.target.adapter);
+    let entries: Vec<&Entry> = index
+        .entries
+        .iter()
+        .filter(|entry| is_of(entry, case))
+        .collect();
+    // A run that broke before the system told its version counts for the version of the other runs.
+    let known = entries
+        .iter()
+        .rev()
+        .find_map(|entry| entry.target_version.as_deref());
+    let mut runs: BTreeMap<String, Vec<&Entry>> = BTreeMap::new();
+    for entry in entries {
+        let version = entry
+            .target_version
+            .as_deref()
+            .or(known)
+            .unwrap_or_default();
+        runs.entry(markdown(format!("{system} {version}").trim()))
+            .or_default()
+            .push(entry);
     }
-    rows
+    runs
 }
 
 fn row(config: &Path, case: &Case, entries: &[&Entry]) -> String {
@@ -174,7 +158,7 @@ fn row(config: &Path, case: &Case, entries: &[&Entry]) -> String {
             false => markdown(text),
         });
     format!(
-        "| {} | {} | {}, {} | {found} | {}{without} | `{}` | {} |\n",
+        "| {} | {} | {}, {} | {found} | {}{without} | `{}` | {} |",
         markdown(&case.case),
         markdown(&settings(case)),
         case.workload,
@@ -188,28 +172,39 @@ fn row(config: &Path, case: &Case, entries: &[&Entry]) -> String {
 /// Returns the settings of the target that differ from the defaults.
 fn settings(case: &Case) -> String {
     let target = &case.config.target;
-    if target.mode == Mode::Quorum {
-        let (r, w, n) = (target.read_quorum, target.write_quorum, target.nodes);
-        let n = target.quorums.homes(n.into());
-        let mut text = format!("mode=quorum, R={r}, W={w}, N={n}");
-        if target.conflicts != Conflicts::default() {
-            text.push_str(&format!(", conflicts={}", target.conflicts));
+    let mode = match target.mode {
+        Mode::Consensus => None,
+        Mode::Quorum => {
+            let (r, w) = (target.read_quorum, target.write_quorum);
+            let n = target.quorums.homes(target.nodes.into());
+            Some(format!("mode=quorum, R={r}, W={w}, N={n}"))
         }
-        if target.quorums != Quorums::default() {
-            text.push_str(&format!(", quorums={}", target.quorums));
-        }
-        return text;
-    }
+        mode => Some(format!("mode={}", plain(&mode))),
+    };
+    let embedded = [
+        mode,
+        unusual("conflicts", &target.conflicts),
+        unusual("quorums", &target.quorums),
+        unusual("delivery", &target.delivery),
+        unusual("reads", &target.reads),
+        unusual("commits", &target.commits),
+        unusual("sharding", &target.sharding),
+        unusual("reshard", &target.reshard),
+    ];
     let usual = registry::usual_options();
     let said = target.options.iter();
     let said = said.filter(|(name, value)| usual.get(*name) != Some(*value));
-    let said = said.map(|(name, value)| {
-        let value = serde_json::to_string(value).unwrap_or_default();
-        format!(
-            "{}={}",
-            name.as_str().unwrap_or_default(),
-            value.trim_matches('"')
-        )
-    });
-    said.collect::<Vec<_>>().join(", ")
+    let said = said.map(|(name, value)| format!("{}={}", plain(name), plain(value)));
+    Vec::from_iter(embedded.into_iter().flatten().chain(said)).join(", ")
+}
+
+/// Returns a setting as `name=value`, unless it has its default.
+fn unusual<T: Default + PartialEq + Serialize>(name: &str, value: &T) -> Option<String> {
+    (*value != T::default()).then(|| format!("{name}={}", plain(value)))
+}
+
+/// Returns a value as a configuration has it, without quotes.
+fn plain(value: &impl Serialize) -> String {
+    let value = serde_json::to_string(value).unwrap_or_default();
+    value.trim_matches('"').to_owned()
 }

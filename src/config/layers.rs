@@ -59,6 +59,8 @@ impl fmt::Display for Origin {
 pub(crate) struct Layers {
     pub(super) tree: Value,
     pub(super) origins: BTreeMap<String, Origin>,
+    /// The layers above the defaults. Unlike `origins`, they also have the values that only repeat a default.
+    pub(super) added: Vec<Value>,
 }
 
 impl Layers {
@@ -80,6 +82,7 @@ impl Layers {
         Self {
             tree,
             origins: BTreeMap::new(),
+            added: Vec::new(),
         }
     }
 
@@ -304,7 +307,18 @@ impl Layers {
     pub(super) fn add(&mut self, mut tree: Value, origin: &Origin) {
         relocate(&mut tree);
         suited::with_subtractions(&mut tree);
+        self.added.push(tree.clone());
         merge(&mut self.tree, tree, "", origin, &mut self.origins);
+    }
+
+    /// Replaces the default at this path, unless the user has set the value.
+    pub(super) fn replace_default(&mut self, path: &str, value: &str) {
+        let sets = |layer: &Value| path.split('.').try_fold(layer, Value::get).is_some();
+        if self.origin(path) == Origin::Defaults && !self.added.iter().any(sets) {
+            *path
+                .split('.')
+                .fold(&mut self.tree, |tree, key| &mut tree[key]) = value.into();
+        }
     }
 
     /// Returns the merged configuration, checked.

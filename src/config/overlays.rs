@@ -131,6 +131,7 @@ impl Layers {
         relocate(&mut tree);
         Self {
             tree,
+            added: Vec::new(),
             origins: origins
                 .map(|(path, o)| (path.clone(), Origin::Recorded(o.clone())))
                 .collect(),

@@ -6,7 +6,7 @@ use serde::Deserialize;
 use super::TargetConfig;
 
 /// The replication mode of the embedded store.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Deserialize)]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, serde::Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub(crate) enum Mode {
     /// Replication by Raft, with a leader.

@@ -2,16 +2,8 @@
 
 use serde_yaml::{Mapping, Value};
 
-use super::{Layers, Origin};
-
-/// The defaults for a user's own program. The runs are short, because people who are learning want a quick answer. The only
-/// faults are partitions, because a program that keeps nothing on disk does not survive a kill.
-const OF_PROGRAMS: [(&str, &str, &str); 4] = [
-    ("", "faults", "partition"),
-    ("run", "time", "10s"),
-    ("run", "rate", "100/s"),
-    ("run", "concurrency", "2n"),
-];
+use super::Layers;
+use crate::registry;
 
 /// The default faults for pods. Most pods cannot be paused.
 const FOR_PODS: &str = "partition,kill";
@@ -21,22 +13,16 @@ impl Layers {
     pub(super) fn suit_target(&mut self) {
         let cluster = self.tree.get("cluster");
         let pods = cluster.is_some_and(|cluster| cluster.get("pods").is_some());
-        if pods && self.origin("faults") == Origin::Defaults {
-            self.tree["faults"] = FOR_PODS.into();
+        if pods {
+            self.replace_default("faults", FOR_PODS);
         }
         let target = self.tree.get("target").and_then(|t| t.get("adapter"));
-        if target.and_then(Value::as_str) != Some("program") {
+        let name = target.and_then(Value::as_str);
+        let Some(target) = registry::targets().iter().find(|t| Some(t.name) == name) else {
             return;
-        }
-        for (section, name, value) in OF_PROGRAMS {
-            let path = format!("{section}.{name}");
-            if self.origin(path.trim_start_matches('.')) != Origin::Defaults {
-                continue;
-            }
-            match section {
-                "" => self.tree[name] = value.into(),
-                _ => self.tree[section][name] = value.into(),
-            }
+        };
+        for &(path, value) in target.defaults() {
+            self.replace_default(path, value);
         }
     }
 }
@@ -56,4 +42,20 @@ pub(super) fn with_subtractions(tree: &mut Value) {
         within = next;
     }
     within.entry("subtract".into()).or_insert(Value::Bool(true));
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::config::Origin;
+
+    #[test]
+    fn a_value_of_the_user_stays_even_if_it_equals_the_general_default() {
+        let mut layers = Layers::defaults();
+        let file = serde_yaml::from_str("{ target: program, run: { time: 60s } }").unwrap();
+        layers.add(file, &Origin::File("schism.yaml".into()));
+        layers.suit_target();
+        assert_eq!(layers.tree["run"]["time"], "60s");
+        assert_eq!(layers.tree["run"]["rate"], "100/s");
+    }
 }

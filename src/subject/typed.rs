@@ -80,6 +80,7 @@ pub(super) fn typed<W: Workload>(from: From<'_>, how: &Reading) -> Opening {
     let looks = Looks {
         is_read: W::is_read,
         changes: W::changes,
+        at_work: W::AT_WORK,
         shows: W::shows,
         back: W::READS_BACK,
         each: true,
@@ -102,6 +103,7 @@ pub(super) fn linearizable<O: Codec>(
     let looks = Looks {
         is_read: |_| true,
         changes: |_| true,
+        at_work: None,
         shows: |_| true,
         back: true,
         each: false,

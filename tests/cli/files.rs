@@ -114,7 +114,7 @@ fn a_configuration_is_read_however_it_was_saved_or_its_fault_is_named() {
     let deep = "[".repeat(200_000);
     shell.write("deep.yaml", &format!("run: {deep}"));
     let said = shell.schism(&["config", "show", "deep.yaml"]).code(2);
-    said.says("line 1: more than 100 brackets stand in each other");
+    said.says("line 1: more than 100 brackets are nested");
     let long = format!("run: {{ {}: 1 }}", "x".repeat(5000));
     shell.write("long.yaml", &long);
     let said = shell.schism(&["config", "show", "long.yaml"]).code(2);

@@ -97,7 +97,7 @@ fn targets_say_what_they_serve_and_promise_and_how_they_are_set() {
     shell
         .schism(&["list", "targets"])
         .code(0)
-        .says("isolation=serializable: of every transaction");
+        .says("isolation=serializable: the isolation level of all transactions");
 }
 
 #[test]

@@ -1,6 +1,7 @@
 //! Tests the program without a cluster, as its users call it: arguments, configuration, history files, and exit codes.
 
 mod adapters;
+mod documents;
 mod files;
 mod judging;
 mod listing;

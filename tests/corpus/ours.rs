@@ -14,8 +14,8 @@ use std::{
 use history::{
     Codec, Event, Nanos, Register, Txn, dsl, journal,
     ops::{
-        Bank, Consensus, Counter, Documents, Echo, Election, Guarded, Log, Monotonic, Protected,
-        Queue, Rows, Set, Snapshot, UniqueIds,
+        Bank, Consensus, Counter, Documents, Echo, Election, Guarded, Job, Log, Monotonic,
+        Protected, Queue, Rows, Set, Snapshot, UniqueIds,
     },
 };
 use serde_json::Value;
@@ -58,6 +58,7 @@ impl Ours {
             "bank" => drawn::<Bank>,
             "unique-ids" => drawn::<UniqueIds>,
             "echo" => drawn::<Echo>,
+            "job" => drawn::<Job>,
             "queue" => drawn::<Queue>,
             "lock" => drawn::<Protected>,
             "election" => drawn::<Election>,

@@ -11,16 +11,16 @@ pub(super) const DOUBTS: &[Doubt] = &[
     Doubt {
         code: "checker/disagreement",
         words: "two algorithms disagreed about the same calls, which is a bug in schism",
-        remedy: "report it, and attach the history",
+        remedy: "please report it, and attach the history",
     },
     Doubt {
         code: "atomic-commit/never-read",
-        words: "no read of a table succeeded",
+        words: "no table was ever read",
         remedy: "check the errors of the reads",
     },
     Doubt {
         code: "atomic-commit/nothing-seen",
-        words: "every read found its table empty",
+        words: "no read ever saw a row",
         remedy: "check the errors of the writes",
     },
     Doubt {
@@ -55,7 +55,7 @@ pub(super) const DOUBTS: &[Doubt] = &[
     },
     Doubt {
         code: "dirty-read/nothing-read-again",
-        words: "no read of all rows came after a row was acknowledged or read",
+        words: "no strong read came after a row was acknowledged or read",
         remedy: "make strong reads at the end, after all faults are healed",
     },
     Doubt {
@@ -69,9 +69,25 @@ pub(super) const DOUBTS: &[Doubt] = &[
         remedy: "check the errors of the calls",
     },
     Doubt {
+        code: "job/none-succeeded",
+        words: "no job succeeded",
+        remedy: "make faults less frequent, or read in the logs of the nodes why the jobs failed",
+    },
+    Doubt {
+        code: "job/submitted-twice",
+        words: "a job was submitted twice, so its input is not known",
+        remedy: "give each job its own key",
+    },
+    Doubt {
+        code: "job/unfinished",
+        words: "a job was accepted, but no read saw its end",
+        remedy: "raise run.settle, or read in the logs of the nodes why the job hangs",
+    },
+    Doubt {
         code: "log/nothing-polled",
         words: "no poll returned a message, so no sent message was seen",
-        remedy: "at the end of the run, assign the logs from their start, and poll until all messages have arrived",
+        remedy: "at the end of the run, assign the logs from their start, and poll until all messages have \
+                         arrived",
     },
     Doubt {
         code: "long-fork/nothing-partial",
@@ -96,13 +112,13 @@ pub(super) const DOUBTS: &[Doubt] = &[
     Doubt {
         code: "staleness/repeated-values",
         words: "a value was written more than once, so it is unknown which write was read",
-        remedy: "write distinct values",
+        remedy: "make the workload write each value only once per key",
     },
     Doubt {
         code: "staleness/undecided",
         words: "the number of versions by which reads were stale is known only within bounds, and the promise lies \
                 between them",
-        remedy: "expect one or two versions, which can be checked exactly, or expect a time limit",
+        remedy: "expect fewer or more versions, or a time limit",
     },
     Doubt {
         code: "write-skew/no-contest",
@@ -116,28 +132,28 @@ pub(super) const DOUBTS: &[Doubt] = &[
     },
     Doubt {
         code: "bank/never-read",
-        words: "no read of all accounts succeeded",
-        remedy: "check the errors of the reads, or raise --time",
+        words: "the accounts were never read",
+        remedy: "check the errors of the reads, or add reads to the workload",
     },
     Doubt {
         code: "fencing/never-read",
         words: "no client read the data that the locks protect",
-        remedy: "check the errors of the reads, or raise --time",
+        remedy: "check the errors of the reads",
     },
     Doubt {
         code: "counter/never-read",
-        words: "no read of the counter succeeded",
-        remedy: "check the errors of the reads, or raise --time",
+        words: "the counter was never read",
+        remedy: "check the errors of the reads, or add reads to the workload",
     },
     Doubt {
         code: "lock/never-acquired",
-        words: "no client ever acquired the lock",
-        remedy: "check the errors of the acquisitions",
+        words: "no lock was ever acquired",
+        remedy: "check the errors of the calls",
     },
     Doubt {
         code: "queue/not-drained",
         words: "the queue was not empty at the end, so missing messages may still be in it",
-        remedy: "drain the queue at the end of the run",
+        remedy: "drain the queue at the end, after all faults are healed",
     },
     Doubt {
         code: "set/never-read",
@@ -151,7 +167,7 @@ pub(super) const DOUBTS: &[Doubt] = &[
     },
     Doubt {
         code: "unique-ids/none",
-        words: "no id was ever generated",
+        words: "no id was handed out",
         remedy: "check the errors of the calls",
     },
     Doubt {
@@ -177,7 +193,7 @@ pub(super) const DOUBTS: &[Doubt] = &[
     Doubt {
         code: "coverage/no-reads",
         words: "no read succeeded at all",
-        remedy: "check the errors of the reads",
+        remedy: "check the errors of the reads, or add reads to the workload",
     },
     Doubt {
         code: "coverage/nothing-changed",
@@ -202,12 +218,17 @@ pub(super) const DOUBTS: &[Doubt] = &[
     Doubt {
         code: "coverage/no-reads-during-fault",
         words: "no read succeeded while a fault was active",
-        remedy: "raise --time, or make faults shorter and less frequent",
+        remedy: "raise --time to 60s or more, or make faults shorter and less frequent",
+    },
+    Doubt {
+        code: "coverage/idle-during-faults",
+        words: "no fault hit a running job that later succeeded",
+        remedy: "raise --time, and leave enough time between faults for a job to start",
     },
     Doubt {
         code: "coverage/not-healed",
         words: "a fault was still in force when the last reads were made",
-        remedy: "run schism heal, and look at why it could not be undone",
+        remedy: "run schism heal, and look at why it could not be undone in the fault table",
     },
     Doubt {
         code: "coverage/no-final-reads",
@@ -217,7 +238,7 @@ pub(super) const DOUBTS: &[Doubt] = &[
     Doubt {
         code: "coverage/final-reads-missed-keys",
         words: "some keys were not read after all faults were healed",
-        remedy: "read every key at the end",
+        remedy: "raise run.settle, the time for recovery, or check which nodes did not recover",
     },
     Doubt {
         code: "sessions/nothing-read",

@@ -69,9 +69,8 @@ pub(super) fn accuse<M: Object>(
 /// their key, such as ` on key 17`.
 pub(super) fn contradicted(calls: usize, on: &str) -> Judged {
     Judged::GaveUp(Cause {
-        code: "checker/disagreement".to_owned(),
         text: format!("two algorithms disagree about {calls} calls{on}, which is a bug in schism"),
-        remedy: "please report it, and attach the history".to_owned(),
+        ..Cause::of("checker/disagreement")
     })
 }
 

@@ -83,13 +83,12 @@ impl Judged {
         let alone = part(register, witness);
         if witness.len() <= ORACLE && brute::linearizable(&problem(&alone, &alone.ops)) {
             self.gave_up = Some(Cause {
-                code: "checker/disagreement".to_owned(),
                 text: format!(
                     "two algorithms disagree about {} calls on key {}, which is a bug in schism",
                     witness.len(),
                     register.key
                 ),
-                remedy: "please report it, and attach the history".to_owned(),
+                ..Cause::of("checker/disagreement")
             });
             return;
         }

@@ -32,9 +32,9 @@ mod telling;
 mod zones;
 
 #[cfg(test)]
-mod agreement;
+mod differential;
 #[cfg(test)]
-mod agreement_of_models;
+mod differential_models;
 
 pub use certificate::{Certificate, Refusal};
 pub use linearizable::Linearizable;

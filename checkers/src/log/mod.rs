@@ -111,13 +111,7 @@ impl Streams {
         allowed: &[Finding],
     ) -> Verdict {
         if logs.polled == 0 {
-            return Verdict::Unknown(Cause {
-                code: "log/nothing-polled".to_owned(),
-                text: "no poll returned a message, so no sent message was seen".to_owned(),
-                remedy: "at the end of the run, assign the logs from their start, and poll until all messages have \
-                         arrived"
-                    .to_owned(),
-            });
+            return Verdict::Unknown(Cause::of("log/nothing-polled"));
         }
         let mut notes: Vec<String> = Vec::new();
         let unseen = logs.unseen();

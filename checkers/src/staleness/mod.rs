@@ -229,26 +229,24 @@ impl Checker<Register> for BoundedStaleness {
         findings.or_else(|| {
             if let Some((key, found)) = undecided {
                 return Verdict::Unknown(Cause {
-                    code: "staleness/undecided".to_owned(),
                     text: format!(
                         "on key {key}, reads needed at least the last {} values, and {} were enough; the exact \
                          number is unknown",
                         found.versions.at_least, found.versions.at_most
                     ),
-                    remedy: "expect fewer or more versions, or a time limit".to_owned(),
+                    ..Cause::of("staleness/undecided")
                 });
             }
             if let Some(first) = unclear.first()
                 && (unclear.len() == keys || self.k.is_some() || self.delta.is_some())
             {
                 return Verdict::Unknown(Cause {
-                    code: "staleness/repeated-values".to_owned(),
                     text: format!(
                         "{} of {keys} keys had a value written twice, such as key {first}, so it is unknown which \
                          write a read returned",
                         unclear.len()
                     ),
-                    remedy: "make the workload write each value only once per key".to_owned(),
+                    ..Cause::of("staleness/repeated-values")
                 });
             }
             let mut notes = vec![match worst.behind {

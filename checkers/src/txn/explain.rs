@@ -147,7 +147,7 @@ impl Teller<'_> {
         for (i, (from, to, label)) in edges.iter().enumerate() {
             if left_out > 0 && (STEPS / 2..STEPS / 2 + left_out).contains(&i) {
                 if i == STEPS / 2 {
-                    sentences.push(format!("So it goes on by way of {left_out} more."));
+                    sentences.push(format!("The chain continues through {left_out} more."));
                 }
                 continue;
             }

@@ -91,6 +91,7 @@ impl Isolation {
 
     /// Assumes at every level that the versions which a process wrote or saw in a register come before those that it writes
     /// later. By default, this is assumed only for levels that keep sessions in order.
+    #[deprecated(note = "choose a level that implies the assumption")]
     pub fn assume_sequential_keys(mut self) -> Self {
         self.assumed.sequential_keys = true;
         self
@@ -98,6 +99,7 @@ impl Isolation {
 
     /// Assumes at every level that each single register is linearizable. By default, this is assumed only for levels with real
     /// time.
+    #[deprecated(note = "choose a level that implies the assumption")]
     pub fn assume_linearizable_keys(mut self) -> Self {
         self.assumed.linearizable_keys = true;
         self

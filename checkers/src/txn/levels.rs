@@ -3,7 +3,7 @@
 //! transactions of unknown outcome took effect. They look for:
 //!
 //! - *serializable*, *repeatable read* (which is the same as serializable here, because the transactions only use single keys),
-//!   *strong session* and *strict serializable*: a serial order that explains every read; see `agreement`.
+//!   *strong session* and *strict serializable*: a serial order that explains every read; see `differential`.
 //! - *snapshot isolation* and its strong variants: an order of beginnings and commits. A transaction reads the versions that
 //!   were committed when it began, and replaces no version that others committed since then.
 //! - *read committed*: for each key, an order of blocks. A block is what one committed transaction appended to the key. Every
@@ -22,7 +22,7 @@ use snapshots::snapshot;
 
 use super::{
     Level,
-    agreement::{cases, judged, shown, violates},
+    differential::{cases, judged, shown, violates},
     executions::{Saw, random},
 };
 

@@ -47,7 +47,7 @@ mod table;
 mod views;
 
 #[cfg(test)]
-mod agreement;
+mod differential;
 #[cfg(test)]
 mod executions;
 #[cfg(test)]

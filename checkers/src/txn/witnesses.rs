@@ -8,7 +8,7 @@ use rand_pcg::Pcg64Mcg;
 
 use super::{
     Anomaly, Level,
-    agreement::{cases, judged, oracle, shown},
+    differential::{cases, judged, oracle, shown},
     executions::random,
     levels::{read_committed_allows, snapshot_allows},
     project,
@@ -97,7 +97,7 @@ fn any_part_of_a_legal_history_is_legal() {
         let (whole, part) = (judged(&history), judged(&part));
         for level in ORDERS {
             let accused =
-                |judgement: &super::Judgement| super::agreement::violates(judgement, level);
+                |judgement: &super::Judgement| super::differential::violates(judgement, level);
             // For levels at which the checker is complete, this follows from the checks above. It must also hold for levels at
             // which the checker misses violations.
             assert!(accused(&whole) || !accused(&part), "{level}, {}", told());

@@ -23,7 +23,7 @@ mod versions;
 mod writes_follow_reads;
 
 #[cfg(test)]
-mod agreement;
+mod differential;
 #[cfg(test)]
 mod textbook;
 

@@ -192,7 +192,7 @@ fn chunks_go_back_to_what_they_were_a_while_ago() {
     assert_eq!(disk.read("data"), new);
 
     let quiet = with(request, &json!({"damage": {"stale": {"after_ms": 1}}}));
-    assert!(complaint(&disk.apply(&quiet)).contains("nothing of it has changed"));
+    assert!(complaint(&disk.apply(&quiet)).contains("has not changed since"));
     assert!(!disk.path("records").exists());
 }
 

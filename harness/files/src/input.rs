@@ -108,7 +108,7 @@ fn in_utf8(mut text: Box<dyn BufRead + Send>) -> io::Result<Box<dyn BufRead + Se
     let text: Option<String> = char::decode_utf16(units).map(Result::ok).collect();
     let text = text.filter(|_| half.is_empty());
     let text = text.ok_or_else(|| {
-        let why = "it begins as UTF-16 and does not go on as such";
+        let why = "it begins as UTF-16, but the rest is not valid UTF-16";
         io::Error::new(io::ErrorKind::InvalidData, why)
     })?;
     Ok(Box::new(Cursor::new(text.into_bytes())))

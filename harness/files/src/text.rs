@@ -33,7 +33,7 @@ pub fn read_yaml(path: &Path) -> io::Result<String> {
     match too_deep(&text) {
         None => Ok(text),
         Some(line) => Err(wrong(format!(
-            "line {line}: more than {DEEPEST} brackets stand in each other"
+            "line {line}: more than {DEEPEST} brackets are nested"
         ))),
     }
 }

@@ -114,7 +114,7 @@ fn line<O: Codec>(
     };
     while let Some((before, after)) = rest.split_once('|') {
         if !before.trim().is_empty() {
-            return Err(format!("{:?} stands outside of an op", before.trim()));
+            return Err(format!("{:?} is outside of an op", before.trim()));
         }
         let start = column + before.chars().count();
         let (body, tail) = match after.split_once('|') {
@@ -132,7 +132,7 @@ fn line<O: Codec>(
     }
     match rest.trim() {
         "" => Ok(()),
-        stray => Err(format!("{stray:?} stands outside of an op")),
+        stray => Err(format!("{stray:?} is outside of an op")),
     }
 }
 
@@ -279,14 +279,8 @@ mod tests {
                 "p0: |-read x ...-|",
                 "line 1: an op that ends in ... has no second |",
             ),
-            (
-                "p0: hi |-read x-|",
-                "line 1: \"hi\" stands outside of an op",
-            ),
-            (
-                "p0: |-read x-| hi",
-                "line 1: \"hi\" stands outside of an op",
-            ),
+            ("p0: hi |-read x-|", "line 1: \"hi\" is outside of an op"),
+            ("p0: |-read x-| hi", "line 1: \"hi\" is outside of an op"),
             ("p0: |-write x y-|", "line 1: y is not JSON"),
             (
                 "p0: |-read x fail -> 1-|",

@@ -105,7 +105,7 @@ impl RunDir {
             Err(error) if error.kind() == io::ErrorKind::DirectoryNotEmpty => {
                 Err(LabError::Config {
                     reason: format!(
-                        "{} is there already and is not a lab's: move it away",
+                        "{} already exists and does not belong to a lab: move it away",
                         dir.display()
                     ),
                 })
@@ -273,7 +273,7 @@ mod tests {
             dir.remove()
                 .unwrap_err()
                 .to_string()
-                .contains("is not a lab's")
+                .contains("does not belong to a lab")
         );
         assert!(dir.claim(dir.path()).is_err());
         assert!(thesis.exists());

@@ -42,6 +42,30 @@ const TERMS: &[(&str, &str)] = &[
         "seed",
         "the number that determines all random decisions of a run; the same seed gives the same calls and the same faults",
     ),
+    (
+        "finding",
+        "a violation with its proof; further violations of the same kind are only counted",
+    ),
+    (
+        "history",
+        "the record of all calls of a run, with their times and outcomes",
+    ),
+    (
+        "lab",
+        "nodes that schism creates on this machine, each with its own network, processes and files",
+    ),
+    (
+        "campaign",
+        "many runs from one configuration, one for each of its cases",
+    ),
+    (
+        "probe",
+        "a measurement that confirms that a fault is active, or that it is gone",
+    ),
+    (
+        "linearizability",
+        "every call appears to take effect at one moment between its start and its answer",
+    ),
     ("witness", "the calls that prove a finding"),
     (
         "minimal",
@@ -223,5 +247,33 @@ fn of_level(level: Level) -> &'static str {
         Level::StrictSerializable => {
             "serializable, in an order where a transaction that began after another one's end comes after it"
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_reference_page_of_terms_is_what_explain_says() {
+        let mut terms = TERMS.to_vec();
+        terms.sort_unstable();
+        let levels = Level::ALL.map(|level| (level.name(), of_level(level)));
+        let faults = Kind::ALL
+            .iter()
+            .map(|kind| (kind.word(), kind.about().does));
+        let mut page = "`schism explain WORD` prints each of these. [Anomalies](anomalies.md) has the codes of findings.\n".to_owned();
+        for (heading, rows) in [
+            ("Runs and results", terms),
+            ("Isolation levels", levels.into()),
+            ("Faults", faults.collect()),
+        ] {
+            page += &format!("\n## {heading}\n\n| word | meaning |\n|---|---|\n");
+            page.extend(
+                rows.iter()
+                    .map(|(word, meaning)| format!("| {word} | {meaning} |\n")),
+            );
+        }
+        crate::generated::assert_page("glossary.md", "Glossary", &page);
     }
 }

@@ -100,6 +100,7 @@ fn commands_in_the_documents_are_taken() {
         ("docs/bittorrent.md", 2),
         ("docs/ethereum.md", 2),
         ("docs/hbase.md", 2),
+        ("docs/jobs.md", 4),
         ("docs/theory.md", 3),
     ] {
         let mut seen = 0;

@@ -107,10 +107,7 @@ mod tests {
 
     /// Returns the help texts of all commands.
     fn reference() -> String {
-        let mut page = String::from(
-            "# The command line\n\nWhat `schism COMMAND --help` says.\n\n\
-             <!-- Generated: UPDATE_DOCS=1 cargo test --lib commands::man -->\n",
-        );
+        let mut page = String::from("What `schism COMMAND --help` says.\n");
         for (name, command) in commands() {
             let help = command.term_width(100).render_long_help().to_string();
             let lines: Vec<&str> = help.lines().map(str::trim_end).collect();
@@ -125,16 +122,7 @@ mod tests {
 
     #[test]
     fn the_reference_page_is_what_help_says() {
-        let path = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/reference/cli.md");
-        let page = reference();
-        if std::env::var_os("UPDATE_DOCS").is_some() {
-            std::fs::write(&path, &page).expect("the page can be written");
-        }
-        let there = std::fs::read_to_string(&path).unwrap_or_default();
-        assert!(
-            there == page,
-            "docs/reference/cli.md is not what --help says; UPDATE_DOCS=1 cargo test --lib commands::man writes it anew"
-        );
+        crate::generated::assert_page("cli.md", "The command line", &reference());
     }
 
     #[test]

@@ -145,7 +145,7 @@ impl AdapterFile {
             (Some(_), Some(_)) => return Err("either `ops` or `stdio`, not both".to_owned()),
             (None, None) => {
                 return Err(
-                    "how is it asked? say `ops` for HTTP, or `stdio: python3 adapter.py`"
+                    "the file does not say how to make calls: add `ops` for HTTP, or `stdio: python3 adapter.py`"
                         .to_owned(),
                 );
             }

@@ -91,7 +91,7 @@ impl HttpClient {
             None => 1,
             Some(each) => settings[each]
                 .as_u64()
-                .ok_or_else(|| format!("`each`: {each} is no number"))?,
+                .ok_or_else(|| format!("`each`: {each} is not a number"))?,
         };
         for n in 0..times {
             let mut places = self.places(&call);
@@ -264,7 +264,7 @@ impl HttpClient {
             (Verdict::Info, _) if reads => {
                 return (
                     Outcome::Fail(reason),
-                    format!("{rule}; a read that came to nothing harms nobody: fail"),
+                    format!("{rule}; a failed read changes nothing, so report it as fail"),
                 );
             }
             (Verdict::Info, _) => Outcome::Info(reason),

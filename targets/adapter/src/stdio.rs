@@ -349,7 +349,7 @@ impl StdioClient {
             }
             Ok(Reply::Info(why)) if reads => {
                 let rule =
-                    "it says info; a read that came to nothing harms nobody: fail".to_owned();
+                    "it says info; a failed read changes nothing, so report it as fail".to_owned();
                 (
                     json!({ "info": why }).to_string(),
                     Outcome::Fail(reason("info", &why)),

@@ -18,7 +18,9 @@ pub struct Product;
 impl kit::Product for Product {
     type Options = Options;
     const NAME: &'static str = "artemis";
-    const ABOUT: &'static str = "ActiveMQ Artemis, alone or as a replicated pair, over SSH; or brokers that run already: --at HOST:PORT";
+    const ABOUT: &'static str = "ActiveMQ Artemis, alone or as a replicated pair, over SSH; or brokers that are already running: --at HOST:PORT";
+
+    const DEFAULTS: &'static [(&'static str, &'static str)] = &[("workload", "queue")];
 
     const OPTIONS: &'static [(&'static str, &'static str)] = &[
         (

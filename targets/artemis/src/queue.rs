@@ -92,7 +92,7 @@ impl ArtemisClient {
                 count => {
                     let count = count?;
                     let number = count.parse();
-                    number.map_err(|_| format!("{count} is no number of messages"))
+                    number.map_err(|_| format!("{count} is not a number of messages"))
                 }
             }
         };

@@ -18,6 +18,8 @@ impl kit::Product for Product {
     const ABOUT: &'static str =
         "BitTorrent: a swarm of Transmission daemons without a central tracker, over SSH";
 
+    const DEFAULTS: &'static [(&'static str, &'static str)] = &[("workload", "broadcast")];
+
     const OPTIONS: &'static [(&'static str, &'static str)] = &[(
         "save",
         "when a daemon writes down which files it has: at-once, or later (every few minutes)",

@@ -22,7 +22,7 @@ impl kit::Product for Product {
     type Options = Options;
     const NAME: &'static str = "cassandra";
     const ABOUT: &'static str =
-        "Apache Cassandra, a cluster over SSH; or servers that are there already: --at HOST:PORT";
+        "Apache Cassandra, a cluster over SSH; or servers that are already running: --at HOST:PORT";
 
     const OPTIONS: &'static [(&'static str, &'static str)] = &[
         (

@@ -11,7 +11,7 @@ impl Counter for EthereumClient {
         if amount < 0 {
             return Err(CallError::unsent(
                 "negative",
-                "nobody can pay less than nothing",
+                "a payment cannot be negative",
             ));
         }
         self.pay(&account(counter), amount, "0x")

@@ -18,6 +18,8 @@ impl kit::Product for Product {
     const ABOUT: &'static str =
         "Ethereum: a private chain of geth nodes that all seal blocks, over SSH";
 
+    const DEFAULTS: &'static [(&'static str, &'static str)] = &[("workload", "set")];
+
     const OPTIONS: &'static [(&'static str, &'static str)] = &[
         (
             "confirmations",

@@ -54,7 +54,7 @@ const CLIENT: &[(&str, &str)] = &[
 /// The settings of HDFS that HBase needs. They are the defaults of HDFS, while the target for HDFS has others: after a restart, the
 /// NameNode waits until the DataNodes have reported what they have. Without this, it would believe that a log of changes is empty,
 /// because a log that is still open exists only on the DataNodes.
-const WAITING: &[(&str, &str)] = &[
+pub(crate) const WAITING: &[(&str, &str)] = &[
     ("dfs.namenode.safemode.threshold-pct", "0.999f"),
     ("dfs.namenode.safemode.min.datanodes", "0"),
     ("dfs.namenode.safemode.extension", "30000"),
@@ -62,17 +62,15 @@ const WAITING: &[(&str, &str)] = &[
 
 /// The texts of the configuration files of a node.
 pub(crate) struct Texts {
-    /// The configuration of HDFS.
-    pub(crate) hdfs: String,
     /// The configuration of all servers except the REST server.
     pub(crate) servers: String,
     /// The configuration of the REST server.
     pub(crate) rest: String,
 }
 
-/// Returns the configuration of the servers on a node. HDFS keeps its files in `data`, and HBase has temporary files in `home`. The
+/// Returns the configuration of the servers on a node. HBase has temporary files in `home`. The
 /// first of all nodes has the NameNode, ZooKeeper and the master.
-pub(crate) fn texts(node: &Node, all: &[Node], options: &Options, data: &str, home: &str) -> Texts {
+pub(crate) fn texts(node: &Node, all: &[Node], options: &Options, home: &str) -> Texts {
     let first = all.first().map_or("", |first| &first.address);
     let own = [
         ("hbase.rootdir", "/hbase".to_owned()),
@@ -86,27 +84,10 @@ pub(crate) fn texts(node: &Node, all: &[Node], options: &Options, data: &str, ho
     ];
     let own = own.iter().map(|(name, value)| (*name, value.as_str()));
     let servers: Vec<_> = own.chain(SHARED.iter().copied()).collect();
-    let hdfs = hdfs::configuration(node, all, &options.of_hdfs(), data);
     Texts {
-        // The last value of a setting applies.
-        hdfs: hdfs.replace(END, &format!("{}{END}", properties(WAITING))),
-        rest: xml(servers.iter().chain(CLIENT)),
-        servers: xml(&servers),
+        rest: hdfs::xml(&[&servers, CLIENT].concat()),
+        servers: hdfs::xml(&servers),
     }
-}
-
-/// The end of a configuration file.
-const END: &str = "</configuration>";
-
-fn xml<'a>(settings: impl IntoIterator<Item = &'a (&'a str, &'a str)>) -> String {
-    format!("<configuration>\n{}{END}\n", properties(settings))
-}
-
-fn properties<'a>(settings: impl IntoIterator<Item = &'a (&'a str, &'a str)>) -> String {
-    let property = |(name, value): &(&str, &str)| {
-        format!("<property><name>{name}</name><value>{value}</value></property>\n")
-    };
-    settings.into_iter().map(property).collect()
 }
 
 #[cfg(test)]
@@ -121,7 +102,9 @@ mod tests {
             hsync: true,
             ..Options::default()
         };
-        let texts = texts(&all[2], &all, &options, "/data", "/home");
+        let texts = texts(&all[2], &all, &options, "/home");
+        let hdfs = hdfs::Hdfs::new(all.clone(), &options.of_hdfs()).unwrap();
+        let hdfs = hdfs.prepare(&all[2], WAITING).stdin.unwrap();
         let has = |text: &str, name: &str, value: &str| {
             text.contains(&format!("<name>{name}</name><value>{value}</value>"))
         };
@@ -130,8 +113,8 @@ mod tests {
             assert!(has(text, "hbase.unsafe.regionserver.hostname", "10.77.0.3"));
             assert!(has(text, "hbase.wal.hsync", "true"));
         }
-        assert!(has(&texts.hdfs, "dfs.datanode.synconclose", "true"));
-        let (_, last) = texts.hdfs.rsplit_once("safemode.extension").unwrap();
+        assert!(has(&hdfs, "dfs.datanode.synconclose", "true"));
+        let (_, last) = hdfs.rsplit_once("safemode.extension").unwrap();
         assert!(last.starts_with("</name><value>30000<"), "{last}");
         assert!(has(&texts.rest, "hbase.client.retries.number", "0"));
         assert!(!texts.servers.contains("hbase.client.retries.number"));

@@ -19,7 +19,7 @@ impl kit::Product for Product {
     const OPTIONS: &'static [(&'static str, &'static str)] = &[
         (
             "hsync",
-            "whether data is on disks when HBase relies on it (hbase.wal.hsync, dfs.datanode.synconclose); HBase says no",
+            "whether data is on disks when HBase relies on it (hbase.wal.hsync, dfs.datanode.synconclose); off by default in HBase",
         ),
         (
             "binaries",
@@ -46,8 +46,8 @@ impl kit::Product for Product {
         Ok(match options.hsync {
             true => service,
             false => service.with_caveat(
-                "hsync is false, the default of HBase: changes reach the disks after they are acknowledged, and are lost if the power of \
-                 all DataNodes fails before",
+                "hsync is false, the default of HBase: a change can be acknowledged before it is on disk; it is lost if all \
+                 DataNodes lose power in between",
             ),
         })
     }

@@ -17,39 +17,12 @@ hbase() {
     -Dzookeeper.admin.enableServer=false -cp "$configuration:$home:$hdfs:$jars" "$@"
 }
 
-# Starts the server $1 in the background, and sets the variable with its name to its process ID.
-start() {
+# Runs the server $1.
+server() {
   case $1 in
     zookeeper) hbase "$home" 64 org.apache.zookeeper.server.ZooKeeperServerMain 2181 "$home/data" 1000 0 ;;
     master) hbase "$home" 256 org.apache.hadoop.hbase.master.HMaster start ;;
     region) hbase "$home" 256 org.apache.hadoop.hbase.regionserver.HRegionServer start ;;
     rest) hbase "$home/rest" 128 org.apache.hadoop.hbase.rest.RESTServer start ;;
-  esac &
-  eval "$1=$!"
+  esac
 }
-
-# Ends the servers one after another. A region server still needs HDFS while it ends.
-end() {
-  for server in $servers; do
-    eval "kill \$$server; wait \$$server"
-  done
-  kill "$files"
-  wait "$files"
-  exit 0
-}
-trap end TERM
-
-"$@" &
-files=$!
-for server in $servers; do start "$server"; done
-# A region server ends itself if it was cut off, and so may a master. Start them again, as `hbase-daemon.sh autorestart` does.
-while kill -0 "$files" 2>/dev/null; do
-  sleep 1
-  for server in $servers; do
-    eval "kill -0 \$$server 2>/dev/null" && continue
-    echo "=== schism starts the ended server again: $server"
-    start "$server"
-  done
-done
-echo "the server of HDFS has ended"
-exit 1

@@ -34,9 +34,6 @@ log4j.appender.out.layout.ConversionPattern=%d{ISO8601} %p %c{1}: %m%n
 log4j.logger.org.apache.zookeeper=WARN
 ";
 
-/// Runs the servers of a node, and starts those again that end.
-const RUN: &str = include_str!("run.sh");
-
 /// HBase on HDFS.
 pub struct Hbase {
     nodes: Vec<Node>,
@@ -63,22 +60,10 @@ impl Hbase {
         self.nodes.first().is_none_or(|first| first == node)
     }
 
-    /// Kills all servers, and removes the files that they wrote.
-    fn clear(&self, cluster: &Cluster) -> Result<(), Error> {
-        cluster.on_all(&self.nodes, |node, remote| {
-            remote.run(&self.kill(node))?;
-            remote.run(&self.hdfs.daemon(node).remove())?;
-            remote.run(&self.daemon(node).remove())
-        })
-    }
-
     /// Creates the directories of HDFS and HBase on a node.
     fn prepare(&self, node: &Node, remote: &dyn Remote) -> Result<(), Error> {
-        let data = self.hdfs.directories(node).concat();
-        let texts = configuration::texts(node, &self.nodes, &self.options, &data, HOME);
-        let args = [self.hdfs.daemon(node).directory, hdfs::LOGGING.to_owned()];
-        let hdfs = Command::script(hdfs::PREPARE, args).stdin(texts.hdfs);
-        remote.run(&hdfs.root().idempotent())?;
+        remote.run(&self.hdfs.prepare(node, configuration::WAITING))?;
+        let texts = configuration::texts(node, &self.nodes, &self.options, HOME);
         let args = [HOME, LOGGING, &texts.servers, &texts.rest].map(str::to_owned);
         let hbase = Command::script(PREPARE, args);
         remote.run(&hbase.root().idempotent()).map(drop)
@@ -116,17 +101,8 @@ impl System for Hbase {
         "hbase"
     }
 
-    fn version(&self, cluster: &Cluster) -> Result<String, Error> {
-        self.java.version(cluster, &self.nodes[0])
-    }
-
-    fn install(&self, cluster: &Cluster) -> Result<(), Error> {
-        self.hdfs.install(cluster)?;
-        self.java.install(cluster)
-    }
-
     fn start(&self, cluster: &Cluster) -> Result<(), Error> {
-        self.clear(cluster)?;
+        self.stop(cluster)?;
         cluster.on_all(&self.nodes, |node, remote| {
             self.prepare(node, remote)?;
             remote.run(&Processes::start(self, node))
@@ -136,11 +112,7 @@ impl System for Hbase {
         let create = || kit::block_on(first.create_tables()).map_err(|e| e.to_string());
         self.await_that(cluster, STARTED, create)?;
         self.await_healthy(cluster, STARTED)?;
-        // Some files are written only at the first start, and are not synced.
-        cluster.on_all(&self.nodes, |node, remote| {
-            let sync = Command::script(hdfs::SYNC, self.hdfs.directories(node));
-            remote.run(&sync.root().idempotent())
-        })
+        self.hdfs.sync(cluster)
     }
 
     /// Returns the time that a recovery may take. Killed servers start again, and others take over the regions of dead ones.
@@ -152,30 +124,11 @@ impl System for Hbase {
         self.await_that(cluster, within, || self.healthy())
     }
 
-    fn stop(&self, cluster: &Cluster) -> Result<(), Error> {
-        self.clear(cluster)
-    }
-
     fn client_port(&self, _: &Node) -> u16 {
         REST
     }
 
-    fn processes(&self) -> Option<&dyn Processes> {
-        Some(self)
-    }
-
-    /// Returns the capability of HDFS, because the master is on the node of the NameNode.
-    fn primaries(&self) -> Option<&dyn Primaries> {
-        Some(&self.hdfs)
-    }
-
-    fn data_files(&self) -> Option<&dyn DataFiles> {
-        Some(self)
-    }
-
-    fn log_files(&self, _: &Node) -> Vec<String> {
-        vec![LOG.to_owned()]
-    }
+    hdfs::above_hdfs!();
 }
 
 impl Daemons for Hbase {
@@ -187,7 +140,10 @@ impl Daemons for Hbase {
             false => "rest region",
         };
         let files = self.hdfs.daemon(node);
-        let run = self.java.script(RUN, &[HOME, &files.directory, servers]);
+        let script = [include_str!("run.sh"), hdfs::SUPERVISE].concat();
+        let run = self
+            .java
+            .script(&script, &[HOME, &files.directory, servers]);
         Daemon {
             argv: [run.argv, files.argv].concat(),
             directory: HOME.to_owned(),

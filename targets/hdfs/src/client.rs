@@ -14,7 +14,7 @@ use kit::{CallError, Certainty, Key, Session, Via};
 
 use crate::{
     errors::{before_change, of_change},
-    web::{Web, WebError},
+    web::{Content, Web, WebError},
 };
 
 /// The folder with everything that clients write.
@@ -22,7 +22,7 @@ const SPACE: &str = "/schism";
 
 /// The settings with which clients are opened.
 #[derive(Debug, Clone)]
-pub(crate) struct Clients {
+pub struct Clients {
     pub(crate) web: Web,
     /// How many new files the clients have written so far. This count is the temporary name of the next file.
     files: Arc<AtomicU64>,
@@ -52,7 +52,7 @@ impl Clients {
     }
 
     /// Opens a client, and checks that the NameNode answers.
-    pub(crate) async fn open(self) -> Result<Via<HdfsClient>, String> {
+    pub async fn open(self) -> Result<Via<HdfsClient>, String> {
         let mut client = HdfsClient {
             web: self.web,
             files: self.files,
@@ -85,6 +85,21 @@ impl HdfsClient {
         Ok(())
     }
 
+    /// Returns the names in a folder. There are none if the folder does not exist.
+    pub async fn names(&self, folder: &str) -> Result<Vec<String>, CallError> {
+        self.web.names(folder).await.map_err(|e| before_change(&e))
+    }
+
+    /// Returns the text of a file; `None` if the file does not exist, or if its content is lost.
+    pub async fn text(&self, path: &str) -> Result<Option<String>, CallError> {
+        Ok(
+            match self.web.read(path).await.map_err(|e| before_change(&e))? {
+                Content::Text(text) => Some(text),
+                Content::Absent | Content::Lost => None,
+            },
+        )
+    }
+
     /// Writes a new file under a temporary name, and returns its path.
     pub(crate) async fn write_new(&self, text: String) -> Result<String, WebError> {
         let number = self.files.fetch_add(1, Ordering::Relaxed);
@@ -94,7 +109,7 @@ impl HdfsClient {
     }
 
     /// Writes a file with this text to a folder in one step. If there is a file with the same name, it is replaced.
-    pub(crate) async fn put(
+    pub async fn put(
         &mut self,
         folder: &str,
         name: impl Display,

@@ -56,7 +56,14 @@ const SHARED: &[(&str, &str)] = &[
 ];
 
 /// Returns the configuration of the server on a node, with its data in `data`. The first of all nodes has the NameNode.
-pub fn text(node: &Node, all: &[Node], options: &Options, data: &str) -> String {
+/// The settings in `more` come last, and so replace earlier ones.
+pub(crate) fn text(
+    node: &Node,
+    all: &[Node],
+    options: &Options,
+    data: &str,
+    more: &[(&str, &str)],
+) -> String {
     let namenode = all.first().map_or("", |first| &first.address);
     let own = [
         ("fs.defaultFS", format!("hdfs://{namenode}:{RPC}")),
@@ -70,11 +77,14 @@ pub fn text(node: &Node, all: &[Node], options: &Options, data: &str) -> String 
         ),
         ("dfs.datanode.synconclose", options.synconclose.to_string()),
     ];
-    let shared = SHARED
+    let own = own.each_ref().map(|(name, value)| (*name, value.as_str()));
+    xml(&[&own, SHARED, more].concat())
+}
+
+/// Returns a configuration file of Hadoop with these settings.
+pub fn xml(settings: &[(&str, &str)]) -> String {
+    let all: String = settings
         .iter()
-        .map(|(name, value)| (*name, (*value).to_owned()));
-    let all = own.into_iter().chain(shared);
-    let all: String = all
         .map(|(name, value)| {
             format!("<property><name>{name}</name><value>{value}</value></property>\n")
         })
@@ -90,7 +100,14 @@ mod tests {
     fn datanodes_know_the_namenode_and_send_clients_to_their_own_address() {
         let node = |n| Node::new(format!("n{n}"), format!("10.77.0.{n}"));
         let all: Vec<Node> = (1..=3).map(node).collect();
-        let text = text(&all[2], &all, &Options::default(), "/data");
+        let text = text(
+            &all[2],
+            &all,
+            &Options::default(),
+            "/data",
+            &[("dfs.ls.limit", "7")],
+        );
+        assert!(text.ends_with("<value>7</value></property>\n</configuration>\n"));
         for (name, value) in [
             ("fs.defaultFS", "hdfs://10.77.0.1:8020"),
             ("dfs.datanode.hostname", "10.77.0.3"),

@@ -5,6 +5,7 @@
 //! - [`HdfsClient`] makes the calls. The calls of each workload are in a file with the name of the workload.
 //! - [`errors`] says for each error whether the failed call may have taken effect.
 
+mod above;
 mod client;
 mod configuration;
 pub mod errors;
@@ -20,8 +21,9 @@ mod system;
 mod unique_ids;
 mod web;
 
-pub use client::HdfsClient;
-pub use configuration::text as configuration;
+pub use above::SUPERVISE;
+pub use client::{Clients, HdfsClient};
+pub use configuration::xml;
 pub use options::Options;
 pub use product::Product;
-pub use system::{Hdfs, LOGGING, PREPARE, SYNC};
+pub use system::{Hdfs, LOGGING};

@@ -6,7 +6,7 @@ use control::Node;
 use kit::Service;
 use workloads::{Logs, Registers, Sets, UniqueIds};
 
-use crate::{Hdfs, Options, client::Clients, registers::Plain};
+use crate::{Hdfs, Options, registers::Plain};
 
 /// The time within which a client must connect. A NameNode that has just started is slow.
 const CONNECTS: Duration = Duration::from_secs(3);
@@ -24,11 +24,11 @@ impl kit::Product for Product {
     const OPTIONS: &'static [(&'static str, &'static str)] = &[
         (
             "synconclose",
-            "whether blocks are on the disk when a file is closed (dfs.datanode.synconclose); HDFS says no",
+            "whether blocks are on the disk when a file is closed (dfs.datanode.synconclose); off by default in HDFS",
         ),
         (
             "replicas",
-            "how many DataNodes store each file; 0 for each of them, up to three",
+            "how many DataNodes store each file; 0 means all DataNodes, but at most three",
         ),
         (
             "binaries",
@@ -44,7 +44,7 @@ impl kit::Product for Product {
             );
         }
         let hdfs = Hdfs::new(nodes, &options)?;
-        let clients = Clients::new(hdfs.web.clone());
+        let clients = hdfs.clients();
         let open = move |_| clients.clone().open();
         let plain = {
             let open = open.clone();
@@ -65,8 +65,8 @@ impl kit::Product for Product {
         Ok(match options.synconclose {
             true => service,
             false => service.with_caveat(
-                "synconclose is false, the default of HDFS: blocks reach the disk after their files are closed, and are lost if the power \
-                 of all DataNodes fails before",
+                "synconclose is false, the default of HDFS: a file can be closed before its blocks are on disk; they are lost if \
+                 all DataNodes lose power in between",
             ),
         })
     }

@@ -7,8 +7,6 @@ use kit::{CallError, Key, Set};
 use crate::{
     HdfsClient,
     client::{foreign, path},
-    errors::before_change,
-    web::Content,
 };
 
 /// The number of files that a client reads at the same time.
@@ -25,8 +23,7 @@ impl Set for HdfsClient {
 
     async fn elements(&mut self, set: &Key) -> Result<Vec<i64>, CallError> {
         let folder = folder(set);
-        let names = self.web.names(&folder).await;
-        let names = names.map_err(|e| before_change(&e))?;
+        let names = self.names(&folder).await?;
         let files = names.iter().map(|name| self.element(&folder, name));
         let files: Vec<_> = files.collect();
         let mut files = stream::iter(files).buffer_unordered(AT_ONCE);
@@ -42,14 +39,13 @@ impl HdfsClient {
     /// Returns the element in a file, unless its content is lost.
     async fn element(&self, folder: &str, name: &str) -> Result<Option<i64>, CallError> {
         let path = format!("{folder}/{name}");
-        let content = self.web.read(&path).await;
-        match content.map_err(|e| before_change(&e))? {
-            Content::Text(text) if text == name => match text.parse() {
+        match self.text(&path).await? {
+            Some(text) if text == name => match text.parse() {
                 Ok(element) => Ok(Some(element)),
                 Err(_) => Err(foreign(&path, &text)),
             },
-            Content::Text(text) => Err(foreign(&path, &text)),
-            Content::Absent | Content::Lost => Ok(None),
+            Some(text) => Err(foreign(&path, &text)),
+            None => Ok(None),
         }
     }
 }

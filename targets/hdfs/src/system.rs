@@ -8,7 +8,7 @@ use control::{
 };
 use kit::JavaServer;
 
-use crate::{Options, configuration, health, jars::JARS, web::Web};
+use crate::{Clients, Options, configuration, health, jars::JARS, web::Web};
 
 /// The port at which the NameNode serves clients of WebHDFS.
 const NAMENODE: u16 = 9870;
@@ -25,7 +25,7 @@ const TOLD: Duration = Duration::from_secs(3);
 
 /// Creates the directory of a node. The script reads the configuration from its standard input. It also creates the folders for
 /// the servers' web pages. The jars do not contain these folders, and the servers do not start without them.
-pub const PREPARE: &str = r#"
+const PREPARE: &str = r#"
 mkdir -p "$1/data" "$1/webapps/hdfs" "$1/webapps/datanode" && cat >"$1/hdfs-site.xml" && cp "$1/hdfs-site.xml" "$1/core-site.xml" &&
   printf %s "$2" >"$1/log4j.properties""#;
 
@@ -57,16 +57,12 @@ esac
 hadoop "$server"
 "#;
 
-/// Syncs all files in a directory to the disk. HDFS writes some files only at its first start, and does not sync them. In normal
-/// use, these files would be on the disk long before a power failure.
-pub const SYNC: &str = r#"find "$1" -type f -exec sync {} +"#;
-
 /// A NameNode on the first node, and DataNodes on the others.
 pub struct Hdfs {
     nodes: Vec<Node>,
     options: Options,
     java: JavaServer,
-    pub(crate) web: Web,
+    web: Web,
 }
 
 impl Hdfs {
@@ -81,6 +77,37 @@ impl Hdfs {
             options: options.clone(),
             nodes,
         })
+    }
+
+    /// Returns the command that creates the directory of a node. The settings in `more` replace the usual ones.
+    pub fn prepare(&self, node: &Node, more: &[(&str, &str)]) -> Command {
+        let text = configuration::text(node, &self.nodes, &self.options, &Self::data(), more);
+        Command::script(PREPARE, [HOME, LOGGING])
+            .root()
+            .idempotent()
+            .stdin(text)
+    }
+
+    /// Returns a check that writes and reads some new files. Once it succeeds, the DataNodes answer quickly enough for clients.
+    pub fn trials(&self) -> impl FnMut() -> Result<(), String> {
+        let mut tries = 0;
+        move || {
+            tries += 1;
+            kit::block_on(health::try_out(&self.web, tries))
+        }
+    }
+
+    /// Syncs all files of a new cluster to the disks. HDFS writes some files only at its first start, and does not sync them. In
+    /// normal use, these files would be on the disk long before a power failure.
+    pub fn sync(&self, cluster: &Cluster) -> Result<(), Error> {
+        let sync = Command::script(r#"find "$1" -type f -exec sync {} +"#, [Self::data()]);
+        let sync = sync.root().idempotent();
+        cluster.on_all(&self.nodes, |_, remote| remote.run(&sync))
+    }
+
+    /// Returns the settings with which clients are opened. A run calls this once, and clones the result.
+    pub fn clients(&self) -> Clients {
+        Clients::new(self.web.clone())
     }
 
     fn data() -> String {
@@ -130,22 +157,13 @@ impl System for Hdfs {
 
     fn start(&self, cluster: &Cluster) -> Result<(), Error> {
         kit::clear(cluster, self, &self.nodes)?;
-        let data = Self::data();
         cluster.on_all(&self.nodes, |node, remote| {
-            let text = configuration::text(node, &self.nodes, &self.options, &data);
-            let prepare = Command::script(PREPARE, [HOME, LOGGING].map(str::to_owned)).root();
-            remote.run(&prepare.idempotent().stdin(text))?;
+            remote.run(&self.prepare(node, &[]))?;
             remote.run(&Processes::start(self, node))
         })?;
         self.await_healthy(cluster, STARTED)?;
-        let mut tries = 0;
-        let served = || {
-            tries += 1;
-            kit::block_on(health::try_out(&self.web, tries))
-        };
-        self.await_that(cluster, STARTED, served)?;
-        let sync = Command::script(SYNC, [data]).root().idempotent();
-        cluster.on_all(&self.nodes, |_, remote| remote.run(&sync))
+        self.await_that(cluster, STARTED, self.trials())?;
+        self.sync(cluster)
     }
 
     /// Returns the time that a recovery may take. A killed server starts again, and then the DataNodes report their blocks.

@@ -62,7 +62,7 @@ impl TryFrom<Said> for Acks {
             "all" | "-1" => Ok(Self::All),
             "1" => Ok(Self::Leader),
             "0" => Ok(Self::Nobody),
-            _ => Err(format!("{word:?} is none of all, 1 and 0")),
+            _ => Err(format!("{word:?} must be all, 1 or 0")),
         }
     }
 }

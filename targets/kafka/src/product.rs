@@ -22,8 +22,9 @@ pub struct Product;
 impl kit::Product for Product {
     type Options = Options;
     const NAME: &'static str = "kafka";
-    const ABOUT: &'static str =
-        "Apache Kafka, alone or as a cluster, over SSH; or servers of yours: --at HOST:PORT";
+    const ABOUT: &'static str = "Apache Kafka, alone or as a cluster, over SSH; or servers that are already running: --at HOST:PORT";
+
+    const DEFAULTS: &'static [(&'static str, &'static str)] = &[("workload", "log")];
 
     const OPTIONS: &'static [(&'static str, &'static str)] = &[
         (
@@ -32,7 +33,7 @@ impl kit::Product for Product {
         ),
         (
             "min_insync_replicas",
-            "how many replicas must have a message with acks=all: 1 to 3; 2 if it is not said",
+            "how many replicas must have a message with acks=all: 1 to 3",
         ),
         (
             "isolation_level",
@@ -44,7 +45,7 @@ impl kit::Product for Product {
         ),
         (
             "transaction_version",
-            "the protocol of transactions: 0, 1 or 2; the newest if it is not said",
+            "the protocol of transactions: 0, 1 or 2; the newest by default",
         ),
         (
             "binaries",
@@ -52,7 +53,7 @@ impl kit::Product for Product {
         ),
         (
             "mechanism",
-            "how clients log in to servers of yours: plain, scram-sha256, scram-sha512",
+            "how clients log in to your own servers: plain, scram-sha256, scram-sha512",
         ),
     ];
 
@@ -61,7 +62,7 @@ impl kit::Product for Product {
     fn service(options: Options, nodes: Vec<Node>) -> Result<Service, String> {
         options.check()?;
         if options.mechanism != Mechanism::default() {
-            return Err("mechanism: nobody logs in to servers that this run starts".to_owned());
+            return Err("mechanism: servers that schism starts need no login".to_owned());
         }
         let clients = |access| Clients {
             access,

@@ -177,7 +177,7 @@ async fn take(consumer: &ShareConsumer) -> Result<Option<i64>, CallError> {
         None => Err(CallError {
             certainty: Certainty::MayHaveHappened,
             class: "no-acknowledgement",
-            text: "nobody said what became of it".to_owned(),
+            text: "the broker did not report the result".to_owned(),
         }),
     }
 }

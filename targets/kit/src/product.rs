@@ -19,6 +19,10 @@ pub trait Product: Send + Sync + 'static {
     /// The name and description of each option, for the manual.
     const OPTIONS: &'static [(&'static str, &'static str)];
 
+    /// The defaults of a run that differ for this system, by their keys in a configuration: `("workload", "queue")`,
+    /// `("run.time", "2m")`.
+    const DEFAULTS: &'static [(&'static str, &'static str)] = &[];
+
     /// Returns the system on these nodes, with the workloads that it serves. Does nothing on the nodes yet. An error describes
     /// what is wrong with the options. Schism also calls this function without any nodes, to find out which workloads the system
     /// serves.
@@ -30,7 +34,7 @@ pub trait Product: Send + Sync + 'static {
     /// Returns the system on servers that other people run. The system's `start` does nothing to the servers, and its `stop`
     /// only removes the data of the run. An error describes what is wrong with the options.
     fn attached(_options: Self::Options, _servers: Servers) -> Result<Service, String> {
-        Err(format!("{} is not asked where others run it", Self::NAME))
+        Err(format!("{} does not support --at", Self::NAME))
     }
 
     /// Returns a word if these options change what the system promises. Runs with such options have the word in their name, such

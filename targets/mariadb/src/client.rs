@@ -156,7 +156,7 @@ pub(crate) fn id(key: &Key) -> Result<i64, CallError> {
         Key::Int(id) => Ok(*id),
         Key::Text(_) => Err(CallError::unsent(
             "bad-key",
-            format!("the key {key} is no number"),
+            format!("the key {key} is not a number"),
         )),
     }
 }

@@ -29,11 +29,11 @@ impl kit::Product for Product {
     const OPTIONS: &'static [(&'static str, &'static str)] = &[
         (
             "isolation",
-            "of every transaction: read-uncommitted, read-committed, repeatable-read, serializable",
+            "the isolation level of all transactions: read-uncommitted, read-committed, repeatable-read, serializable",
         ),
         (
             "writes",
-            "how a row is changed that may be missing: upsert, read-then-update",
+            "how to write a row that may not exist: upsert, read-then-update",
         ),
         (
             "snapshot_isolation",

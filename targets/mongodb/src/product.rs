@@ -19,7 +19,7 @@ impl kit::Product for Product {
     type Options = Options;
     const NAME: &'static str = "mongodb";
     const ABOUT: &'static str =
-        "MongoDB, a replica set over SSH; or servers that are there already: --at HOST:PORT";
+        "MongoDB, a replica set over SSH; or servers that are already running: --at HOST:PORT";
 
     const OPTIONS: &'static [(&'static str, &'static str)] = &[
         (
@@ -32,7 +32,7 @@ impl kit::Product for Product {
         ),
         (
             "read_preference",
-            "whom reads ask: primary, or the client's own node: nearest",
+            "the node that answers reads: primary, or nearest (the client's own node)",
         ),
         ("binaries", "the directory on the nodes that has mongod"),
     ];

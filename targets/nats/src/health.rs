@@ -28,7 +28,7 @@ pub(crate) async fn look(link: &Link, replicas: usize) -> Result<(), String> {
         }
         let others = cluster["replicas"].as_array().map_or(&[][..], |all| all);
         if cluster["leader"].as_str().is_none_or(str::is_empty) {
-            return Err(format!("nobody leads the stream {stream}"));
+            return Err(format!("the stream {stream} has no leader"));
         }
         let behind = others.iter().find(|other| other["current"] != true);
         if let Some(name) = behind.map(|other| &other["name"]) {

@@ -15,13 +15,12 @@ pub struct Product;
 impl kit::Product for Product {
     type Options = Options;
     const NAME: &'static str = "nats";
-    const ABOUT: &'static str =
-        "NATS with JetStream, alone or as a cluster, over SSH; or servers of yours: --at HOST:PORT";
+    const ABOUT: &'static str = "NATS with JetStream, alone or as a cluster, over SSH; or servers that are already running: --at HOST:PORT";
 
     const OPTIONS: &'static [(&'static str, &'static str)] = &[
         (
             "sync_interval",
-            "when a message reaches the disk: always (before it is acknowledged), or a duration; always, if the server can",
+            "when a message reaches the disk: always (before it is acknowledged), or a duration; the default is always, if the server supports it",
         ),
         (
             "replicas",

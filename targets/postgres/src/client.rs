@@ -233,7 +233,7 @@ pub(crate) fn id(key: &Key) -> Result<i64, PostgresError> {
         Key::Int(id) => Ok(*id),
         Key::Text(_) => Err(PostgresError::unsent(
             "bad-key",
-            format!("the key {key} is no number"),
+            format!("the key {key} is not a number"),
         )),
     }
 }

@@ -34,16 +34,16 @@ impl kit::Product for Product {
     const OPTIONS: &'static [(&'static str, &'static str)] = &[
         (
             "isolation",
-            "of every transaction: read-committed, repeatable-read, serializable",
+            "the isolation level of all transactions: read-committed, repeatable-read, serializable",
         ),
         (
             "writes",
-            "how a row is changed that may be missing: upsert, update-or-insert, read-then-update",
+            "how to write a row that may not exist: upsert, update-or-insert, read-then-update",
         ),
         ("find_by", "how rows are found: primary-key, secondary-key"),
         (
             "savepoints",
-            "an insert that came too late is undone alone; false where there are none",
+            "whether a savepoint undoes an insert that conflicts; set it to false for servers without savepoints",
         ),
         (
             "standby_reads",
@@ -65,7 +65,10 @@ impl kit::Product for Product {
             "upgrade",
             "a directory with the programs that nodes are upgraded to, and back: --faults maintenance",
         ),
-        ("database", "on a server that others run"),
+        (
+            "database",
+            "the name of the database on a server that is already running",
+        ),
     ];
 
     const ATTACHES: bool = true;

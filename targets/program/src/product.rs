@@ -56,6 +56,15 @@ impl kit::Product for Product {
     const NAME: &'static str = "program";
     const ABOUT: &'static str =
         "your own node: a program that speaks Maelstrom's protocol; needs nothing";
+    /// Short runs, because people who are learning want a quick answer. The only faults are partitions, because a program that
+    /// keeps nothing on disk does not survive a kill.
+    const DEFAULTS: &'static [(&'static str, &'static str)] = &[
+        ("faults", "partition"),
+        ("run.time", "10s"),
+        ("run.rate", "100/s"),
+        ("run.concurrency", "2n"),
+    ];
+
     const OPTIONS: &'static [(&'static str, &'static str)] = &[
         ("program", "the program of every node, with its arguments"),
         (

@@ -24,17 +24,18 @@ pub struct Product;
 impl kit::Product for Product {
     type Options = Options;
     const NAME: &'static str = "rabbitmq";
-    const ABOUT: &'static str =
-        "RabbitMQ, alone or as a cluster, over SSH; or a server that runs already: --at HOST:PORT";
+    const ABOUT: &'static str = "RabbitMQ, alone or as a cluster, over SSH; or a server that is already running: --at HOST:PORT";
+
+    const DEFAULTS: &'static [(&'static str, &'static str)] = &[("workload", "queue")];
 
     const OPTIONS: &'static [(&'static str, &'static str)] = &[
         (
             "queues",
-            "who has the messages of a queue: quorum, mirrored, classic",
+            "the type of the queues: quorum, mirrored, classic",
         ),
         (
             "partition_handling",
-            "what nodes do that are cut off from others: pause-minority, ignore, autoheal",
+            "what a node does when it is cut off: pause-minority, ignore, autoheal",
         ),
     ];
 

@@ -28,7 +28,7 @@ impl kit::Product for Product {
     const OPTIONS: &'static [(&'static str, &'static str)] = &[
         (
             "topology",
-            "how several servers work together: sentinel, cluster (Redis Cluster), redlock (they do not; a lock is on most of them)",
+            "how several servers work together: sentinel, cluster (Redis Cluster), redlock (independent servers; a lock needs a majority)",
         ),
         (
             "flush",
@@ -40,7 +40,7 @@ impl kit::Product for Product {
         ),
         (
             "min_replicas",
-            "with fewer replicas a primary refuses changes",
+            "the number of replicas that a primary needs to accept writes",
         ),
         (
             "streams",

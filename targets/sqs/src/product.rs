@@ -26,7 +26,9 @@ pub struct Product;
 impl kit::Product for Product {
     type Options = Options;
     const NAME: &'static str = "sqs";
-    const ABOUT: &'static str = "ElasticMQ, which has the interface of Amazon SQS, over SSH; or a server that runs already, such as SQS: --at URL";
+    const ABOUT: &'static str = "ElasticMQ, which has the interface of Amazon SQS, over SSH; or a server that is already running, such as SQS: --at URL";
+
+    const DEFAULTS: &'static [(&'static str, &'static str)] = &[("workload", "queue")];
 
     const OPTIONS: &'static [(&'static str, &'static str)] = &[
         (

@@ -45,7 +45,7 @@ impl Default for BankSettings {
 impl Settings for BankSettings {
     const KEYS: &'static [(&'static str, &'static str)] = &[
         ("accounts", "accounts that money is moved between"),
-        ("balance", "what each holds at first"),
+        ("balance", "the initial balance of each account"),
         ("transfer", "the most that is moved at once"),
     ];
 
@@ -68,9 +68,9 @@ impl Workload for Banks {
     type Settings = BankSettings;
 
     const NAME: &'static str = "bank";
-    const ABOUT: &'static str = "transfers between accounts leave their total alone";
-    const ASKS: &'static str = "If money only moves, is there always as much of it as before?";
-    const HARM: &'static str = "Money vanishes or appears, in the accounts or in the report of them.";
+    const ABOUT: &'static str = "transfers between accounts do not change the total";
+    const ASKS: &'static str = "If money only moves between accounts, does the total stay the same?";
+    const HARM: &'static str = "Money vanishes or appears, in the accounts or in a report.";
     const FUNCTIONS: &'static [&'static str] = &["transfer", "read"];
     const SMALLER: &'static [&'static str] = &["accounts"];
 

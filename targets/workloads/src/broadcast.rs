@@ -21,7 +21,7 @@ impl Workload for Broadcasts {
 
     const NAME: &'static str = "broadcast";
     const ABOUT: &'static str = "every node gets every message";
-    const ASKS: &'static str = "Does everybody learn of it in the end, whichever node was told?";
+    const ASKS: &'static str = "Does every node get every message in the end?";
     const HARM: &'static str = "Some users never see a message that others have.";
     const FUNCTIONS: &'static [&'static str] = &["add", "read"];
 

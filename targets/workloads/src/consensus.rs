@@ -17,8 +17,8 @@ impl Workload for Decisions {
     type Settings = ();
 
     const NAME: &'static str = "consensus";
-    const ABOUT: &'static str = "each decision is one value, that somebody proposed";
-    const ASKS: &'static str = "Once a decision was told to somebody, does everybody hear the same one?";
+    const ABOUT: &'static str = "each decision is a single value that a client proposed";
+    const ASKS: &'static str = "Do all clients learn the same decision?";
     const HARM: &'static str = "Parts of the system act on different decisions.";
     const FUNCTIONS: &'static [&'static str] = &["propose", "learn"];
 

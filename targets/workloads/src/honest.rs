@@ -8,14 +8,15 @@ use generator::{GeneratorExt as _, Seed, simulate};
 use history::{
     Event, History, Index, Key, Nanos, Nodes, Outcome, Reason,
     ops::{
-        BankCall, BankReturn, CounterOp, CounterReturn, ElectionReturn, GuardedReturn, LockOp,
-        LockReturn, MonotonicOp, MonotonicReturn, ProtectedCall, ProtectedReturn, QueueOp,
-        QueueReturn, SetOp, SetReturn, SnapshotCall, SnapshotReturn, Stamped, UniqueIdsReturn,
+        BankCall, BankReturn, CounterOp, CounterReturn, ElectionReturn, GuardedReturn, JobOp,
+        JobReturn, JobState, LockOp, LockReturn, MonotonicOp, MonotonicReturn, ProtectedCall,
+        ProtectedReturn, QueueOp, QueueReturn, SetOp, SetReturn, SnapshotCall, SnapshotReturn,
+        Stamped, UniqueIdsReturn,
     },
 };
 
 use crate::{
-    Banks, CallOf, Conditions, Counters, Elections, Lacks, Locks, Queues, Sets, Snapshots,
+    Banks, CallOf, Conditions, Counters, Elections, Jobs, Lacks, Locks, Queues, Sets, Snapshots,
     Timestamps, UniqueIds, Workload, WriteSkew, reading::Assumed,
 };
 
@@ -222,5 +223,31 @@ fn rows() {
                 MonotonicReturn::Inserted(row)
             }
         })
+    });
+}
+
+/// Each job needs 23 reads, so that the last one still runs when the final calls begin. Every third submission is refused.
+#[test]
+fn jobs() {
+    let mut jobs = BTreeMap::new();
+    let mut submissions = 0;
+    judged::<Jobs>(|call| match (call.op, jobs.get_mut(&call.key)) {
+        (JobOp::Submit(records), _) => {
+            submissions += 1;
+            if submissions % 3 == 0 {
+                return no("busy");
+            }
+            jobs.insert(call.key.clone(), (23, i64::from(records)));
+            Outcome::Ok(JobReturn::Accepted)
+        }
+        (_, None) => Outcome::Ok(JobReturn::Output(JobState::Absent, Vec::new())),
+        (_, Some((0, records))) => Outcome::Ok(JobReturn::Output(
+            JobState::Succeeded,
+            (1..=*records).collect(),
+        )),
+        (_, Some((reads, _))) => {
+            *reads -= 1;
+            Outcome::Ok(JobReturn::Output(JobState::Running, Vec::new()))
+        }
     });
 }

@@ -68,6 +68,7 @@ workloads! {
     dirty_read::Documents,
     echo::Echoes,
     broadcast::Broadcasts,
+    job::Jobs,
 }
 
 pub use register::{RegisterWorkload, Values};

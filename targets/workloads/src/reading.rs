@@ -274,7 +274,7 @@ pub fn registers(
             if let Some(imported) = names::without_deletes(text.path) {
                 text.first.set(Some(names::DELETED));
                 let told = format!(
-                    "a delete is taken for a write of {}, which stands for nothing",
+                    "a delete counts as a write of {}, which means no value",
                     names::DELETED
                 );
                 return Ok((imported, vec![told]));

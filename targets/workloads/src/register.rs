@@ -309,6 +309,7 @@ impl RegisterWorkload {
     }
 
     /// Returns all keys, to check whether each was read at the end.
+    #[deprecated(note = "`checkers::Coverage` finds the keys in the history")]
     pub fn key_names(&self) -> Vec<Key> {
         (0..i64::from(self.keys)).map(Key::Int).collect()
     }

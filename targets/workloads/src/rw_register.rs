@@ -24,7 +24,7 @@ impl Workload for RwRegister {
     const ALSO: &'static [&'static str] = &["wr", "txn-rw-register"];
     const ABOUT: &'static str = "transactions that write and read registers: isolation";
     const ASKS: &'static str = "Do transactions behave as if they came one after the other?";
-    const HARM: &'static str = "A decision rests on values that never were there together.";
+    const HARM: &'static str = "A decision relies on values that never existed at the same time.";
     const FUNCTIONS: &'static [&'static str] = &["txn"];
     const SMALLER: &'static [&'static str] = &["keys", "steps"];
 

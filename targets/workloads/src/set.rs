@@ -63,7 +63,7 @@ impl Workload for Sets {
     const NAME: &'static str = "set-full";
     const ALSO: &'static [&'static str] = &["set", "g-set"];
     const ABOUT: &'static str = "elements added to a set stay in it";
-    const ASKS: &'static str = "Is everything still there that I added and that was confirmed?";
+    const ASKS: &'static str = "Is every confirmed addition still there?";
     const HARM: &'static str = "Rows, tags or orders that were confirmed are gone.";
     const FUNCTIONS: &'static [&'static str] = &["add", "read"];
     const SMALLER: &'static [&'static str] = &["keys", "elements"];

@@ -20,7 +20,7 @@ impl Workload for UniqueIds {
     const NAME: &'static str = "unique-ids";
     const ABOUT: &'static str = "no id is given out twice";
     const ASKS: &'static str = "Does everybody who asks for a new id get one that nobody else has?";
-    const HARM: &'static str = "Two orders or users share an id, and the one overwrites the other.";
+    const HARM: &'static str = "Two orders or users share an id, and one overwrites the other.";
     const FUNCTIONS: &'static [&'static str] = &["generate"];
 
     fn expects() -> Vec<&'static str> {

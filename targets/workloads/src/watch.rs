@@ -25,7 +25,7 @@ impl Workload for Watches {
     const NAME: &'static str = "watch";
     const ABOUT: &'static str = "every watcher sees every change, once, and in order";
     const ASKS: &'static str = "If I watch a key, do I hear of every change, in the order in which they were made?";
-    const HARM: &'static str = "A cache or a controller acts on a state that is long gone, and never learns better.";
+    const HARM: &'static str = "A cache or a controller acts on an old state, and never catches up.";
     const FUNCTIONS: &'static [&'static str] = &["send", "poll", "assign", "crash"];
     const SMALLER: &'static [&'static str] = &["keys"];
 

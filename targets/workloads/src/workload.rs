@@ -3,7 +3,7 @@
 
 use std::{fmt, sync::Arc, time::Duration};
 
-use checkers::{Checker, linear::Judge, online::Watch};
+use checkers::{AtWork, Checker, linear::Judge, online::Watch};
 use generator::{Boxed, Seed};
 use history::{Codec, History, Operation, foreign::Imported};
 use serde::{Serialize, de::DeserializeOwned};
@@ -51,6 +51,8 @@ pub trait Workload: Send + Sync + 'static {
     const SMALLER: &'static [&'static str] = &[];
     /// Whether the final calls must read every key again. If not, it is enough that they read something.
     const READS_BACK: bool = true;
+    /// The periods of work, if the system works in the background. A run with faults passes only if one of them hit such a period.
+    const AT_WORK: Option<AtWork<Self::Op>> = None;
 
     /// Returns the properties that a system may promise. The first one is the default.
     fn expects() -> Vec<&'static str>;
@@ -97,6 +99,11 @@ pub trait Workload: Send + Sync + 'static {
         _assumed: &Assumed,
     ) -> (History<Self::Op>, Option<String>) {
         (part, None)
+    }
+
+    /// Returns how long the final calls may wait for work that the system has not finished. Their time limit grows by as much.
+    fn waits_at_the_end(_conditions: &Conditions) -> Duration {
+        Duration::ZERO
     }
 
     /// Returns the calls for a running system; `None` if the workload only judges histories.

@@ -41,7 +41,7 @@ mod stack;
 mod violation;
 
 #[cfg(test)]
-mod agreement;
+mod differential;
 #[cfg(test)]
 mod textbook;
 

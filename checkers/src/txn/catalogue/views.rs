@@ -63,7 +63,7 @@ pub(super) fn entry(view: View, row: Row) -> Entry {
         View::Prefix => row(
             "prefix-violation",
             "no common order of snapshots",
-            "what transactions saw is no prefix of any order of commits",
+            "what transactions saw is not a prefix of any order of commits",
             "T1: w x 1 · T2: w y 1 · T3: r x → 1, r y → nothing · T4: r x → nothing, r y → 1",
             &[PrefixConsistency],
             "sites that show commits in different orders, as causal consistency allows",

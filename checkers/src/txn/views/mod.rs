@@ -28,7 +28,7 @@ mod tell;
 mod ties;
 
 #[cfg(test)]
-mod agreement;
+mod differential;
 #[cfg(test)]
 mod textbook;
 

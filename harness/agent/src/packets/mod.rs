@@ -97,7 +97,7 @@ fn measure(args: &[&str]) -> Result<String, String> {
         .map_err(|_| format!("{address:?} is no IP address"))?;
     let number = |text: &str, most: u64| match text.parse::<u64>() {
         Ok(n) if n <= most => Ok(n),
-        _ => Err(format!("{text:?} is no number up to {most}")),
+        _ => Err(format!("{text:?} is not a number up to {most}")),
     };
     let requests = Requests {
         count: number(count, 10_000)? as u16,

@@ -57,7 +57,7 @@ pub(super) fn apply(request: &Request) -> Result<String, Failure> {
     if pieces.is_empty() {
         return Err(Failure(match request.damage {
             Damage::Stale { .. } => {
-                "nothing of it has changed meanwhile: an old copy would be no damage".into()
+                "the file has not changed since, so an old copy would do no damage".into()
             }
             _ => "nothing was damaged: the planned damage would not change any file".into(),
         }));

@@ -179,7 +179,9 @@ impl Ops {
         if self.ended.contains(place) {
             return wrong(
                 0,
-                format!("transaction {number} of session {session} goes on after another began"),
+                format!(
+                    "transaction {number} of session {session} continues after another one began"
+                ),
             );
         }
         self.session = session;

@@ -237,7 +237,7 @@ async fn absent(bench: &Bench, worker: &mut Worker) -> Seen {
         Outcome::Ok(RegisterReturn::Value(None)) => good("a key that nobody wrote reads as absent"),
         Outcome::Ok(_) => bad(
             format!("read({key}) of a key that nobody wrote: {}", words(&read)),
-            "say null for what is not there: a value that nobody wrote is a violation",
+            "return null for a missing key: a value that nobody wrote is a violation",
         ),
         _ => bad(
             format!("read({key}) of a key that nobody wrote: {}", words(&read)),
@@ -385,7 +385,7 @@ async fn finds_it_again(worker: &mut Worker, key: i64) -> Seen {
                     "its node was away and is back, and {RECONNECTS:?} later: {}",
                     words(&told)
                 ),
-                "open the connection anew when it is lost, or end: another program is started then",
+                "reconnect when the connection is lost, or exit, so that schism starts the program again",
             );
         }
         tokio::time::sleep(Duration::from_millis(50)).await;

@@ -66,7 +66,7 @@ async fn prepares(one: &mut Worker, other: &mut Worker) -> Seen {
         if let Err(why) = worker.prepare().await {
             return bad(
                 why,
-                "\"prepare\" makes what calls need, such as tables, and leaves alone what is there already",
+                "\"prepare\" creates what calls need, such as tables, and keeps what already exists",
             );
         }
     }
@@ -108,7 +108,7 @@ async fn does_what_it_says(
         if let Some(wrong) = wrong {
             return bad(
                 format!("{asked} was ok, and then {wrong}"),
-                "what is ok happened, once and as a whole, and whoever asks afterwards sees it",
+                "an ok call took effect exactly once and completely, and later calls see it",
             );
         }
         before = now;

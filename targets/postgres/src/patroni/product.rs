@@ -44,11 +44,11 @@ impl kit::Product for Product {
     const OPTIONS: &'static [(&'static str, &'static str)] = &[
         (
             "isolation",
-            "of every transaction: read-committed, repeatable-read, serializable",
+            "the isolation level of all transactions: read-committed, repeatable-read, serializable",
         ),
         (
             "writes",
-            "how a row is changed that may be missing: upsert, update-or-insert, read-then-update",
+            "how to write a row that may not exist: upsert, update-or-insert, read-then-update",
         ),
         (
             "replication",

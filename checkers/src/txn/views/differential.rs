@@ -12,7 +12,7 @@ use rand_pcg::Pcg64Mcg;
 
 use crate::txn::{
     Level,
-    agreement::{cases, judged, shown},
+    differential::{cases, judged, shown},
     executions::{Saw, random},
     levels::{
         Does, Small,

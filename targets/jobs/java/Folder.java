@@ -1,0 +1,89 @@
+// The folder of a job in HDFS, which clients, the launcher and the tasks share. src/client.rs describes its files.
+import java.io.FileNotFoundException;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.Serializable;
+import java.net.HttpURLConnection;
+import java.net.URI;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.List;
+import java.util.UUID;
+import java.util.concurrent.locks.LockSupport;
+import java.util.regex.Pattern;
+
+/** A folder that is reached over WebHDFS, because Storm has no client of HDFS among its jars. */
+public record Folder(String namenode, String path) implements Serializable {
+  private static final Pattern NAME = Pattern.compile("\"pathSuffix\":\"([^\"]*)\"");
+  /** The time that a task spends on each record. It gives faults a chance to hit the task. */
+  private static final Duration WORK = Duration.ofMillis(100);
+  /** Whether this process has worked on a record. No process works for two jobs. */
+  private static volatile boolean begun;
+
+  Folder child(String name) {
+    return new Folder(namenode, path + "/" + name);
+  }
+
+  String name() {
+    return path.substring(path.lastIndexOf('/') + 1);
+  }
+
+  /** Returns the address of a file in this folder, for Hadoop's own client. */
+  String uri(String name) {
+    return "hdfs://" + namenode + ":8020" + path + "/" + name;
+  }
+
+  /** Returns the names in this folder. There are none if it does not exist. */
+  List<String> names() throws IOException {
+    try {
+      return NAME.matcher(ask("GET", "LISTSTATUS")).results().map(name -> name.group(1)).toList();
+    } catch (FileNotFoundException absent) {
+      return List.of();
+    }
+  }
+
+  List<String> input() throws IOException {
+    return child("input").ask("GET", "OPEN").lines().toList();
+  }
+
+  /** Creates an empty folder as a mark. The NameNode does this in one step, and has it on disk when it answers. */
+  void mark(String name) throws IOException {
+    String answer = child(name).ask("PUT", "MKDIRS");
+    if (!answer.contains("true")) throw new IOException("HDFS did not create " + name + ": " + answer);
+  }
+
+  /** Spends the time for one record. The first record of a process marks the job as running. */
+  void work() throws IOException {
+    if (!begun) mark(Launcher.RUNNING);
+    begun = true;
+    LockSupport.parkNanos(WORK.toNanos());
+  }
+
+  /** Counts a record by a side effect, like an insert into a database. A task that runs again counts it again. */
+  void count(String record) throws IOException {
+    mark("output/" + record + "@" + UUID.randomUUID());
+  }
+
+  private String ask(String method, String op) throws IOException {
+    return http(method, "http://" + namenode + ":9870/webhdfs/v1" + path + "?op=" + op, null);
+  }
+
+  /** Sends a request, with a body of JSON unless `json` is null. */
+  static String http(String method, String url, String json) throws IOException {
+    HttpURLConnection request = (HttpURLConnection) URI.create(url).toURL().openConnection();
+    request.setRequestMethod(method);
+    request.setConnectTimeout(3_000);
+    request.setReadTimeout(20_000);
+    if (json != null) {
+      byte[] body = json.getBytes(StandardCharsets.UTF_8);
+      request.setDoOutput(true);
+      // With a known length, Java does not send the request again after an error.
+      request.setFixedLengthStreamingMode(body.length);
+      request.setRequestProperty("Content-Type", "application/json");
+      request.getOutputStream().write(body);
+    }
+    try (InputStream answer = request.getInputStream()) {
+      return new String(answer.readAllBytes(), StandardCharsets.UTF_8);
+    }
+  }
+}

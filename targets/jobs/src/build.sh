@@ -1,0 +1,10 @@
+# Compiles the Java files in the directory $2 into job.jar, and links all jars of the system into one folder. Debian's Java has
+# the compiler as a module, even where it has no command javac.
+cd "$2" && mkdir -p classes data jars tmp || exit 1
+[ -n "$jars" ] && (IFS=: && ln -sf $jars jars/) || exit 1
+tool() { java -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -m "$@"; }
+tool jdk.compiler/com.sun.tools.javac.Main -nowarn -proc:none -cp "$(printf %s: jars/*.jar)" -d classes ./*.java >&2 || {
+  echo "the job could not be compiled: it needs Java 17 or newer, with its compiler" >&2
+  exit 1
+}
+tool jdk.jartool/sun.tools.jar.Main cf job.jar -C classes .

@@ -1,0 +1,113 @@
+//! A client that submits jobs and reads their output, both through HDFS. The folder of a job has these entries:
+//!
+//! | entry | written by | meaning |
+//! |---|---|---|
+//! | `input` | the client | the records, one per line; the job is submitted once this file exists |
+//! | `submitting`, `id-…` | the launcher | the launcher is handing the job to the system, or has done so |
+//! | `running` | a task | the work on the records has begun |
+//! | `output/part-…` | the job | lines with a record and its count; they are valid once `output/_SUCCESS` exists |
+//! | `output/RECORD@…` | a task | a record that was counted by a side effect |
+//! | `done` | the job | Spark or Storm has told the job that all its work is done |
+//! | `succeeded`, `failed` | the launcher | the end of the job |
+
+use hdfs::{Clients, HdfsClient};
+use kit::{CallError, Certainty, Job, JobState, Key, Session, Via};
+
+/// A client for the job workload.
+pub(crate) struct JobClient(HdfsClient);
+
+impl JobClient {
+    pub(crate) async fn open(clients: Clients) -> Result<Via<Self>, String> {
+        Ok(Via(Self(clients.open().await?.0)))
+    }
+}
+
+impl Session for JobClient {
+    type Error = CallError;
+
+    fn classify(error: &CallError) -> (Certainty, &'static str) {
+        HdfsClient::classify(error)
+    }
+}
+
+impl Job for JobClient {
+    async fn submit(&mut self, job: &Key, records: u32) -> Result<(), CallError> {
+        let input = (1..=records).map(|record| format!("{record}\n")).collect();
+        self.0.put(&folder(job), "input", input).await
+    }
+
+    async fn output(&mut self, job: &Key) -> Result<(JobState, Vec<i64>), CallError> {
+        let state = state(&self.0.names(&folder(job)).await?);
+        let output = format!("{}/output", folder(job));
+        let names = self.0.names(&output).await?;
+        let committed = names.iter().any(|name| name == "_SUCCESS");
+        let mut records = Vec::new();
+        for name in &names {
+            if let Some((record, _)) = name.split_once('@') {
+                records.push(record.parse().unwrap_or(GARBLED));
+            } else if committed && name.starts_with("part-") {
+                let text = self.0.text(&format!("{output}/{name}")).await?;
+                // The job is not to blame for a file that HDFS has lost.
+                let lost = || CallError::unsent("absent", format!("HDFS has lost {output}/{name}"));
+                records.extend(text.ok_or_else(lost)?.lines().flat_map(counted));
+            }
+        }
+        records.sort_unstable();
+        Ok((state, records))
+    }
+}
+
+/// The record that stands for output that cannot be parsed. No input has it, so the checker reports it.
+const GARBLED: i64 = -1;
+
+fn folder(job: &Key) -> String {
+    format!("/schism/jobs/{job}")
+}
+
+fn state(entries: &[String]) -> JobState {
+    let marks = [
+        ("succeeded", JobState::Succeeded),
+        // A job may succeed after the launcher has lost track of it.
+        ("done", JobState::Succeeded),
+        ("failed", JobState::Failed),
+        ("running", JobState::Running),
+        ("input", JobState::Waiting),
+    ];
+    let mark = marks
+        .iter()
+        .find(|(mark, _)| entries.iter().any(|entry| entry == mark));
+    mark.map_or(JobState::Absent, |(_, state)| *state)
+}
+
+/// Returns the record in a line of output, as often as the line says.
+fn counted(line: &str) -> impl Iterator<Item = i64> {
+    let parse =
+        |(record, count): (&str, &str)| Some((record.parse().ok()?, count.parse::<u8>().ok()?));
+    let (record, count) = line
+        .split_once('\t')
+        .and_then(parse)
+        .unwrap_or((GARBLED, 1));
+    std::iter::repeat_n(record, count.into())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_line_counts_its_record_and_a_torn_line_is_not_skipped() {
+        let records: Vec<i64> = "7\t1\n8\t2\n9\t".lines().flat_map(counted).collect();
+        assert_eq!(records, [7, 8, 8, GARBLED]);
+    }
+
+    #[test]
+    fn the_marks_in_the_folder_of_a_job_tell_its_state() {
+        let of = |entries: &str| state(&entries.split(' ').map(str::to_owned).collect::<Vec<_>>());
+        assert_eq!(of(""), JobState::Absent);
+        assert_eq!(of("id-1 input"), JobState::Waiting);
+        assert_eq!(of("id-1 input output running"), JobState::Running);
+        assert_eq!(of("input succeeded"), JobState::Succeeded);
+        assert_eq!(of("done failed input"), JobState::Succeeded);
+        assert_eq!(of("failed input"), JobState::Failed);
+    }
+}

@@ -1,0 +1,98 @@
+//! Describes a system that runs jobs, and turns such a description into a target.
+
+use std::time::Duration;
+
+use control::Node;
+use kit::{Jars, Service};
+use workloads::Jobs;
+
+use crate::{BatchOptions, Output, client::JobClient, system::JobCluster};
+
+/// The defaults of a run. A job takes half a minute, and clients only watch it.
+pub(crate) const DEFAULTS: &[(&str, &str)] = &[
+    ("workload", "job"),
+    ("run.time", "3m"),
+    ("run.rate", "3/s"),
+    ("run.concurrency", "1n"),
+];
+
+/// The facts in which Spark, MapReduce and Storm differ.
+pub(crate) struct Engine {
+    /// The name of the target.
+    pub(crate) name: &'static str,
+    pub(crate) jars: Jars,
+    /// The name and the source of the Java class with the launcher and the job.
+    pub(crate) class: (&'static str, &'static str),
+    /// A script that defines the shell function `server NAME`, which runs a server. `run.sh` lists the variables that it can use.
+    pub(crate) script: &'static str,
+    /// The names of the servers on the first node, in the order in which they end. Each other node has the server `worker`.
+    pub(crate) masters: &'static str,
+    /// Returns the names and texts of a node's configuration files.
+    pub(crate) files: fn(&Place<'_>) -> Vec<(&'static str, String)>,
+}
+
+/// The place of a node in its cluster.
+pub(crate) struct Place<'a> {
+    /// The address of the node.
+    pub(crate) address: &'a str,
+    /// The address of the first node.
+    pub(crate) master: &'a str,
+    /// The directory of the system on every node.
+    pub(crate) home: &'a str,
+    /// The log of the node.
+    pub(crate) log: &'a str,
+}
+
+/// The settings with which jobs use HDFS. They give up on a DataNode after seconds instead of minutes, and do not look for a
+/// spare one.
+pub(crate) const HDFS_CLIENT: &[(&str, &str)] = &[
+    (
+        "dfs.client.block.write.replace-datanode-on-failure.policy",
+        "NEVER",
+    ),
+    ("dfs.client.socket-timeout", "5000"),
+    (
+        "dfs.client.write.exclude.nodes.cache.expiry.interval.millis",
+        "5000",
+    ),
+    ("dfs.blocksize", "1048576"),
+    ("ipc.client.connect.timeout", "3000"),
+    ("ipc.client.connect.max.retries.on.timeouts", "3"),
+    // Version 2 publishes the files of each task before the job is done.
+    ("mapreduce.fileoutputcommitter.algorithm.version", "1"),
+];
+
+impl Engine {
+    /// Returns the system on these nodes. The launcher gets the word `variant`.
+    pub(crate) fn service(
+        &'static self,
+        nodes: Vec<Node>,
+        binaries: &str,
+        variant: &'static str,
+    ) -> Result<Service, String> {
+        if nodes.len() == 1 {
+            let why = "the first node has the master, and the others run the jobs: it needs two nodes or more";
+            return Err(why.to_owned());
+        }
+        let cluster = JobCluster::new(self, nodes, binaries, variant)?;
+        let clients = cluster.hdfs.clients();
+        Ok(Service::new(cluster)
+            .connecting_within(Duration::from_secs(3))
+            .serves::<Jobs, _, _>(move |_| JobClient::open(clients.clone())))
+    }
+
+    /// Returns Spark or MapReduce on these nodes.
+    pub(crate) fn batch(
+        &'static self,
+        options: &BatchOptions,
+        nodes: Vec<Node>,
+    ) -> Result<Service, String> {
+        let service = self.service(nodes, &options.binaries, options.output.word())?;
+        Ok(match options.output {
+            Output::Committed => service,
+            Output::Direct => service
+                .promising::<Jobs>("at-least-once")
+                .with_caveat("output is direct: a task that runs again writes its records again"),
+        })
+    }
+}

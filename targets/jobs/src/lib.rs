@@ -1,0 +1,18 @@
+//! Tests systems that run jobs: [`Spark`], [`MapReduce`] on YARN, and [`Storm`]. All three get the same job, which counts
+//! records, and keep its input and output in HDFS.
+//!
+//! A client submits a job by putting its input into HDFS (`client.rs`). A launcher on the first node sees the input, and hands the
+//! job to the system (`java/`). `system.rs` runs the servers, and each system has a file with its own settings.
+
+mod client;
+mod engine;
+mod mapreduce;
+mod options;
+mod spark;
+mod storm;
+mod system;
+
+pub use mapreduce::MapReduce;
+pub use options::{BatchOptions, Output, StormOptions};
+pub use spark::Spark;
+pub use storm::Storm;

@@ -1,0 +1,16 @@
+# Begins the script that runs the servers of a node. The arguments set the variables below, and the rest is the command of the
+# server of HDFS. `$address` is the address of this node, and `$first` that of the first one.
+home=$2 servers=$3 address=$4 first=$5 variant=$6
+export NODE_LOG="$7"
+shift 7
+cd "$home" || exit 1
+JAVA_HOME=$(readlink -f "$(command -v java)")
+export JAVA_HOME="${JAVA_HOME%/bin/java}"
+# These options make Java start quickly. Drivers and tasks inherit them.
+export JAVA_TOOL_OPTIONS="-XX:TieredStopAtLevel=1 -XX:-UsePerfData -Djava.net.preferIPv4Stack=true -Djava.io.tmpdir=$home/tmp"
+
+# Runs a class of the system or of the job.
+class() {
+  for package in java.lang java.nio java.util sun.nio.ch; do set -- "--add-opens=java.base/$package=ALL-UNNAMED" "$@"; done
+  exec java -Xmx256m -XX:+UseSerialGC -XX:+ExitOnOutOfMemoryError -cp "$home:$home/job.jar:$home/jars/*" "$@"
+}

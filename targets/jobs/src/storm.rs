@@ -1,0 +1,116 @@
+//! The entry point of `schism run storm`, and the settings of Storm's servers.
+
+use control::Node;
+use kit::{Jars, Service};
+use workloads::Jobs;
+
+use crate::{
+    StormOptions,
+    engine::{DEFAULTS, Engine, Place},
+    options::BINARIES,
+};
+
+/// The target for Storm.
+#[derive(Debug)]
+pub struct Storm;
+
+impl kit::Product for Storm {
+    type Options = StormOptions;
+    const NAME: &'static str = "storm";
+    const ABOUT: &'static str = "Apache Storm, with its records in HDFS: Nimbus on the first node, supervisors on the others";
+    const DEFAULTS: &'static [(&'static str, &'static str)] = DEFAULTS;
+    const OPTIONS: &'static [(&'static str, &'static str)] = &[
+        (
+            "ackers",
+            "whether Storm follows each record, and reports those that were not counted (topology.acker.executors)",
+        ),
+        BINARIES,
+    ];
+
+    fn service(options: StormOptions, nodes: Vec<Node>) -> Result<Service, String> {
+        let service = match options.ackers {
+            true => ENGINE.service(nodes, &options.binaries, "acked")?,
+            false => ENGINE.service(nodes, &options.binaries, "unacked")?.with_caveat(
+                "ackers is false: Storm acknowledges a record when it is sent, and never sends it again",
+            ),
+        };
+        // Storm's documentation, "Guaranteeing Message Processing".
+        Ok(service.promising::<Jobs>("at-least-once"))
+    }
+
+    fn variant(options: &StormOptions) -> Option<String> {
+        (!options.ackers).then(|| "unacked".to_owned())
+    }
+}
+
+static ENGINE: Engine = Engine {
+    name: "storm",
+    jars: Jars {
+        system: "Storm",
+        kept: "/opt/schism-storm",
+        version: "2.8.3",
+        named: &["storm-server"],
+        project: include_str!("../jars/storm/pom.xml"),
+        checksums: include_str!("../jars/storm/SHA256SUMS"),
+    },
+    class: ("OnStorm", include_str!("../java/OnStorm.java")),
+    script: SERVERS,
+    masters: "launcher master zookeeper",
+    files,
+};
+
+/// Runs the servers. Storm's jars include a ZooKeeper. A supervisor looks for the jars of its workers in `lib-worker`.
+const SERVERS: &str = r#"
+ln -sfn jars lib-worker
+storm() { class "-Dstorm.home=$home" "-Dstorm.log.dir=$home/logs" "$@"; }
+server() {
+  case $1 in
+    launcher) storm OnStorm "$first" "$variant" ;;
+    master) storm org.apache.storm.daemon.nimbus.Nimbus ;;
+    worker) storm org.apache.storm.daemon.supervisor.Supervisor ;;
+    zookeeper) class -Dzookeeper.admin.enableServer=false org.apache.storm.shade.org.apache.zookeeper.server.ZooKeeperServerMain \
+      2181 "$home/data/zookeeper" 1000 0 ;;
+  esac
+}
+"#;
+
+fn files(
+    &Place {
+        address,
+        master,
+        home,
+        ..
+    }: &Place<'_>,
+) -> Vec<(&'static str, String)> {
+    let settings = format!(
+        "\
+storm.zookeeper.servers: ['{master}']
+nimbus.seeds: ['{master}']
+storm.local.hostname: '{address}'
+storm.local.dir: {home}/data/storm
+storm.log4j2.conf.dir: {home}/conf
+# Dead workers and lost records are noticed sooner than by default.
+storm.zookeeper.session.timeout: 10000
+storm.zookeeper.connection.timeout: 5000
+nimbus.monitor.freq.secs: 2
+nimbus.task.timeout.secs: 15
+nimbus.task.launch.secs: 60
+supervisor.monitor.frequency.secs: 1
+supervisor.worker.timeout.secs: 15
+supervisor.worker.shutdown.sleep.secs: 1
+task.refresh.poll.secs: 2
+topology.message.timeout.secs: 10
+# Workers are small, and sleep when they have nothing to do.
+worker.childopts: -Xmx192m -XX:+UseSerialGC
+topology.bolt.wait.progressive.level2.count: 0
+topology.bolt.wait.progressive.level3.sleep.millis: 20
+"
+    );
+    let logging = include_str!("log4j2.xml");
+    vec![
+        ("storm.yaml", settings.clone()),
+        ("conf/storm.yaml", settings),
+        ("log4j2.xml", logging.to_owned()),
+        ("conf/worker.xml", logging.to_owned()),
+    ]
+}

@@ -1,0 +1,179 @@
+//! Jobs: a cluster counts records while its workers die. Clients submit one job after another, and read the output of each
+//! until the job has ended. Every call is short, however long its job takes.
+
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::{Arc, Mutex, MutexGuard, PoisonError},
+    time::Duration,
+};
+
+use checkers::{AtWork, Counted};
+use generator::{Context, Generator, GeneratorExt as _, Next};
+use history::{
+    Event, History, Key, Moment, Outcome, Process,
+    ops::{Job, JobCall, JobOp, JobReturn, JobState},
+};
+use serde::{Deserialize, Serialize};
+
+use crate::{Checks, Conditions, Load, Settings, Workload, last, reading::Assumed};
+
+/// The largest number of records in a job. Every read records the whole output.
+const RECORDS: u32 = 10_000;
+/// The number of reads per second while the end of a run waits for jobs.
+const WAITING: f64 = 2.0;
+
+/// Jobs that count records.
+#[derive(Debug)]
+pub struct Jobs;
+
+/// The settings of the job workload.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+pub struct JobSettings {
+    /// The number of records in each job.
+    pub records: u32,
+}
+
+impl Default for JobSettings {
+    fn default() -> Self {
+        Self { records: 100 }
+    }
+}
+
+impl Settings for JobSettings {
+    const KEYS: &'static [(&'static str, &'static str)] = &[("records", "records in each job")];
+
+    fn wrong(&self) -> Option<(&'static str, String)> {
+        let fits = (1..=RECORDS).contains(&self.records);
+        (!fits).then(|| ("records", format!("it must be from 1 to {RECORDS}")))
+    }
+}
+
+impl Workload for Jobs {
+    type Op = Job;
+    type Settings = JobSettings;
+
+    const NAME: &'static str = "job";
+    const ABOUT: &'static str = "a job counts each record of its input";
+    const ASKS: &'static str = "Is each record counted once, even if workers die during the job?";
+    const HARM: &'static str = "Reports and bills miss some records, or have them twice.";
+    const FUNCTIONS: &'static [&'static str] = &["submit", "output"];
+    const SMALLER: &'static [&'static str] = &["records"];
+    const AT_WORK: Option<AtWork<Job>> = Some(Counted::periods_of_work);
+
+    fn expects() -> Vec<&'static str> {
+        vec!["all-or-nothing", "exactly-once", "at-least-once"]
+    }
+
+    fn is_read(call: &JobCall) -> bool {
+        call.op == JobOp::Read
+    }
+
+    fn changes(call: &JobCall) -> bool {
+        !Self::is_read(call)
+    }
+
+    fn checkers(_: &History<Job>, _: &Assumed, expect: &str) -> Checks<Job> {
+        Ok(vec![Box::new(match expect {
+            "at-least-once" => Counted::AtLeastOnce,
+            "exactly-once" => Counted::ExactlyOnce,
+            _ => Counted::AllOrNothing,
+        })])
+    }
+
+    fn waits_at_the_end(conditions: &Conditions) -> Duration {
+        conditions.settle
+    }
+
+    fn load(settings: &JobSettings, conditions: &Conditions) -> Option<Load<Job>> {
+        let progress = Shared::default();
+        let follower = |records| Follower { progress: progress.clone(), records };
+        let calls = follower(Some(settings.records)).boxed();
+        let wait = follower(None).rate(WAITING, conditions.seed.derive("job"));
+        let wait = wait.time_limit(Self::waits_at_the_end(conditions));
+        let read_all = last::each_once::<Job>(move || {
+            let jobs = 1..=progress.lock().newest;
+            jobs.map(|job| call(job, JobOp::Read)).collect()
+        });
+        Some(Load {
+            calls,
+            last: generator::phases(vec![wait.boxed(), read_all]).boxed(),
+            watch: None,
+        })
+    }
+}
+
+fn call(job: i64, op: JobOp) -> JobCall {
+    JobCall { key: Some(Key::Int(job)), op }
+}
+
+/// The jobs of a run, as far as clients know them.
+#[derive(Default)]
+struct Progress {
+    /// The number of the newest job. The first job has the number 1.
+    newest: i64,
+    /// Whether the newest job was refused, so that its number can be used again.
+    refused: bool,
+    /// The jobs that may still run.
+    unfinished: BTreeSet<i64>,
+    /// The calls that have not ended.
+    open: BTreeMap<Process, JobCall>,
+}
+
+/// The progress, which the calls during faults hand over to the final calls.
+#[derive(Clone, Default)]
+struct Shared(Arc<Mutex<Progress>>);
+
+impl Shared {
+    fn lock(&self) -> MutexGuard<'_, Progress> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+/// A generator that reads the oldest unfinished job. If there is none, it submits a new job or ends.
+struct Follower {
+    progress: Shared,
+    /// The number of records in new jobs; `None` if no jobs are submitted.
+    records: Option<u32>,
+}
+
+impl Generator<Job> for Follower {
+    fn next(&mut self, cx: &Context) -> Next<JobCall> {
+        let mut progress = self.progress.lock();
+        if let Some(job) = progress.unfinished.first() {
+            return Next::Call(call(*job, JobOp::Read), cx.free);
+        }
+        let Some(records) = self.records else {
+            return Next::Done;
+        };
+        if progress.open.values().any(Jobs::changes) {
+            return Next::Pending;
+        }
+        progress.newest += i64::from(!std::mem::take(&mut progress.refused));
+        Next::Call(call(progress.newest, JobOp::Submit(records)), cx.free)
+    }
+
+    fn update(&mut self, _: &Context, event: &Event<Job>) {
+        let mut progress = self.progress.lock();
+        let outcome = match &event.moment {
+            Moment::Invoke(call) => {
+                progress.open.insert(event.process, call.clone());
+                return;
+            }
+            Moment::Complete(outcome) => outcome,
+        };
+        let Some(JobCall { key: Some(Key::Int(job)), op }) = progress.open.remove(&event.process) else {
+            return;
+        };
+        match (op, outcome) {
+            (JobOp::Submit(_), Outcome::Fail(_)) => progress.refused = true,
+            (JobOp::Submit(_), _) => {
+                progress.unfinished.insert(job);
+            }
+            (_, Outcome::Ok(JobReturn::Output(state, _))) if !matches!(state, JobState::Waiting | JobState::Running) => {
+                progress.unfinished.remove(&job);
+            }
+            _ => {}
+        }
+    }
+}
