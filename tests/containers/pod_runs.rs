@@ -85,6 +85,10 @@ fn faults_on_pods_are_seen_to_take_effect_and_to_heal() {
         .code(0)
         .says("PASS")
         .says("each pod gets a container with the image lab/tools");
+    assert!(
+        pods.read("faults.jsonl")
+            .contains("kill by deleting the pod etcd-1")
+    );
     for (kind, times) in [("partition", 2), ("kill", 1)] {
         let steps = pods.steps(kind);
         let names: Vec<&str> = steps.iter().map(|(step, ..)| &step[..]).collect();

@@ -151,6 +151,11 @@ pub trait Processes: Send + Sync {
     /// Returns a command that kills the system's process on a node with SIGKILL. The command exits with zero only once the
     /// process is gone.
     fn kill(&self, node: &Node) -> Command;
+    /// Returns the words that reports put before the name of a killed node, if [`kill`](Self::kill) does something other than
+    /// `kill -9`.
+    fn kill_words(&self) -> Option<&'static str> {
+        None
+    }
     /// Returns a command that starts the system's process on a node with the data that the node has. The command does
     /// nothing if the process runs. It exits with zero once the process exists.
     fn start(&self, node: &Node) -> Command;

@@ -55,7 +55,9 @@ impl Fault for Kill {
         choice::places(&self.at)
     }
     fn plan(&self, view: &View<'_>, seed: u64) -> Result<Plan, Skip> {
-        process::plan(&DEED, &self.at, view, seed)
+        let own = process::controlled(view)?.kill_words();
+        let words = own.unwrap_or(DEED.words);
+        process::plan(&Deed { words, ..DEED }, &self.at, view, seed)
     }
     fn wants_leader(&self, _nodes: usize, has_leader: bool, seed: u64) -> bool {
         process::wants_leader(&self.at, has_leader, seed)

@@ -173,6 +173,9 @@ impl Processes for Pods {
         let soon = ["--grace-period=1"];
         self.script(node, include_str!("scripts/delete.sh"), soon)
     }
+    fn kill_words(&self) -> Option<&'static str> {
+        Some("kill by deleting the pod")
+    }
     fn start(&self, node: &Node) -> Command {
         self.script(node, include_str!("scripts/start.sh"), [])
     }

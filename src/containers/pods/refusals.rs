@@ -161,7 +161,7 @@ impl Wish<'_> {
                     "the container {} of {pod} has no tools for this ({why})",
                     self.part.name
                 ),
-                "name an image that has nft, bash and grep, such as `--debug-image nicolaka/netshoot`".to_owned(),
+                "name an image that has nft, bash and the usual shell tools, such as `--debug-image nicolaka/netshoot`".to_owned(),
             )));
         };
         if !self.kubectl.may("patch", Some("ephemeralcontainers"))? {

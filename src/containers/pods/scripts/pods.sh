@@ -3,6 +3,8 @@
 # directory with the present names of pods, and the node.
 kubectl=$1 list=$2 tools=$3 image=$4 names=$5 node=$6
 shift 6
+# The file that says that the pod of the node has ended, until `state.sh` has reported this.
+ended=$names/ended_$node
 # The longest time for one call of kubectl, in seconds.
 patience=20
 kubectl() { eval "timeout -s KILL $patience $kubectl \"\$@\""; }
@@ -17,11 +19,13 @@ called() {
 # Looks for the pod of a node in the answer of `list`. Fails if the pod does not exist. Sets these variables, which may be empty:
 # `runs` has the time since which the system under test runs, `restarts` and `id` belong to its container, `ready` has the time
 # since which the added container runs, `added` has the name of that container, and `why` says why it does not run.
+# `ending` is set if the pod is being deleted, and `started` is like `runs`, but stays set until the system has ended.
 look() {
     called "$1"
-    while IFS='|' read -r name ending runs restarts id ready added why addresses; do
+    while IFS='|' read -r name ending started restarts id ready added why addresses; do
         [ "$name" = "$pod" ] || continue
         # The processes of a pod that is being deleted may still run, but not for long.
+        runs=$started
         [ -z "$ending" ] || runs=
         return 0
     done <<PODS
