@@ -50,6 +50,7 @@ mod session;
 mod session;
 #[cfg(feature = "ssh")]
 mod socket;
+mod turn;
 
 use std::{
     path::Path,
@@ -60,6 +61,7 @@ use std::{
 use broken::Broken;
 pub use endpoint::{Auth, Endpoint, HostKeys, Password};
 use session::Session;
+use turn::Turn;
 
 use crate::{Command, Error, Node, Output, Remote, RemoteExt, sudo};
 
@@ -84,7 +86,7 @@ impl std::fmt::Debug for Ssh {
 impl Ssh {
     /// Connects to the node, checks its host key, and logs in.
     pub fn connect(endpoint: Endpoint) -> Result<Self, Error> {
-        let first = Session::open(&endpoint)?;
+        let first = log_in(&endpoint)?;
         Ok(Self {
             endpoint,
             idle: Mutex::new(vec![first]),
@@ -102,14 +104,14 @@ impl Ssh {
         let old = taken.is_some();
         let session = match taken {
             Some(session) => session,
-            None => Session::open(&self.endpoint)?,
+            None => log_in(&self.endpoint)?,
         };
         let result = match self.attempt(session, &work) {
             Err(Broken::Lost { unsent, .. }) if idempotent || (unsent && old) => {
                 // The other unused sessions are as old as this one, and have most likely broken with it.
                 let others = std::mem::take(&mut *self.idle());
                 drop(others);
-                self.attempt(Session::open(&self.endpoint)?, &work)
+                self.attempt(log_in(&self.endpoint)?, &work)
             }
             result => result,
         };
@@ -230,6 +232,12 @@ chmod "$2" -- "$beside" && mv -fT -- "$beside" "$1"
         }
         Ok(size)
     }
+}
+
+/// Opens a session when the server has room for another login.
+fn log_in(endpoint: &Endpoint) -> Result<Session, Error> {
+    let _turn = Turn::take(endpoint.address(), endpoint.patience);
+    Session::open(endpoint)
 }
 
 /// Returns the bytes as Base64 (RFC 4648).

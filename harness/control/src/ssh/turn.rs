@@ -1,0 +1,61 @@
+//! Limits how many logins to one server are under way. By default, sshd drops new connections while ten have not logged in yet.
+//! Probes reach this number if several nodes have the same server, as the containers of one host do.
+
+use std::{
+    sync::{Condvar, Mutex, PoisonError},
+    time::Duration,
+};
+
+/// The largest number of logins to one server at the same time.
+const AT_ONCE: usize = 8;
+
+/// The server of each login that is under way.
+static UNDER_WAY: Mutex<Vec<String>> = Mutex::new(Vec::new());
+/// The signal that a login has ended.
+static ENDED: Condvar = Condvar::new();
+
+/// The permission for one login. It ends when this value is dropped.
+pub(super) struct Turn(String);
+
+impl Turn {
+    /// Waits until a server has room for another login, or until `patience` is over.
+    pub(super) fn take(server: String, patience: Duration) -> Self {
+        let all = UNDER_WAY.lock().unwrap_or_else(PoisonError::into_inner);
+        let full = |all: &mut Vec<String>| all.iter().filter(|s| **s == server).count() >= AT_ONCE;
+        let waited = ENDED.wait_timeout_while(all, patience, full);
+        let (mut all, _) = waited.unwrap_or_else(PoisonError::into_inner);
+        all.push(server.clone());
+        Self(server)
+    }
+}
+
+impl Drop for Turn {
+    fn drop(&mut self) {
+        let mut all = UNDER_WAY.lock().unwrap_or_else(PoisonError::into_inner);
+        if let Some(own) = all.iter().position(|server| *server == self.0) {
+            all.swap_remove(own);
+        }
+        ENDED.notify_all();
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::time::Instant;
+
+    use super::*;
+
+    #[test]
+    fn a_login_waits_only_while_its_own_server_is_full() {
+        let (short, long) = (Duration::from_millis(50), Duration::from_secs(20));
+        let take = |server: &str, patience| Turn::take(server.to_owned(), patience);
+        let mut held: Vec<Turn> = (0..AT_ONCE).map(|_| take("full", long)).collect();
+        let began = Instant::now();
+        take("full", short);
+        assert!(began.elapsed() >= short);
+        take("other", long);
+        held.pop();
+        take("full", long);
+        assert!(began.elapsed() < long);
+    }
+}
