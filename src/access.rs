@@ -13,7 +13,7 @@ use control::{Auth, Cluster, Container, Endpoint, HostKeys, Local, Node, Passwor
 use serde::{Deserialize, Serialize};
 
 use crate::{
-    config::{LoginConfig, Secret, SshConfig},
+    config::{ClusterConfig, LoginConfig, Secret, SshConfig},
     exit::Failure,
     nodes::NodeSpec,
     ssh_config::Host,
@@ -42,12 +42,15 @@ pub(crate) enum Access {
         /// True if the lab is removed at the end of the run.
         owned: bool,
     },
-    /// Containers of this machine.
+    /// Containers of one engine.
     Containers {
         /// The containers.
         nodes: Vec<Container>,
         /// The addresses of the clients, as the containers see them.
         clients: Vec<String>,
+        /// The host of the engine, if that is another machine.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        host: Option<EngineHost>,
     },
     /// Remote hosts.
     Hosts {
@@ -56,6 +59,36 @@ pub(crate) enum Access {
         /// The SSH settings that all hosts share.
         ssh: SshConfig,
     },
+}
+
+/// Another machine, on which a container engine runs.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub(crate) struct EngineHost {
+    /// The host, with its login and port.
+    pub(crate) at: NodeSpec,
+    ssh: SshConfig,
+}
+
+impl EngineHost {
+    /// Returns the host that a configuration names, if it names one.
+    pub(crate) fn of(cluster: &ClusterConfig) -> Option<Self> {
+        Some(Self {
+            at: cluster.engine_host.clone()?,
+            ssh: cluster.ssh.clone(),
+        })
+    }
+
+    /// Returns how to reach the host under each of these names. Each name gets its own connections, and errors begin with it.
+    pub(crate) fn as_nodes<'a>(&self, names: impl IntoIterator<Item = &'a str>) -> Access {
+        let named = |name: &str| NodeSpec {
+            name: Some(name.to_owned()),
+            ..self.at.clone()
+        };
+        Access::Hosts {
+            nodes: names.into_iter().map(named).collect(),
+            ssh: self.ssh.clone(),
+        }
+    }
 }
 
 /// The nodes that could be reached, and the errors of the others.
@@ -90,8 +123,20 @@ impl Access {
                     failures: Vec::new(),
                 })
             }
-            Self::Containers { nodes, clients } => {
-                let remote = |one: &Container| Arc::new(one.clone()) as Arc<dyn Remote>;
+            Self::Containers {
+                nodes,
+                clients,
+                host,
+            } => {
+                let names = nodes.iter().map(|one| one.node().name.as_str());
+                let host = host.as_ref().map(|host| host.as_nodes(names).connect());
+                let host = host.transpose()?;
+                let remote = |one: &Container| -> Arc<dyn Remote> {
+                    Arc::new(match &host {
+                        Some(host) => one.clone().on(Arc::clone(host.remote(&one.node().name))),
+                        None => one.clone(),
+                    })
+                };
                 Ok(Reached {
                     cluster: Cluster::new(nodes.iter().map(remote).collect(), clients.clone()),
                     failures: Vec::new(),

@@ -51,10 +51,14 @@ pub(crate) struct RunArgs {
     /// Compose file whose containers are the nodes. They are started for the run unless they already run.
     #[arg(long, value_name = "FILE", help_heading = "Cluster", conflicts_with_all = ["lab", "node", "docker", "podman"])]
     pub(crate) compose: Option<PathBuf>,
+    /// Host of the containers of --docker, --podman or --compose, as [USER@]HOST[:PORT]. schism logs in over SSH and calls the
+    /// engine there. The Compose file is a file of that host.
+    #[arg(long, value_name = "HOST", help_heading = "Cluster", conflicts_with_all = ["lab", "node", "pods"])]
+    pub(crate) engine_host: Option<String>,
     /// Kubernetes pods that are the nodes, as NAMESPACE/SELECTOR, such as shop/app=etcd. They are reached with kubectl.
     #[arg(long, value_name = "NAMESPACE/SELECTOR", help_heading = "Cluster", conflicts_with_all = ["lab", "node", "docker", "podman", "compose"])]
     pub(crate) pods: Option<String>,
-    /// Image with nft, bash and grep for a container that is added to each pod, if faults need these programs there.
+    /// Image with nft, bash and the usual shell tools for a container that is added to each pod, if faults need these programs there.
     #[arg(long, value_name = "IMAGE", help_heading = "Cluster")]
     pub(crate) debug_image: Option<String>,
     /// User to log in as.

@@ -198,6 +198,11 @@ impl Layers {
         set("--docker", "cluster.docker", names(&args.docker))?;
         set("--podman", "cluster.podman", names(&args.podman))?;
         set("--compose", "cluster.compose", path(&args.compose))?;
+        set(
+            "--engine-host",
+            "cluster.engine_host",
+            text(&args.engine_host),
+        )?;
         set("--pods", "cluster.pods", text(&args.pods))?;
         set(
             "--debug-image",
@@ -439,6 +444,9 @@ fn join(path: &str, key: &str) -> String {
 /// The keys of `cluster` that select the nodes.
 const WAYS: [&str; 6] = ["lab", "nodes", "docker", "podman", "compose", "pods"];
 
+/// Those of [`WAYS`] whose nodes have a container engine. Setting another one removes the host of the engine.
+const WITH_ENGINE: [&str; 3] = ["docker", "podman", "compose"];
+
 /// Maps that are replaced as a whole.
 const WHOLE: [&str; 2] = ["faults", "schedule"];
 
@@ -473,6 +481,9 @@ fn merge(
                         let others = WAYS.iter().filter(|other| **other != key);
                         for other in others.filter(|other| !said.contains(**other)) {
                             tree.remove(*other);
+                        }
+                        if !WITH_ENGINE.contains(&key) && !said.contains("engine_host") {
+                            tree.remove("engine_host");
                         }
                     }
                     _ => {}

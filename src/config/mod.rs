@@ -176,6 +176,8 @@ pub(crate) struct ClusterConfig {
     pub(crate) podman: Vec<String>,
     /// The Compose file of the containers.
     pub(crate) compose: Option<PathBuf>,
+    /// The host of the container engine, if that is another machine.
+    pub(crate) engine_host: Option<NodeSpec>,
     /// Kubernetes pods.
     pub(crate) pods: Option<PodsSpec>,
     /// The image of the containers that are added to pods, if faults need tools there.
@@ -353,6 +355,13 @@ impl Config {
             return bad(
                 "cluster",
                 format!("use either `{one}` or `{other}`, not both"),
+            );
+        }
+        let has_engine = self.cluster.has_containers() && self.cluster.pods.is_none();
+        if self.cluster.engine_host.is_some() && !has_engine {
+            return bad(
+                "cluster.engine_host",
+                "name the containers of this host with `docker`, `podman` or `compose`".to_owned(),
             );
         }
         let nodes = match self.cluster.lab {

@@ -74,6 +74,22 @@ pub(super) struct Door {
     pub(super) inside: u16,
 }
 
+impl Published {
+    /// Returns the place of this port, unless it is on loopback. `any` is the address for a port that is published for all.
+    fn door(&self, any: Option<&str>, inside: u16) -> Option<Door> {
+        let host = match self.host_ip.as_str() {
+            "" | "0.0.0.0" | "::" => any?,
+            ip if ip.starts_with("127.") || ip == "::1" => return None,
+            ip => ip,
+        };
+        Some(Door {
+            host: host.to_owned(),
+            port: self.host_port.parse().ok()?,
+            inside,
+        })
+    }
+}
+
 impl Found {
     /// Returns the name of the container.
     pub(super) fn name(&self) -> &str {
@@ -113,17 +129,13 @@ impl Found {
         self.published().any(|(inside, _)| inside == port)
     }
 
-    /// Finds the place where clients reach the system. `usual` is the port on which such a system usually serves clients. If the
-    /// container publishes a single port, clients use that port, even if it is another one.
-    ///
-    /// A port that is published for all addresses is reached at the machine's address in the container's network. This address
-    /// stays the same when the container starts again. The loopback address would lead through a proxy of the engine, which
-    /// accepts connections even for a container that is cut off. A port that is published only on loopback is therefore reached
-    /// at the container's own address.
-    pub(super) fn door(&self, usual: u16) -> Result<Door, String> {
+    /// Returns the port at which the container serves clients, and where it publishes this port. `usual` is the port on which
+    /// such a system usually serves clients. If the container publishes a single port, clients use that port, even if it is
+    /// another one.
+    fn serving(&self, usual: u16) -> Result<(u16, Option<&Published>), String> {
         let all: Vec<(u16, &Published)> = self.published().collect();
         let found = all.iter().find(|(inside, _)| *inside == usual);
-        let (inside, outside) = match (found, &all[..]) {
+        Ok(match (found, &all[..]) {
             (Some((inside, outside)), _) | (None, [(inside, outside)]) => (*inside, Some(*outside)),
             (None, []) => (usual, None),
             (None, several) => {
@@ -133,21 +145,28 @@ impl Found {
                     ports.join(", ")
                 ));
             }
-        };
-        if let Some(Published { host_ip, host_port }) = outside
-            && let Ok(port) = host_port.parse()
-        {
-            let everywhere = ["", "0.0.0.0", "::"].contains(&host_ip.as_str());
-            let host = match everywhere {
-                true => self.gateways().next(),
-                false => {
-                    Some(host_ip.as_str()).filter(|ip| !ip.starts_with("127.") && *ip != "::1")
-                }
-            };
-            if let Some(host) = host {
-                let host = host.to_owned();
-                return Ok(Door { host, port, inside });
-            }
+        })
+    }
+
+    /// Finds the place where clients on another machine reach the system. `host` is the address of the container's machine.
+    pub(super) fn door_at(&self, host: &str, usual: u16) -> Result<Door, String> {
+        let (inside, outside) = self.serving(usual)?;
+        let door = outside.and_then(|outside| outside.door(Some(host), inside));
+        door.ok_or_else(|| {
+            format!("it does not publish the port {inside} to other machines; publish it, or run schism on {host}")
+        })
+    }
+
+    /// Finds the place where clients on the container's machine reach the system.
+    ///
+    /// A port that is published for all addresses is reached at the machine's address in the container's network. This address
+    /// stays the same when the container starts again. The loopback address would lead through a proxy of the engine, which
+    /// accepts connections even for a container that is cut off. A port that is published only on loopback is therefore reached
+    /// at the container's own address.
+    pub(super) fn door(&self, usual: u16) -> Result<Door, String> {
+        let (inside, outside) = self.serving(usual)?;
+        if let Some(door) = outside.and_then(|at| at.door(self.gateways().next(), inside)) {
+            return Ok(door);
         }
         let networks = self.network_settings.networks.iter().flatten();
         let mut addresses = networks.map(|(_, network)| &network.address);

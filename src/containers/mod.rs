@@ -3,6 +3,7 @@
 
 mod engine;
 mod inspect;
+mod machine;
 pub(crate) mod pods;
 mod project;
 mod system;
@@ -14,6 +15,7 @@ use control::{Command, Container, Node, System};
 pub(crate) use self::project::Started;
 use self::{
     inspect::{Door, Found},
+    machine::Machine,
     pods::Pods,
     system::{Contained, Engines, Housing},
 };
@@ -72,15 +74,33 @@ pub(crate) fn answers(config: &Config, usual: u16) -> Result<&'static str, Failu
         return pods::answers(config, pods, usual);
     }
     let name = engine_of(&config.cluster);
-    engine::find(name).map(|_| name)
+    engine::find(&Machine::of(&config.cluster)?, name).map(|_| name)
+}
+
+/// Refuses to send a password to another machine, unless the user has chosen whether to encrypt it.
+pub(crate) fn guard_password(config: &Config) -> Result<(), Failure> {
+    let to = match (&config.cluster.pods, &config.cluster.engine_host) {
+        (Some(_), _) => "pods",
+        (None, Some(at)) => &at.host,
+        (None, None) => return Ok(()),
+    };
+    let login = &config.target.login;
+    if login.password.is_some() && login.tls.is_none() && login.ca.is_none() {
+        return Err(Failure::usage(format!(
+            "target.tls: connections to {to} leave this machine, and would show the password; set it to `unverified` to encrypt \
+             them, or to `off`"
+        )));
+    }
+    Ok(())
 }
 
 /// Finds the containers that a configuration names. `usual` is the port at which the system usually serves clients.
 pub(crate) fn find(cluster: &ClusterConfig, usual: u16, ui: &Ui) -> Result<Nodes, Failure> {
+    let machine = Machine::of(cluster)?;
     let (engine, found, started) = match &cluster.compose {
         Some(file) => {
-            let engine = engine::find("docker")?;
-            let (mut all, started) = project::find(&engine, file, ui)?;
+            let engine = engine::find(&machine, "docker")?;
+            let (mut all, started) = project::find(&machine, &engine, file, ui)?;
             all.sort_by_key(named);
             // A Compose file may have other services besides the system. So if some containers publish the usual port, only
             // these are nodes.
@@ -90,9 +110,9 @@ pub(crate) fn find(cluster: &ClusterConfig, usual: u16, ui: &Ui) -> Result<Nodes
             (engine, all, started)
         }
         None => {
-            let engine = engine::find(engine_of(cluster))?;
+            let engine = engine::find(&machine, engine_of(cluster))?;
             let wanted = [&cluster.docker[..], &cluster.podman].concat();
-            let found = engine::inspect(&engine, &wanted)?;
+            let found = engine::inspect(&machine, &engine, &wanted)?;
             (engine, found, None)
         }
     };
@@ -103,10 +123,13 @@ pub(crate) fn find(cluster: &ClusterConfig, usual: u16, ui: &Ui) -> Result<Nodes
         started,
         pods: None,
     };
-    let mut clients = BTreeSet::new();
+    let mut clients = match &machine {
+        Machine::Here => BTreeSet::new(),
+        Machine::Host { clients, .. } => clients.iter().cloned().collect(),
+    };
     for found in &found {
         let name = named(found);
-        let Door { host, port, inside } = usable(found, usual)
+        let Door { host, port, inside } = usable(&machine, found, usual)
             .map_err(|why| Failure::usage(format!("the container {}: {why}", found.name())))?;
         ui.note(&format!(
             "{name} is the container {}, which serves at {host}:{port}",
@@ -116,9 +139,9 @@ pub(crate) fn find(cluster: &ClusterConfig, usual: u16, ui: &Ui) -> Result<Nodes
         let container = Container::new(node, engine.clone(), &found.id, port, inside);
         let container = container.restarted_before(found.restart_count);
         let nothing = Command::new(["true"]);
-        if !engine::here(&container.within(nothing))?.success() {
+        if !machine.exec(&container.within(nothing))?.success() {
             return Err(Failure::usage(format!(
-                "the processes of the container {} are not on this machine; run schism where its engine runs",
+                "the processes of the container {} are not on {machine}; run schism where its engine runs, or name that machine with --engine-host",
                 found.name()
             )));
         }
@@ -144,7 +167,7 @@ fn named(found: &Found) -> String {
 }
 
 /// Returns the place where clients reach a container. An error says why the container cannot be a node.
-fn usable(found: &Found, usual: u16) -> Result<Door, String> {
+fn usable(machine: &Machine, found: &Found, usual: u16) -> Result<Door, String> {
     if found.state.status != "running" {
         return Err(format!(
             "it does not run ({}); start it first",
@@ -157,5 +180,8 @@ fn usable(found: &Found, usual: u16) -> Result<Door, String> {
                 .to_owned(),
         );
     }
-    found.door(usual)
+    match machine {
+        Machine::Here => found.door(usual),
+        Machine::Host { remote, .. } => found.door_at(&remote.node().address, usual),
+    }
 }

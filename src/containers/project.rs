@@ -10,7 +10,7 @@ use std::{
 use control::{Command, Engine};
 use serde::Deserialize;
 
-use super::{engine, inspect::Found};
+use super::{engine, inspect::Found, machine::Machine};
 use crate::{exit::Failure, ui::Ui};
 
 /// The time within which all containers must start or stop.
@@ -18,6 +18,7 @@ const PATIENCE: Duration = Duration::from_secs(180);
 
 /// The containers of a Compose file that were started for a run. They end when this value is dropped.
 pub(crate) struct Started {
+    machine: Machine,
     compose: Vec<String>,
     /// The command that ends the containers: `down`, or `stop` if they existed before the run.
     end: &'static str,
@@ -26,7 +27,7 @@ pub(crate) struct Started {
 impl Drop for Started {
     fn drop(&mut self) {
         // If the containers cannot be stopped now, they keep running, and the user has to stop them.
-        let _ = engine::here(&command(&self.compose, &[self.end]));
+        let _ = self.machine.exec(&command(&self.compose, &[self.end]));
     }
 }
 
@@ -34,38 +35,42 @@ impl Drop for Started {
 pub(super) type Project = (Vec<Found>, Option<Started>);
 
 /// Finds the containers of a Compose file. If none of them is running, it starts all.
-pub(super) fn find(engine: &Engine, file: &Path, ui: &Ui) -> Result<Project, Failure> {
-    let file = file
-        .canonicalize()
-        .map_err(|e| Failure::usage(format!("{}: {e}", file.display())))?;
-    let there = of(engine, &file)?;
+pub(super) fn find(
+    machine: &Machine,
+    engine: &Engine,
+    file: &Path,
+    ui: &Ui,
+) -> Result<Project, Failure> {
+    let file = machine.resolve(file)?.map_err(Failure::usage)?;
+    let there = of(machine, engine, &file)?;
     let runs =
         |found: &Found| ["running", "paused", "restarting"].contains(&found.state.status.as_str());
     if there.iter().any(runs) {
         return Ok((there, None));
     }
-    let compose = engine::compose(&file)?;
-    images(engine, &compose, &file)?;
+    let compose = engine::compose(machine, &file)?;
+    images(machine, engine, &compose, &file)?;
     ui.note(&format!(
         "starting the containers of {} for this run",
         file.display()
     ));
     let started = Started {
+        machine: machine.clone(),
         compose,
         end: if there.is_empty() { "down" } else { "stop" },
     };
-    said(&started.compose, &["up", "-d", "--no-build"])?;
-    Ok((of(engine, &file)?, Some(started)))
+    said(machine, &started.compose, &["up", "-d", "--no-build"])?;
+    Ok((of(machine, engine, &file)?, Some(started)))
 }
 
 /// Finds the containers that Compose created from a file, by the labels that Compose gives them.
-fn of(engine: &Engine, file: &Path) -> Result<Vec<Found>, Failure> {
+fn of(machine: &Machine, engine: &Engine, file: &Path) -> Result<Vec<Found>, Failure> {
     let label = "label=com.docker.compose.project";
-    let listed = engine::here(&engine.ask(["ps", "-aq", "--no-trunc", "--filter", label]))?;
+    let listed = machine.exec(&engine.ask(["ps", "-aq", "--no-trunc", "--filter", label]))?;
     let ids: Vec<String> = listed.text().lines().map(str::to_owned).collect();
     let mut projects: BTreeMap<String, Vec<Found>> = BTreeMap::new();
-    for found in engine::inspect(engine, &ids)? {
-        if !is_of(&found, file) {
+    for found in engine::inspect(machine, engine, &ids)? {
+        if !is_of(machine, &found, file)? {
             continue;
         }
         let project = found
@@ -89,13 +94,17 @@ fn of(engine: &Engine, file: &Path) -> Result<Vec<Found>, Failure> {
 
 /// Returns whether Compose created a container from this file for one of its services. Containers for a single command
 /// (`docker compose run`) do not count.
-fn is_of(found: &Found, file: &Path) -> bool {
+fn is_of(machine: &Machine, found: &Found, file: &Path) -> Result<bool, Failure> {
     let label = |name: &str| found.label(&format!("com.docker.compose.{name}"));
     let folder = PathBuf::from(label("project.working_dir").unwrap_or_default());
     let files = label("project.config_files").unwrap_or_default();
-    let mut files = files.split(',').map(|name| folder.join(name));
-    label("oneoff") != Some("True")
-        && files.any(|named| named.canonicalize().is_ok_and(|named| named == file))
+    for name in files.split(',') {
+        let named = machine.resolve(&folder.join(name))?;
+        if named.is_ok_and(|named| named == file) {
+            return Ok(label("oneoff") != Some("True"));
+        }
+    }
+    Ok(false)
 }
 
 #[derive(Deserialize)]
@@ -108,17 +117,25 @@ struct Service {
     image: Option<String>,
 }
 
-/// Checks that the images of all services are on this machine. Otherwise, Compose would download them.
-fn images(engine: &Engine, compose: &[String], file: &Path) -> Result<(), Failure> {
-    let text = said(compose, &["config"])?;
+/// Checks that the images of all services are on the machine. Otherwise, Compose would download them.
+fn images(
+    machine: &Machine,
+    engine: &Engine,
+    compose: &[String],
+    file: &Path,
+) -> Result<(), Failure> {
+    let text = said(machine, compose, &["config"])?;
     let composed: Composed = serde_yaml::from_str(&text)
         .map_err(|e| Failure::usage(format!("{}: {e}", file.display())))?;
     let images = composed.services.into_values();
     let images: BTreeSet<String> = images.filter_map(|service| service.image).collect();
     for image in images {
-        if !engine::here(&engine.ask(["image", "inspect", &image]))?.success() {
+        if !machine
+            .exec(&engine.ask(["image", "inspect", &image]))?
+            .success()
+        {
             return Err(Failure::usage(format!(
-                "the image {image} is not on this machine, and schism does not download images; to get it: {} pull",
+                "the image {image} is not on {machine}, and schism does not download images; to get it: {} pull",
                 compose.join(" ")
             )));
         }
@@ -132,8 +149,8 @@ fn command(compose: &[String], words: &[&str]) -> Command {
     command.root().deadline(PATIENCE)
 }
 
-fn said(compose: &[String], words: &[&str]) -> Result<String, Failure> {
-    let said = engine::here(&command(compose, words))?;
+fn said(machine: &Machine, compose: &[String], words: &[&str]) -> Result<String, Failure> {
+    let said = machine.exec(&command(compose, words))?;
     match said.success() {
         true => Ok(said.text()),
         false => Err(Failure::usage(format!(

@@ -1,5 +1,5 @@
 //! A system that runs in containers that the user configured. Faults act on it through whatever runs the containers: an engine
-//! on this machine, or a cluster.
+//! or a cluster.
 
 use std::{sync::Arc, time::Duration};
 
@@ -74,7 +74,7 @@ impl System for Contained {
     }
 }
 
-/// The containers of an engine on this machine.
+/// The containers of an engine.
 pub(super) struct Engines(pub(super) Vec<Container>);
 
 impl Engines {

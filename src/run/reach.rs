@@ -9,7 +9,7 @@ use kit::Service;
 use lab::{Lab, LabConfig};
 
 use crate::{
-    access::Access,
+    access::{Access, EngineHost},
     config::{At, Config, LabChoice, SeedChoice, TlsChoice},
     containers,
     exit::Failure,
@@ -222,6 +222,7 @@ fn contained(entry: &Entry, config: &Config, ui: &Ui) -> Result<Reached, Failure
         Target::Embedded | Target::Product(_) | Target::Program(_) => None,
     };
     let usual = usual_port(entry, config)?;
+    containers::guard_password(config)?;
     let found = match &config.cluster.pods {
         Some(pods) => containers::pods::find(config, pods, usual, place()?, ui)?,
         None => containers::find(&config.cluster, usual, ui)?,
@@ -235,6 +236,7 @@ fn contained(entry: &Entry, config: &Config, ui: &Ui) -> Result<Reached, Failure
     let access = Access::Containers {
         nodes: found.containers.clone(),
         clients: found.clients.clone(),
+        host: EngineHost::of(&config.cluster),
     };
     let cluster = match &found.pods {
         // Faults on pods need no root.
@@ -272,7 +274,7 @@ fn contained(entry: &Entry, config: &Config, ui: &Ui) -> Result<Reached, Failure
             let mut target = config.target.clone();
             target.at = at.into_iter().map(At::from).collect();
             // Connections to containers on this machine do not leave it, so by default they are not encrypted. Those to pods
-            // are not either, but if there is a password, the user had to choose.
+            // and to other hosts are not either, but if there is a password, the user had to choose.
             if target.login.ca.is_none() {
                 target.login.tls.get_or_insert(TlsChoice::Off);
             }

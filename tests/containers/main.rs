@@ -4,10 +4,13 @@
 //! containers consist of files of this machine, so nothing is downloaded. Needs root, Docker, docker-compose, nftables and etcd.
 //!
 //! For Kubernetes pods, a program gives the recorded answers of a cluster (`pods.rs`, `pod_runs.rs`).
+//!
+//! The scripts in `live/` test Podman, an engine on an SSH host, and a real Kubernetes cluster. `.ci/containers` runs them.
 
 mod kept;
 mod pod_runs;
 mod pods;
+mod remote;
 #[path = "../support/root.rs"]
 mod root;
 mod strikes;

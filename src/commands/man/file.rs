@@ -6,7 +6,7 @@ use clap_mangen::roff::{Roff, bold, roman};
 use crate::{config::DEFAULTS, registry, subject};
 
 /// The keys without a default value, with their descriptions. The built-in defaults do not contain these keys.
-const WITHOUT_DEFAULT: [(&str, &str); 20] = [
+const WITHOUT_DEFAULT: [(&str, &str); 21] = [
     (
         "target.user",
         "user to log in as, for servers that are already running",
@@ -41,12 +41,16 @@ const WITHOUT_DEFAULT: [(&str, &str); 20] = [
         "Compose file whose containers are the nodes; they are started for the run unless they already run",
     ),
     (
+        "cluster.engine_host",
+        "host of the containers and of their Compose file, as [USER@]HOST[:PORT]; schism logs in over SSH",
+    ),
+    (
         "cluster.pods",
         "Kubernetes pods that are the nodes, as NAMESPACE/SELECTOR",
     ),
     (
         "cluster.debug_image",
-        "image with nft, bash and grep for a container that is added to each pod, if faults need these programs there",
+        "image with nft, bash and the usual shell tools for a container that is added to each pod, if faults need these programs there",
     ),
     ("cluster.ssh.user", "user to log in as"),
     ("cluster.ssh.key", "private key for logging in"),

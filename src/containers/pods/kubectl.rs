@@ -6,7 +6,7 @@ use std::time::Duration;
 use control::{Command, Output};
 use reports::escape::inert;
 
-use crate::{containers::engine, exit::Failure, nodes::PodsSpec};
+use crate::{containers::machine::Machine, exit::Failure, nodes::PodsSpec};
 
 /// The longest time for one call.
 const PATIENCE: Duration = Duration::from_secs(20);
@@ -25,7 +25,7 @@ pub(super) struct Kubectl {
 impl Kubectl {
     /// Finds the program, and the context that the user has chosen.
     pub(super) fn find(pods: &PodsSpec) -> Result<Self, Failure> {
-        let program = engine::program("kubectl").ok_or_else(|| {
+        let program = Machine::Here.program("kubectl")?.ok_or_else(|| {
             Failure::infrastructure(
                 "there is no program kubectl on this machine; install it, or choose nodes with --lab or --node",
             )
@@ -71,7 +71,7 @@ impl Kubectl {
         &self,
         words: impl IntoIterator<Item = S>,
     ) -> Result<Output, Failure> {
-        engine::here(&self.command(words))
+        Machine::Here.exec(&self.command(words))
     }
 
     /// Returns whether the user may do something with pods, or with a part of them such as `exec`.

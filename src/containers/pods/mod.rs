@@ -95,13 +95,6 @@ pub(crate) fn find(
     place: TempDir,
     ui: &Ui,
 ) -> Result<Nodes, Failure> {
-    let login = &config.target.login;
-    if login.password.is_some() && login.tls.is_none() && login.ca.is_none() {
-        return Err(Failure::usage(
-            "target.tls: connections to pods leave this machine, and would show the password; set it to `unverified` to encrypt \
-             them, or to `off`",
-        ));
-    }
     let Checked {
         kubectl,
         pods,

@@ -1,4 +1,4 @@
-//! Containers of this machine as nodes. Faults run no program inside a container, so a container needs no privilege, no
+//! Containers as nodes. Faults run no program inside a container, so a container needs no privilege, no
 //! shell and no other program. The container engine kills and pauses containers. The machine cuts their links, in the
 //! network that each container has.
 //!
@@ -7,6 +7,7 @@
 //! our commands starts the container, this command also restores the cuts that are not healed yet.
 
 use std::{
+    fmt,
     net::IpAddr,
     path::Path,
     sync::{Arc, Mutex, PoisonError},
@@ -40,7 +41,7 @@ impl Engine {
     }
 }
 
-/// A container of this machine.
+/// A container of this machine, or of another host (see [`Container::on`]).
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct Container {
     node: Node,
@@ -55,6 +56,19 @@ pub struct Container {
     /// The addresses of the container in its networks, as the engine last named them.
     #[serde(skip)]
     known: Known,
+    /// The host of the engine, if that is another machine.
+    #[serde(skip)]
+    host: Option<Host>,
+}
+
+/// The connection to the host of an engine.
+#[derive(Clone)]
+struct Host(Arc<dyn Remote>);
+
+impl fmt::Debug for Host {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.0.node().address)
+    }
 }
 
 /// The addresses of a container, with the time at which they were found. They may be out of date.
@@ -75,6 +89,23 @@ impl Container {
             inside,
             restarts: 0,
             known: Known::default(),
+            host: None,
+        }
+    }
+
+    /// Sets the host on which the engine runs. All commands for the container then run there. A serialized container does not
+    /// keep its host.
+    #[must_use]
+    pub fn on(mut self, host: Arc<dyn Remote>) -> Self {
+        self.host = Some(Host(host));
+        self
+    }
+
+    /// Returns the machine on which the engine runs.
+    fn machine(&self) -> Arc<dyn Remote> {
+        match &self.host {
+            Some(Host(host)) => Arc::clone(host),
+            None => Arc::new(Local::new(self.node.clone())),
         }
     }
 
@@ -107,7 +138,7 @@ impl Container {
             "{{range .NetworkSettings.Networks}}{{.IPAddress}} {{.GlobalIPv6Address}} {{end}}";
         let ask = ["inspect", "--type", "container", "-f", format, &self.id];
         let ask = self.engine.ask(ask).deadline(Duration::from_secs(5));
-        let said = Local::new(self.node.clone()).run(&ask);
+        let said = self.run(&ask);
         let said = said.map_or(String::new(), |said| said.text());
         let now: Vec<IpAddr> = said.split(' ').filter_map(|ip| ip.parse().ok()).collect();
         let before = known.take().map(|(_, before)| before).unwrap_or_default();
@@ -229,23 +260,32 @@ impl Remote for Container {
     }
 
     fn exec(&self, command: &Command) -> Result<Output, Error> {
-        Local::new(self.node.clone()).exec(command)
+        self.machine().exec(command)
     }
 
     fn upload(&self, contents: &[u8], to: &str, mode: u32) -> Result<(), Error> {
-        Local::new(self.node.clone()).upload(contents, to, mode)
+        self.machine().upload(contents, to, mode)
     }
 
     fn download(&self, from: &str, to: &Path, limit: u64) -> Result<u64, Error> {
-        let machine = Local::new(self.node.clone());
+        let machine = self.machine();
         if from != Self::LOG {
             return machine.download(from, to, limit);
         }
         // The log contains both output streams of the container.
         let logs = "file=$1 limit=$2; shift 2; \"$@\" 2>&1 | tail -c \"$limit\" >\"$file\"";
         let ask = self.engine.ask(["logs", "--tail", "100000", &self.id]);
-        let words = [to.display().to_string(), limit.to_string()];
-        machine.run(&Command::script(logs, words.into_iter().chain(ask.argv)).root())?;
+        let write = |file: String| {
+            let words = [file, limit.to_string()].into_iter().chain(ask.argv);
+            machine.run(&Command::script(logs, words).root())
+        };
+        if self.host.is_some() {
+            let file = machine.run(&Command::new(["mktemp"]).root())?.text();
+            let size = write(file.clone()).and_then(|_| machine.download(&file, to, limit));
+            machine.run(&Command::new(["rm", "-f", &file]).root().idempotent())?;
+            return size;
+        }
+        write(to.display().to_string())?;
         let size = std::fs::metadata(to).map(|file| file.len());
         size.map_err(|e| Error::Io {
             node: self.node.name.clone(),

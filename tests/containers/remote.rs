@@ -1,0 +1,40 @@
+//! Tests the settings for an engine on another host. `live/remote.sh` tests whole runs against such an engine.
+
+use std::net::TcpListener;
+
+use crate::support::{Shell, ended};
+
+#[test]
+fn a_host_needs_containers_and_goes_when_flags_name_other_nodes() {
+    let shell = Shell::new();
+    shell.write(
+        "alone.yaml",
+        "target: etcd\ncluster: { engine_host: '127.0.0.1:0' }\n",
+    );
+    shell
+        .schism(&["run", "alone.yaml"])
+        .code(2)
+        .says("name the containers of this host");
+    // The number of nodes is checked after the host.
+    shell
+        .schism(&["run", "alone.yaml", "--lab", "0"])
+        .code(2)
+        .says("must be between 1 and");
+}
+
+#[test]
+fn a_password_does_not_leave_the_machine_unless_the_user_chooses_how() {
+    let host = TcpListener::bind("127.0.0.1:0").expect("a port");
+    host.set_nonblocking(true).expect("a socket");
+    let at = host.local_addr().expect("bound").to_string();
+    let shell = Shell::new();
+    shell.write(
+        "login.yaml",
+        "target: { adapter: etcd, user: root, password: '${env:WORD}' }\n",
+    );
+    let mut run = shell.command(&["run", "login.yaml", "--engine-host", &at, "--docker", "n1"]);
+    ended(run.env("WORD", "sesame").output().expect("it starts"))
+        .code(2)
+        .says("connections to 127.0.0.1 leave this machine");
+    assert!(host.accept().is_err(), "it was called");
+}
