@@ -1,0 +1,28 @@
+#!/bin/sh
+# Runs a command with processes, networks, a firewall, mounts and a /run of its own. No route leads out of these networks, and
+# everything that the command starts ends with it. The variable GROUP names a control group for its containers.
+set -eu
+export PATH="$PATH:/usr/sbin:/sbin"
+GROUP=schism-test-$(od -An -N4 -tx4 /dev/urandom | tr -d ' ')
+export GROUP
+# Ends the command, and removes the empty control groups that containers leave behind.
+clean() {
+  [ -z "$command" ] || { kill -KILL "$command"; sleep 2; }
+  for group in /sys/fs/cgroup/*/"$GROUP" /sys/fs/cgroup/"$GROUP"; do
+    [ ! -d "$group" ] || find "$group" -depth -type d -exec rmdir {} \; 2>/dev/null || true
+  done
+}
+# The shell stays as the first process, because that process must reap orphans.
+unshare --fork --kill-child=KILL --pid --mount-proc --net --ipc --uts --propagation private sh -ec '
+  mount -t tmpfs -o mode=755 none /run
+  mount -t tmpfs none /dev/shm
+  mkdir /run/lock
+  ip link set lo up
+  "$@" || exit' apart "$@" &
+command=$!
+trap clean EXIT
+trap 'exit 130' HUP INT TERM
+code=0
+wait $command || code=$?
+command=
+exit $code

@@ -1,0 +1,25 @@
+#!/bin/bash
+# Prints an image that consists of programs of this machine and their libraries. Docker, Podman and containerd can load it.
+#   image.sh NAME COMMAND PROGRAM...      COMMAND is the default command, as a JSON list
+set -euo pipefail
+name=$1 command=$2
+shift 2
+folder=$(mktemp -d)
+trap 'rm -rf "$folder"' EXIT
+cd "$folder"
+mkdir -p root/{usr/bin,tmp,var/lib,etc}
+echo 'hosts: files dns' >root/etc/nsswitch.conf
+for program; do
+  file=$(type -P "$program")
+  cp -L "$file" root/usr/bin/
+  # A static program has no libraries.
+  for library in $(ldd "$file" 2>/dev/null | grep -o '/[^ ]*' || true); do install -D "$library" "root$library"; done
+done
+tar -C root -cf layer.tar .
+cat >config.json <<END
+{ "architecture": "$(uname -m | sed 's/x86_64/amd64/; s/aarch64/arm64/')", "os": "linux",
+  "config": { "Env": ["PATH=/usr/bin"], "Cmd": $command },
+  "rootfs": { "type": "layers", "diff_ids": ["sha256:$(sha256sum layer.tar | cut -d ' ' -f 1)"] } }
+END
+printf '[{ "Config": "config.json", "RepoTags": ["%s:latest"], "Layers": ["layer.tar"] }]' "$name" >manifest.json
+tar -c manifest.json config.json layer.tar

@@ -1,0 +1,30 @@
+#!/bin/bash
+# Tests schism against three etcd pods in a private Kubernetes cluster. Needs root.
+#   kubernetes.sh SCHISM FOLDER
+. "$(dirname "$0")/common.sh"
+go_apart "$@"
+needs jq nft
+. "$live/cluster.sh"
+
+sed 's|image: .*|image: lab/etcd:1|' "$examples/etcd-pods.yaml" | kubectl create -f -
+kubectl rollout status statefulset/etcd --timeout=180s
+
+nodes=(--pods default/app=etcd --debug-image lab/tools:1)
+tables() { for network in /run/netns/*; do nsenter --net="$network" nft list tables; done; }
+
+# From here on, kubectl has only the permissions of the example's role.
+kubectl create -f "$examples/role.yaml"
+kubectl config set-credentials schism --token="$(kubectl create token schism)"
+kubectl config set-context lab --user=schism
+
+expect 2 'has no tools for this' run etcd --pods default/app=etcd
+verdicts "${nodes[@]}"
+cuts 0 || fail "cuts are left: $(tables)"
+grep -q 'kill by deleting the pod etcd-' runs/latest/faults.jsonl || fail "the run does not say how it killed the node"
+expect 0 PASS run "$live/renewed.yaml" --progress none "${nodes[@]}"
+struck terminate crash-loop kill partition
+orphaned "${nodes[@]}"
+
+kubectl --user=lab patch role schism -p '{ "rules": [{ "apiGroups": [""], "resources": ["pods"], "verbs": ["get", "list"] }] }'
+expect 2 'kubectl may not delete pods' run etcd "${nodes[@]}"
+echo "Kubernetes: all checks passed"
