@@ -24,6 +24,8 @@ pub(super) struct Known {
     /// The directory in which scripts look for the names of pods.
     names: PathBuf,
     state: Mutex<State>,
+    /// The lock of whoever asks the cluster. The state is not locked meanwhile, because an answer may take seconds.
+    asking: Mutex<()>,
 }
 
 struct State {
@@ -53,6 +55,7 @@ impl Known {
             kubectl,
             selector: selector.to_owned(),
             names,
+            asking: Mutex::new(()),
             state: Mutex::new(State {
                 when: Instant::now(),
                 doubted: false,
@@ -61,15 +64,15 @@ impl Known {
         }
     }
 
-    /// Returns the present address of a node's pod. `node` is the position of the node. Asks the cluster if the last answer is
-    /// old, or if there are doubts about it.
+    /// Returns the last known address of a node's pod, without waiting for the cluster. `node` is the position of the node.
     pub(super) fn address(&self, node: usize) -> Option<IpAddr> {
-        self.current().places[node].address
+        self.state().places[node].address
     }
 
     /// Returns the present name of a node's pod.
     pub(super) fn pod(&self, node: &str) -> String {
-        let state = self.current();
+        self.refresh();
+        let state = self.state();
         let place = state.places.iter().find(|place| place.node == node);
         place.map_or(node, |place| &place.pod).to_owned()
     }
@@ -83,14 +86,18 @@ impl Known {
         self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    fn current(&self) -> MutexGuard<'_, State> {
-        let mut state = self.state();
-        let counts = if state.doubted { SHORT } else { LONG };
-        if state.when.elapsed() < counts {
-            return state;
+    /// Asks the cluster if its last answer is old, or if there are doubts about it.
+    pub(super) fn refresh(&self) {
+        let _alone = self.asking.lock().unwrap_or_else(PoisonError::into_inner);
+        let State { when, doubted, .. } = *self.state();
+        let counts = if doubted { SHORT } else { LONG };
+        if when.elapsed() < counts {
+            return;
         }
+        let answer = listing::list(&self.kubectl, &self.selector);
+        let mut state = self.state();
         // If the cluster does not answer, the last answer stays.
-        if let Ok(pods) = listing::list(&self.kubectl, &self.selector) {
+        if let Ok(pods) = answer {
             follow(&mut state.places, &pods);
             for place in state.places.iter().filter(|place| place.pod != place.node) {
                 // If the name cannot be written, faults on this node fail, and say that its pod does not exist.
@@ -99,7 +106,6 @@ impl Known {
         }
         state.when = Instant::now();
         state.doubted = false;
-        state
     }
 }
 

@@ -48,6 +48,7 @@ impl Relays {
             .thread_name("schism-relay")
             .enable_all()
             .build()?;
+        runtime.spawn(keep_fresh(Arc::clone(known)));
         let mut at = Vec::new();
         for node in 0..nodes {
             let listener = runtime.block_on(TcpListener::bind((own_address(), 0)))?;
@@ -67,6 +68,16 @@ impl Drop for Relays {
         if let Some(runtime) = self.runtime.take() {
             runtime.shutdown_background();
         }
+    }
+}
+
+/// Follows the addresses of the pods in the background, so that no client waits for `kubectl`.
+async fn keep_fresh(known: Arc<Known>) {
+    loop {
+        sleep(PAUSE).await;
+        let known = Arc::clone(&known);
+        // If this attempt fails, the last addresses stay until the next one.
+        let _ = tokio::task::spawn_blocking(move || known.refresh()).await;
     }
 }
 
@@ -113,9 +124,7 @@ impl Way {
     }
 
     async fn connect(&self) -> io::Result<TcpStream> {
-        let (known, node) = (Arc::clone(&self.known), self.node);
-        let address = tokio::task::spawn_blocking(move || known.address(node)).await?;
-        let connected = match address {
+        let connected = match self.known.address(self.node) {
             Some(address) => {
                 let connecting = TcpStream::connect((address, self.port));
                 let connected = timeout(CONNECT, connecting).await;
