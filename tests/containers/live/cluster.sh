@@ -90,7 +90,7 @@ names() {
       kill -HUP $dnsmasq
     done
 }
-serve names
+names >names.log 2>&1 &
 
 # Nothing here makes volumes on demand.
 for volume in 0 1 2; do

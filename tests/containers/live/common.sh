@@ -24,8 +24,8 @@ needs() {
   for program; do command -v "$program" >/dev/null || fail "this test needs the program $program"; done
 }
 
-# Starts a server, with a log that has its name.
-serve() { "$@" >"${1##*/}.log" 2>&1 </dev/null & }
+# Starts a server in a session of its own, with a log that has its name.
+serve() { setsid "$@" >"${1##*/}.log" 2>&1 </dev/null & }
 
 # Repeats a command until it succeeds, for three minutes at most.
 await() {
