@@ -59,10 +59,10 @@ pub(crate) fn collect(cluster: &Cluster, system: &dyn System, dir: &RunDir) -> V
 /// Measures the offset of a node's clock. The node reads its clock at an unknown moment between the question and the answer. So
 /// half of the time between them is the uncertainty of the offset.
 fn look_at_clock(remote: &dyn Remote) -> Option<NodeClock> {
-    let ask = Command::new(["date", "+%s%N"]).idempotent();
+    let ask = Command::new(["date", "+%s.%N"]).idempotent();
     let look = |_| {
         let before = Utc::now().timestamp_nanos_opt()?;
-        let shown: i64 = remote.run(&ask).ok()?.text().trim().parse().ok()?;
+        let shown: i64 = nanoseconds(&remote.run(&ask).ok()?.text())?;
         let after = Utc::now().timestamp_nanos_opt()?;
         Some(NodeClock {
             offset: shown.checked_sub(i64::midpoint(before, after))?,
@@ -72,6 +72,12 @@ fn look_at_clock(remote: &dyn Remote) -> Option<NodeClock> {
     (0..LOOKS)
         .filter_map(look)
         .min_by_key(|clock| clock.uncertainty)
+}
+
+/// Reads the output of `date +%s.%N`. Returns `None` if it has no nanoseconds, as with BusyBox.
+fn nanoseconds(said: &str) -> Option<i64> {
+    let (seconds, fraction) = said.split_once('.').filter(|(_, part)| part.len() == 9)?;
+    format!("{seconds}{fraction}").parse().ok()
 }
 
 /// Reads the end of each log in a run's directory. It skips unreadable logs, because a report does not need them.
@@ -138,6 +144,13 @@ fn end_of(path: &Path) -> std::io::Result<(String, u64)> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn seconds_are_not_taken_for_nanoseconds() {
+        assert_eq!(nanoseconds("17.000000005"), Some(17_000_000_005));
+        assert_eq!(nanoseconds("17."), None);
+        assert_eq!(nanoseconds("17.%N"), None);
+    }
 
     #[test]
     fn logs_are_read_from_their_end_and_data_is_not() {

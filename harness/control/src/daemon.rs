@@ -28,7 +28,8 @@ pub struct Daemon {
 const COMMON: &str = concat!(
     include_str!("daemon/find.sh"),
     include_str!("daemon/family.sh"),
-    include_str!("daemon/end.sh")
+    include_str!("daemon/end.sh"),
+    include_str!("daemon/lock.sh")
 );
 
 /// The directory of the files that add variables to the environments of daemons. It is not in `/run`, because `/run` is
@@ -82,7 +83,7 @@ impl Daemon {
         args: impl IntoIterator<Item = S>,
     ) -> Command {
         const FENCE: &str = r#"
-exec 9<"$1" && flock -w 20 9 || { echo "it is being started" >&2; exit 1; }
+lock "$1" || { echo "it is being started" >&2; exit 1; }
 find && { echo "it runs" >&2; exit 1; }
 shift
 "#;

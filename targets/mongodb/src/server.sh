@@ -34,7 +34,7 @@ fetch() {
   [ "$(uname -m)" = x86_64 ] || refuse "the one that is known to schism is for x86_64"
   command -v pip3 >/dev/null || packages python3-pip || refuse "there is no pip3"
   umask 022
-  mkdir -p "$fetched" && exec 9<"$fetched" && flock -w 280 9 || refuse "$fetched cannot be used"
+  mkdir -p "$fetched" && exec 9<"$fetched" && timeout 280 flock 9 || refuse "$fetched cannot be used"
   # Another process may have downloaded the server in the meantime.
   server "" && return 0
   new=$(mktemp -d "$fetched/new.XXXXXX") || refuse "$fetched cannot be written to"

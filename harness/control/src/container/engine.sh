@@ -27,7 +27,7 @@ cuts=/run/schism-containers/$id
 # one gets the lock. Then the function tries again.
 lock() {
   until [ "$cuts" -ef /proc/self/fd/9 ]; do
-    mkdir -p "$cuts" && exec 9<"$cuts" && flock -w 20 9 || exit 1
+    mkdir -p "$cuts" && exec 9<"$cuts" && timeout 20 flock 9 || exit 1
   done
   trap 'rmdir "$cuts" "${cuts%/*}" 2>/dev/null' EXIT
 }

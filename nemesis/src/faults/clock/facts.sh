@@ -7,5 +7,6 @@ cat /proc/sys/kernel/random/boot_id || exit 1
 rights=$(sed -n 's/^CapEff:[[:space:]]*//p' /proc/self/status)
 # CAP_SYS_TIME is bit 25.
 [ $((0x$rights >> 25 & 1)) = 1 ] || { echo forbidden; exit 0; }
-date +%s%3N | grep -q '^[0-9]*$' || { echo 'no date'; exit 0; }
+# The `date` of BusyBox reads no fractions of a second, and may print nothing for %N.
+[ "$(date -d @1.5 +%s%3N 2>/dev/null)" = 1500 ] || { echo 'no date'; exit 0; }
 echo free

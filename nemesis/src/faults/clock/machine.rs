@@ -69,7 +69,9 @@ fn objection(node: &Node, text: &str, kernels: &mut BTreeMap<String, String>) ->
         "forbidden" => Some(format!(
             "root on {node} may not set the clock (CAP_SYS_TIME)"
         )),
-        _ => Some(format!("{node} has no `date` that knows milliseconds")),
+        _ => Some(format!(
+            "{node} has no `date` that knows milliseconds, as that of GNU coreutils does"
+        )),
     }
 }
 

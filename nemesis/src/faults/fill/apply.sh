@@ -6,6 +6,6 @@ for data; do
   # `fallocate` takes most of the free space at once, if the filesystem supports this. `head` fills the rest.
   fallocate -l "${free}KiB" "$file" 2>/dev/null
   room "$data"
-  head -c "$((free + 64))K" /dev/zero >>"$file" 2>/dev/null
+  head -c $(((free + 64) * 1024)) /dev/zero >>"$file" 2>/dev/null
 done
 exit 0

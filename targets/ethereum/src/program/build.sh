@@ -2,7 +2,7 @@
 # of its public database.
 kept=$1 version=$2
 [ -x "$kept/$version/geth" ] && exit 0
-mkdir -p "$kept" && exec 9<"$kept" && flock -w 1700 9 || exit 1
+mkdir -p "$kept" && exec 9<"$kept" && timeout 1700 flock 9 || exit 1
 [ -x "$kept/$version/geth" ] && exit 0
 export PATH="$PATH:/usr/local/go/bin" HOME="${HOME:-/root}"
 if ! command -v go >/dev/null; then

@@ -2,7 +2,7 @@
 # lists the jars, and $5 has their checksums.
 system=$1 kept=$2 version=$3 project=$4 checksums=$5
 [ -d "$kept/$version/libs" ] && exit 0
-mkdir -p "$kept" && exec 9<"$kept" && flock -w 500 9 || exit 1
+mkdir -p "$kept" && exec 9<"$kept" && timeout 500 flock 9 || exit 1
 [ -d "$kept/$version/libs" ] && exit 0
 new=$kept/new
 rm -rf "$new" && mkdir -p "$new/libs" && printf %s "$project" >"$new/pom.xml" || exit 1
@@ -12,8 +12,8 @@ if ! said=$(mvn -q -B -C -f "$new/pom.xml" dependency:copy-dependencies -Dinclud
   rm -rf "$new"
   exit 1
 fi
-if ! said=$(cd "$new/libs" && printf %s "$checksums" | sha256sum --quiet -c - 2>&1); then
-  printf '%s\n' "$said" | head -n 3 >&2
+if ! said=$(cd "$new/libs" && printf %s "$checksums" | sha256sum -c - 2>&1); then
+  printf '%s\n' "$said" | grep -v ': OK$' | head -n 3 >&2
   echo "the files that Maven fetched are not those of $system $version: their checksums differ" >&2
   rm -rf "$new"
   exit 1

@@ -1,0 +1,9 @@
+# Locks the directory $1 until the script ends. Fails after 20 seconds. It tries again and again, because BusyBox has no `flock -w`.
+lock() {
+  exec 9<"$1"
+  n=0
+  until flock -n 9; do
+    [ $? = 1 ] && [ $((n += 1)) -le 200 ] || return 1
+    sleep 0.1
+  done
+}
