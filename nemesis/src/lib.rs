@@ -26,6 +26,7 @@ mod preflight;
 mod recorded;
 mod schedule;
 mod spec;
+mod unfit;
 mod upload;
 
 pub use at::{Aim, Place, Shape};

@@ -173,9 +173,9 @@ impl Case<'_> {
                 Ok(path) => {
                     self.capabilities.helper.insert(node.name.clone(), path);
                 }
-                Err(why) => self.refuse(
-                    format!("{node} cannot run this program: {why}"),
-                    "use nodes of the same architecture that let the login write to /var/tmp and run what is there",
+                Err(unfit) => self.refuse(
+                    format!("{node} cannot run this program: {}", unfit.why()),
+                    unfit.instead(),
                 ),
             }
         }

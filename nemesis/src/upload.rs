@@ -9,7 +9,7 @@
 //! journal of undos), for `schism heal`.
 
 use std::{
-    collections::BTreeSet,
+    collections::{BTreeMap, BTreeSet},
     fs,
     os::unix::fs::MetadataExt,
     path::Path,
@@ -20,9 +20,9 @@ use std::{
     time::{Duration, SystemTime, UNIX_EPOCH},
 };
 
-use control::{Cluster, Command, Node, Remote};
+use control::{Cluster, Command, Local, Node, Remote, RemoteExt};
 
-use crate::{DeadMan, Ledger, LedgerError};
+use crate::{DeadMan, Ledger, LedgerError, unfit::Unfit};
 
 /// The path of this program on the nodes of a lab. `harness/lab/src/root.rs` must have the same path.
 const LAB: &str = "/usr/lib/schism/schism";
@@ -36,6 +36,8 @@ const BOOT_ID: &str = "/proc/sys/kernel/random/boot_id";
 #[derive(Default)]
 pub struct Uploads {
     files: Mutex<Vec<Copy>>,
+    /// The nodes that cannot run the program. They get no second copy for the next fault.
+    unfit: Mutex<BTreeMap<String, Unfit>>,
 }
 
 /// A copy on a node.
@@ -99,7 +101,22 @@ pub(crate) fn place(
     node: &Node,
     exe: &Path,
     uploads: &Uploads,
-) -> Result<String, String> {
+) -> Result<String, Unfit> {
+    let mut unfit = uploads.unfit.lock().unwrap_or_else(PoisonError::into_inner);
+    if let Some(why) = unfit.get(&node.name) {
+        return Err(why.clone());
+    }
+    find_or_copy(cluster, node, exe, uploads).inspect_err(|why| {
+        unfit.insert(node.name.clone(), why.clone());
+    })
+}
+
+fn find_or_copy(
+    cluster: &Cluster,
+    node: &Node,
+    exe: &Path,
+    uploads: &Uploads,
+) -> Result<String, Unfit> {
     let remote = &**cluster.remote(&node.name);
     let here = exe.to_string_lossy();
     if let Some(identity) = identity(exe) {
@@ -109,11 +126,14 @@ pub(crate) fn place(
             }
         }
     }
-    let program = fs::read(exe).map_err(|e| format!("{}: {e}", exe.display()))?;
+    same_architecture(remote)?;
+    let program = fs::read(exe).map_err(|e| Unfit::Other(format!("{}: {e}", exe.display())))?;
     let path = format!("/var/tmp/schism-helper-{}", unique());
     let name = path.rsplit('/').next().unwrap_or_default();
     let timer = DeadMan::new(cluster.clone(), name, LEASE);
-    timer.arm_last(&node.name, &remove(&path))?;
+    timer
+        .arm_last(&node.name, &remove(&path))
+        .map_err(Unfit::Other)?;
     let copy = Copy {
         cluster: cluster.clone(),
         node: node.name.clone(),
@@ -125,8 +145,22 @@ pub(crate) fn place(
     drop(files);
     remote
         .upload(&program, &path, 0o755)
-        .map_err(|e| e.to_string())?;
+        .map_err(|e| Unfit::Other(e.to_string()))?;
     runs(remote, &path).map(|()| path)
+}
+
+/// Refuses a node that names another kind of processor than this machine has.
+fn same_architecture(remote: &dyn Remote) -> Result<(), Unfit> {
+    let ask = Command::new(["uname", "-m"])
+        .idempotent()
+        .deadline(PATIENCE);
+    let name = |remote: &dyn Remote| remote.run(&ask).ok().map(|said| said.text());
+    match (name(&Local::new(remote.node().clone())), name(remote)) {
+        (Some(ours), Some(theirs)) if ours != theirs && !theirs.is_empty() => {
+            Err(Unfit::Architecture { ours, theirs })
+        }
+        _ => Ok(()),
+    }
 }
 
 /// Copies this program to the path that the undos expect. Only `schism heal` needs this function: it runs the undos in the
@@ -182,14 +216,19 @@ fn is(remote: &dyn Remote, path: &str, identity: &str) -> bool {
     said.is_ok_and(|output| output.success() && output.text() == identity)
 }
 
-fn runs(remote: &dyn Remote, path: &str) -> Result<(), String> {
+fn runs(remote: &dyn Remote, path: &str) -> Result<(), Unfit> {
     let ping = Command::new([path, "node", "ping"])
         .idempotent()
         .deadline(PATIENCE);
-    let output = remote.exec(&ping).map_err(|e| e.to_string())?;
+    let output = remote
+        .exec(&ping)
+        .map_err(|e| Unfit::Other(e.to_string()))?;
     match output.success() && output.text() == "pong" {
         true => Ok(()),
-        false => Err(format!("{path}: {}", output.complaint())),
+        false => Err(match output.complaint().as_str() {
+            "" => Unfit::Other(format!("{path} ended with status {}", output.status)),
+            said => Unfit::of_start(&said.replace(path, "schism")),
+        }),
     }
 }
 

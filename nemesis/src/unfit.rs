@@ -1,0 +1,69 @@
+//! Explains why a node cannot run this program, and what the user can do about it.
+
+/// The reason why a node cannot run this program.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) enum Unfit {
+    /// The node has another kind of processor. The names are those of `uname -m`.
+    Architecture { ours: String, theirs: String },
+    /// The node lacks the libraries that this program is linked with. The text is what the node said.
+    Libraries(String),
+    /// The program could not be copied or started. The text says why.
+    Other(String),
+}
+
+impl Unfit {
+    /// Returns the reason why a copy of the program, which is certainly there, did not start. `said` is the node's complaint.
+    pub(crate) fn of_start(said: &str) -> Self {
+        // The kernel reports a missing loader as a missing program. The other words are those of the loaders of glibc and musl.
+        const OF_LOADERS: [&str; 3] = ["No such file", "not found", "shared librar"];
+        let first = said.lines().next().unwrap_or_default();
+        match OF_LOADERS.iter().any(|words| first.contains(words)) {
+            true => Self::Libraries(first.to_owned()),
+            false => Self::Other(said.to_owned()),
+        }
+    }
+
+    /// Returns the reason in words.
+    pub(crate) fn why(&self) -> String {
+        match self {
+            Self::Architecture { ours, theirs } => {
+                format!("its processor is {theirs}, and this schism is built for {ours}")
+            }
+            Self::Libraries(said) => format!(
+                "this schism is linked dynamically, and the node has other libraries than this machine ({said})"
+            ),
+            Self::Other(why) => why.clone(),
+        }
+    }
+
+    /// Returns the advice for the user.
+    pub(crate) fn instead(&self) -> String {
+        let remedy = match self {
+            Self::Architecture { theirs, .. } => &format!("run schism on a machine with {theirs}"),
+            Self::Libraries(_) => "use the static schism that `.ci/packages` builds",
+            Self::Other(_) => "let the login write to /var/tmp and run what is there",
+        };
+        format!(
+            "{remedy}, or use faults that need no program there, such as partition, kill and pause"
+        )
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_complaints_of_loaders_lead_to_the_static_program() {
+        let is_static = |said| Unfit::of_start(said).instead().contains("static");
+        assert!(is_static(
+            "timeout: can't execute '/var/tmp/s': No such file or directory"
+        ));
+        assert!(is_static(
+            "/var/tmp/s: /lib/libc.so.6: version `GLIBC_2.34' not found"
+        ));
+        assert!(!is_static(
+            "timeout: can't execute '/var/tmp/s': Permission denied"
+        ));
+    }
+}
