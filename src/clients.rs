@@ -186,16 +186,17 @@ impl<W: Workload> Driven for Of<W> {
             .watch
             .filter(|_| W::expects().first() == Some(&setup.expect));
         // If there is no live check now, repeatedly check everything recorded so far like a whole history. This is slower.
-        load.watch.get_or_insert_with(|| {
+        // That is not sound for an eventual promise: its checker takes the latest reads for the last ones.
+        if load.watch.is_none() && setup.expect != "eventual" {
             let expect = setup.expect.to_owned();
-            Box::new(SoFar::new(W::NAME, move |history| {
+            load.watch = Some(Box::new(SoFar::new(W::NAME, move |history| {
                 let assumed = Assumed {
                     real_time: true,
                     ..Assumed::default()
                 };
                 W::checkers(history, &assumed, &expect).unwrap_or_default()
-            }))
-        });
+            })));
+        }
         driver(opening.clients.clone(), load, setup)
     }
 }

@@ -102,3 +102,15 @@ fn a_first_node_in_rust_answers() {
         .code(0)
         .says("PASS");
 }
+
+/// Copies may differ for a long time. The live check must not take a read of such a copy for a violation.
+#[test]
+#[ignore = "long"]
+fn a_counter_that_is_merged_late_raises_no_alarm() {
+    let shell = shell();
+    let counter = std::fs::read_to_string(shell.path().join("counter.py")).expect("copied");
+    assert!(counter.contains("every(0.2,"));
+    shell.write("late.py", &counter.replace("every(0.2,", "every(12,"));
+    let ended = run(&shell, "late.py", "g-counter", &["--faults", "none"]).code(0);
+    assert!(!ended.err.contains("violation at"), "{}", ended.err);
+}
