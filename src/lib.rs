@@ -21,6 +21,7 @@ mod exit;
 mod index;
 mod judge;
 mod logs;
+mod needs;
 mod nodes;
 mod ourselves;
 mod owner;

@@ -80,6 +80,12 @@ pub(crate) struct HealArgs {
 pub(crate) struct DoctorArgs {
     /// A configuration file or a target, as for `schism run`. Default: check this machine.
     pub(crate) what: Option<String>,
+    /// Create a lab of N nodes for the check, or check the lab with this name.
+    #[arg(long, value_name = "N|NAME", conflicts_with = "node")]
+    pub(crate) lab: Option<String>,
+    /// Faults to check, as for `schism run`.
+    #[arg(long, value_name = "FAULTS")]
+    pub(crate) faults: Option<String>,
     /// A node, as [NAME=][USER@]HOST[:PORT]; repeat the flag for each node.
     #[arg(long, value_name = "NODE")]
     pub(crate) node: Vec<String>,

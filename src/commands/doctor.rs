@@ -1,18 +1,25 @@
 //! `schism doctor`: reports what a run lacks, and how to get it. It checks the same things as `schism run` does before it
 //! deploys.
 
-use control::{Command, RemoteExt};
+use control::{Cluster, Command, Remote, RemoteExt};
+use reports::escape::inert;
 
 use crate::{
     access::Reached,
-    args::{DoctorArgs, RunArgs},
+    args::{DoctorArgs, Loudness, Progress, RunArgs},
     config::Config,
     containers,
     exit::{Exit, Failure},
+    needs,
+    ourselves::ourselves,
     registry::{self, Entry, Target},
     run::reach,
     terminal::Terminal,
+    ui::Ui,
 };
+
+/// The largest number of characters in a line that quotes a node.
+const LONGEST: usize = 600;
 
 /// Checks what a run needs, and prints the results. The exit code is 4 if something that the user asked about is missing.
 pub(crate) fn doctor(args: &DoctorArgs, terminal: &Terminal) -> Result<Exit, Failure> {
@@ -20,12 +27,14 @@ pub(crate) fn doctor(args: &DoctorArgs, terminal: &Terminal) -> Result<Exit, Fai
         terminal,
         worst: Exit::Pass,
     };
-    if args.what.is_none() && args.node.is_empty() {
+    if args.what.is_none() && args.node.is_empty() && args.lab.is_none() && args.faults.is_none() {
         page.this_machine();
         return Ok(Exit::Pass);
     }
     let said = RunArgs {
         what: args.what.iter().cloned().collect(),
+        lab: args.lab.clone(),
+        faults: args.faults.clone(),
         node: args.node.clone(),
         ssh_user: args.ssh_user.clone(),
         ssh_key: args.ssh_key.clone(),
@@ -35,6 +44,9 @@ pub(crate) fn doctor(args: &DoctorArgs, terminal: &Terminal) -> Result<Exit, Fai
     let (config, _) = Config::resolve(&said)?;
     let entry = registry::find(&config.target.adapter)
         .ok_or_else(|| Failure::usage(registry::unknown(&config.target.adapter)))?;
+    if !entry.needs_cluster {
+        reach::only_here(&config, entry.name)?;
+    }
     if config.cluster.nodes.is_empty() {
         match entry.needs_cluster {
             true if config.cluster.has_containers() => {
@@ -47,7 +59,7 @@ pub(crate) fn doctor(args: &DoctorArgs, terminal: &Terminal) -> Result<Exit, Fai
                 &registry::name_of(&config.target.adapter),
                 "runs already; to check its adapter: schism adapter test",
             ),
-            true => page.lab(),
+            true => page.lab(entry, &config)?,
             false => page.good(entry.name, "can run on this machine as it is"),
         }
         return Ok(page.worst);
@@ -68,6 +80,7 @@ impl Page<'_> {
 
     fn bad(&mut self, what: &str, fix: &str) {
         self.worst = self.worst.worst(Exit::Infrastructure);
+        let what = inert(what, LONGEST);
         self.terminal.print(&format!("✘ {what}\n    → {fix}\n"));
     }
 
@@ -77,74 +90,149 @@ impl Page<'_> {
             "schism demo, schism run embedded",
             "possible, they need nothing",
         );
-        self.lab();
+        if self.has_all_for_lab(true) {
+            self.good("schism run etcd --lab 5", "possible on this machine");
+        }
         self.terminal
             .print("  your own hosts: schism doctor etcd --node db1 --node db2 --node db3\n");
     }
 
-    fn lab(&mut self) {
-        let missing = lab::preflight();
-        if missing.is_empty() {
-            self.good("schism run etcd --lab 5", "possible on this machine");
-        }
-        for m in missing {
+    /// Prints what this machine lacks for a lab. Returns whether it lacks nothing.
+    fn has_all_for_lab(&mut self, partitions: bool) -> bool {
+        let missing = needs::of_lab(partitions);
+        for m in &missing {
             self.bad(
                 &format!("a lab on this machine lacks {} ({})", m.what, m.why),
                 &m.fix,
             );
         }
+        missing.is_empty()
+    }
+
+    /// Checks this machine. If the configuration names a lab, also checks the faults in it. Installs nothing.
+    fn lab(&mut self, entry: &Entry, config: &Config) -> Result<(), Failure> {
+        let possible = self.has_all_for_lab(needs::partitions(config));
+        self.server(entry, config, "this machine", needs::is_here)?;
+        if !possible {
+            return Ok(());
+        }
+        self.good("a lab", "possible on this machine");
+        if config.cluster.lab.is_some() {
+            let ui = Ui::new(self.terminal, Progress::None, Loudness::Quiet, false);
+            let (access, _lab) = reach::nodes(config, &ui, || Ok(()))?;
+            self.faults(entry, config, &access.connect()?)?;
+        }
+        Ok(())
     }
 
     fn hosts(&mut self, entry: &Entry, config: &Config) -> Result<(), Failure> {
-        let Entry { target, name, .. } = entry;
-        let access = reach::hosts(config);
-        let Reached { cluster, failures } = access.reach()?;
-        for e in failures {
+        let Reached { cluster, failures } = reach::hosts(config).reach()?;
+        for e in &failures {
             self.bad(&format!("{}: no access", e.node()), &e.to_string());
         }
-        let program = match target {
-            Target::Adapter => reach::program(config)?,
-            Target::Embedded | Target::Product(_) | Target::Program(_) => (*name).to_owned(),
-        };
-        let named = format!("{program}, or apt-get to install it");
-        let (named, look, fix) = match target {
-            Target::Adapter => (
-                program.as_str(),
-                Command::script("command -v \"$1\"", [program.clone()]),
-                "install it there, or name its whole path in the adapter's file".to_owned(),
-            ),
-            Target::Embedded | Target::Product(_) | Target::Program(_) => (
-                named.as_str(),
-                Command::script("command -v \"$1\" || command -v apt-get", [program.clone()]),
-                format!("put the program {program} on the PATH"),
-            ),
-        };
-        let looks: [(&str, Command, &str); 3] = [
-            (
-                "root",
-                Command::new(["true"]).root().idempotent(),
+        let mut usable = failures.is_empty();
+        for node in cluster.nodes() {
+            usable &= self.host(entry, config, &**cluster.remote(&node.name))?;
+        }
+        match usable {
+            true => self.faults(entry, config, &cluster),
+            false => Ok(()),
+        }
+    }
+
+    /// Checks one host. Returns whether commands can run there as root.
+    fn host(
+        &mut self,
+        entry: &Entry,
+        config: &Config,
+        remote: &dyn Remote,
+    ) -> Result<bool, Failure> {
+        let node = &remote.node().name;
+        self.good(node, "reached over SSH, host key known");
+        match needs::tools(remote) {
+            Ok(None) => self.good(node, "shell tools"),
+            Ok(Some(tools)) => self.bad(&format!("{node} lacks {tools}"), needs::GET_TOOLS),
+            Err(e) => self.bad(&e.to_string(), needs::GET_TOOLS),
+        }
+        let root = remote.run(&Command::new(["true"]).root().idempotent());
+        match &root {
+            Ok(_) => self.good(node, "root"),
+            Err(e) => self.bad(
+                &format!("{node}: no root: {e}"),
                 "log in as root, or let the login use sudo without a password",
             ),
-            (
-                "packet filter",
-                Command::script("command -v nft || command -v iptables", [""; 0])
-                    .root()
-                    .idempotent(),
+        }
+        let has = |program: &str| needs::is_on(remote, program);
+        match ["nft", "iptables"].into_iter().find(|filter| has(filter)) {
+            Some(filter) => self.good(node, &format!("packet filter: {filter}")),
+            None if needs::partitions(config) => self.bad(
+                &format!("{node}: no packet filter"),
                 "install nftables or iptables: partitions need one",
             ),
-            (named, look.root().idempotent(), &fix),
-        ];
-        for node in cluster.nodes() {
-            let remote = cluster.remote(&node.name);
-            self.good(&node.name, "reached over SSH, host key known");
-            for (what, command, fix) in &looks {
-                match remote.run(command) {
-                    Ok(out) if out.text().is_empty() => self.good(&node.name, what),
-                    Ok(out) => self.good(
-                        &node.name,
-                        &format!("{what}: {}", reports::escape::inert(&out.text(), 100)),
-                    ),
-                    Err(e) => self.bad(&format!("{}: no {what}: {e}", node.name), fix),
+            None => {}
+        }
+        self.server(entry, config, node, has)?;
+        Ok(root.is_ok())
+    }
+
+    /// Checks that a machine has the system under test, or that a run can install it.
+    fn server(
+        &mut self,
+        entry: &Entry,
+        config: &Config,
+        machine: &str,
+        has: impl Fn(&str) -> bool,
+    ) -> Result<(), Failure> {
+        let own = matches!(entry.target, Target::Adapter);
+        let program = match own {
+            true => Some(reach::program(config)?),
+            false => reach::system(entry, config, &[])?
+                .server()
+                .map(str::to_owned),
+        };
+        match program {
+            None => self.terminal.print(&format!(
+                "  {machine}: {} was not looked for; a run fetches it if it is missing\n",
+                entry.name
+            )),
+            Some(program) if has(&program) => self.good(machine, &program),
+            Some(program) if own => self.bad(
+                &format!("{machine}: no {program}"),
+                "install it there, or name its whole path in the adapter's file",
+            ),
+            Some(program) if has("apt-get") => self.good(
+                machine,
+                &format!("no {program} yet; a run installs it with apt-get"),
+            ),
+            Some(program) => self.bad(
+                &format!("{machine}: no {program}, and no apt-get to install it"),
+                &format!("put the program {program} on the PATH"),
+            ),
+        }
+        Ok(())
+    }
+
+    /// Checks the faults of the configuration, as a run does.
+    fn faults(&mut self, entry: &Entry, config: &Config, cluster: &Cluster) -> Result<(), Failure> {
+        let system = reach::system(entry, config, cluster.nodes())?;
+        match nemesis::preflight(&config.faults, cluster, &*system, &ourselves()?) {
+            Ok(prepared) => {
+                for kind in prepared.faults.kinds() {
+                    self.good(kind.word(), "possible on these nodes");
+                }
+                for refusal in prepared.left_out {
+                    self.terminal.print(&format!(
+                        "  skipped: {}\n",
+                        inert(&refusal.to_string(), LONGEST)
+                    ));
+                }
+            }
+            Err(refusals) => {
+                for refusal in refusals {
+                    self.bad(
+                        &format!("{}: {}", refusal.fault, refusal.why),
+                        &refusal.instead,
+                    );
                 }
             }
         }

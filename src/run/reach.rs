@@ -3,16 +3,17 @@
 use std::{path::Path, sync::Arc};
 
 use adapter::{AdapterFile, AdapterTarget, Address, Attached, BadAdapter, Complaints, Launched};
-use control::{Cluster, Command, Local, Node, Remote, RemoteExt, System};
+use control::{Cluster, Command, Node, Remote, RemoteExt, System};
 use embedded::{Embedded, EmbeddedConfig, LaunchError};
 use kit::Service;
-use lab::{Lab, LabConfig};
+use lab::{Lab, LabConfig, LabError};
 
 use crate::{
     access::Access,
     config::{At, Config, LabChoice, SeedChoice, TlsChoice},
     containers,
     exit::Failure,
+    needs,
     ourselves::ourselves,
     registry::{Entry, Target},
     spaces::Space,
@@ -97,7 +98,7 @@ fn embedded(config: &Config) -> Result<Reached, Failure> {
 }
 
 /// Refuses a configuration that names a cluster, if the target can run only on this machine.
-fn only_here(config: &Config, what: &str) -> Result<(), Failure> {
+pub(crate) fn only_here(config: &Config, what: &str) -> Result<(), Failure> {
     let elsewhere = if config.cluster.lab.is_some() || !config.cluster.nodes.is_empty() {
         " and does not support --lab or --node"
     } else if config.cluster.has_containers() {
@@ -170,12 +171,20 @@ fn product(entry: &Entry, config: &Config, ui: &Ui) -> Result<Reached, Failure> 
     let (access, lab) = nodes(config, ui, || {
         // The nodes of a lab cannot reach a package server, but they see what is installed on this machine. So install the
         // system here.
-        let here = Arc::new(Local::new(Node::new("this machine", "127.0.0.1"))) as Arc<dyn Remote>;
+        if let Some(server) = anywhere
+            .system()
+            .server()
+            .filter(|server| !needs::is_here(server))
+        {
+            ui.note(&format!("this machine lacks {server}, so schism installs its package now; that may take some minutes"));
+        }
+        let here = Arc::new(needs::here()) as Arc<dyn Remote>;
         let cluster = Cluster::new(vec![here], Vec::new());
         Ok(anywhere.system().install(&cluster)?)
     })?;
     let cluster = access.connect()?;
     become_root(&cluster)?;
+    have_tools(&cluster)?;
     Ok(Reached {
         service: service(cluster.nodes().to_vec())?,
         cluster,
@@ -328,6 +337,7 @@ fn launched(config: &Config, ui: &Ui) -> Result<Reached, Failure> {
     let (access, lab) = nodes(config, ui, || Ok(()))?;
     let cluster = access.connect()?;
     become_root(&cluster)?;
+    have_tools(&cluster)?;
     let system = launchable(&file, cluster.nodes())?;
     let target = AdapterTarget::new(
         Arc::clone(&file),
@@ -427,6 +437,18 @@ pub(crate) fn program(config: &Config) -> Result<String, Failure> {
     Ok(launched.program())
 }
 
+/// Returns the system that a run would start on these nodes.
+pub(crate) fn system(
+    entry: &Entry,
+    config: &Config,
+    nodes: &[Node],
+) -> Result<Arc<dyn System>, Failure> {
+    match entry.service(&config.target.options, nodes.to_vec()) {
+        Some(service) => Ok(Arc::clone(service?.system())),
+        None => Ok(Arc::new(launchable(&adapter_file(config)?, nodes)?)),
+    }
+}
+
 fn launchable(file: &Arc<AdapterFile>, nodes: &[Node]) -> Result<Launched, Failure> {
     let launched = Launched::new(Arc::clone(file), nodes.to_vec());
     launched.ok_or_else(|| {
@@ -448,7 +470,7 @@ pub(crate) fn hosts(config: &Config) -> Access {
 
 /// Creates or finds a lab, or returns the hosts of the configuration. `install` runs before a lab is created, because
 /// the nodes of a lab see what is installed on this machine.
-fn nodes(
+pub(crate) fn nodes(
     config: &Config,
     ui: &Ui,
     install: impl FnOnce() -> Result<(), Failure>,
@@ -465,9 +487,11 @@ fn nodes(
             )));
         }
         Some(LabChoice::Nodes(nodes)) => {
-            if lab::preflight().is_empty() {
-                install()?;
+            let missing = needs::of_lab(needs::partitions(config));
+            if !missing.is_empty() {
+                return Err(LabError::Missing(missing).into());
             }
+            install()?;
             let name = format!("run-{}", std::process::id());
             let lab = Lab::up(&LabConfig::new(name, *nodes, ourselves()?).owned())?;
             (lab, true)
@@ -494,4 +518,21 @@ fn become_root(cluster: &Cluster) -> Result<(), Failure> {
         result?;
     }
     Ok(())
+}
+
+/// Checks that every node has the tools for schism's scripts, before anything is deployed.
+fn have_tools(cluster: &Cluster) -> Result<(), Failure> {
+    let each = cluster.on_each(cluster.nodes(), |node, remote| {
+        Ok(needs::tools(remote)?.map(|tools| format!("{} lacks {tools}", node.name)))
+    });
+    let lacking = each.into_iter().filter_map(Result::transpose);
+    let lacking = lacking.collect::<Result<Vec<_>, _>>()?;
+    match lacking.is_empty() {
+        true => Ok(()),
+        false => Err(Failure::infrastructure(format!(
+            "{}: {}",
+            lacking.join("; "),
+            needs::GET_TOOLS
+        ))),
+    }
 }

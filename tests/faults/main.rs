@@ -6,9 +6,11 @@
     reason = "how long nodes take to heal is worth knowing, and never asserted"
 )]
 
+mod busybox;
 #[expect(clippy::unwrap_used, reason = "a test that cannot go on has failed")]
 mod databases;
 mod deaths;
+mod doctor;
 mod installs;
 mod libfaketime;
 mod members;

@@ -87,6 +87,10 @@ pub trait System: Send + Sync {
     fn name(&self) -> &str;
     /// Returns the version of the system. Some systems tell it only while they run.
     fn version(&self, cluster: &Cluster) -> Result<String, Error>;
+    /// Returns the program whose presence on a node shows that the system is installed there, if one program shows that.
+    fn server(&self) -> Option<&str> {
+        None
+    }
     /// Installs the system on the nodes that lack it.
     fn install(&self, cluster: &Cluster) -> Result<(), Error>;
     /// Starts a new cluster. Before that, removes everything that an earlier run left behind.

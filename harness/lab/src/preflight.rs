@@ -67,14 +67,21 @@ pub fn preflight() -> Vec<Missing> {
     ];
     for (program, package, why) in programs {
         if find_program(program).is_none() {
-            missing.push(Missing {
-                what: program.into(),
-                why,
-                fix: install(package, Path::new("/usr/bin/apt-get").exists()),
-            });
+            missing.push(Missing::program(program, package, why));
         }
     }
     missing
+}
+
+impl Missing {
+    /// Describes a missing program, which this package of Debian has.
+    pub fn program(program: &str, package: &str, why: &'static str) -> Self {
+        Self {
+            what: program.into(),
+            why,
+            fix: install(package, Path::new("/usr/bin/apt-get").exists()),
+        }
+    }
 }
 
 /// Returns the path of a program of the system.

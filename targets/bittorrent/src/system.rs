@@ -123,6 +123,10 @@ impl System for Transmission {
         Ok(format!("Transmission {version}"))
     }
 
+    fn server(&self) -> Option<&str> {
+        Some("transmission-daemon")
+    }
+
     fn install(&self, cluster: &Cluster) -> Result<(), Error> {
         let daemon = "transmission-daemon";
         let install = kit::install("Transmission", daemon, &[daemon]);

@@ -1,6 +1,10 @@
 //! Runs etcd on the nodes of a cluster, with one member on each node.
 
-use std::time::Duration;
+use std::{
+    collections::BTreeMap,
+    net::{IpAddr, SocketAddr, ToSocketAddrs},
+    time::Duration,
+};
 
 use control::{
     Administration, Cluster, Command, Daemon, Daemons, DataFiles, Error, Membership, Node,
@@ -24,16 +28,44 @@ pub(crate) fn peer_url(node: &Node) -> String {
     format!("http://{}:{PEER_PORT}", node.address)
 }
 
+/// Returns the version in the output of `etcd --version` if it is older than 3.4. Such an etcd lacks options and paths that
+/// schism uses.
+fn too_old(said: &str) -> Option<&str> {
+    let version = said.lines().next()?.strip_prefix("etcd Version: ")?;
+    let mut numbers = version
+        .split('.')
+        .map_while(|part| part.parse::<u32>().ok());
+    ((numbers.next()?, numbers.next()?) < (3, 4)).then_some(version)
+}
+
 /// A cluster of etcd members with a static configuration, one member on each node.
 #[derive(Debug, Clone)]
 pub struct Etcd {
     nodes: Vec<Node>,
+    /// The IP address of each host. etcd refuses to listen at a host name.
+    addresses: BTreeMap<String, IpAddr>,
 }
 
 impl Etcd {
     /// Returns the system with one member on each of these nodes. Does nothing on the nodes yet.
     pub fn new(nodes: Vec<Node>) -> Self {
-        Self { nodes }
+        let look_up = |node: &Node| {
+            let found = (node.address.as_str(), 0).to_socket_addrs().ok()?;
+            Some((
+                node.address.clone(),
+                found.min_by_key(SocketAddr::is_ipv6)?.ip(),
+            ))
+        };
+        let addresses = nodes.iter().filter_map(look_up).collect();
+        Self { nodes, addresses }
+    }
+
+    /// Returns the URL at which a member listens.
+    fn listens(&self, node: &Node, port: u16) -> String {
+        match self.addresses.get(&node.address) {
+            Some(ip) => format!("http://{}", SocketAddr::new(*ip, port)),
+            None => format!("http://{}:{port}", node.address),
+        }
     }
 
     /// Returns all members as `NAME=URL`, separated by commas.
@@ -56,11 +88,11 @@ impl Etcd {
             "--data-dir",
             &data,
             "--listen-peer-urls",
-            &own,
+            &self.listens(node, PEER_PORT),
             "--initial-advertise-peer-urls",
             &own,
             "--listen-client-urls",
-            &client,
+            &self.listens(node, CLIENT_PORT),
             "--advertise-client-urls",
             &client,
             "--initial-cluster",
@@ -112,9 +144,24 @@ impl System for Etcd {
         Ok(first.trim_start_matches("etcd Version: ").to_owned())
     }
 
+    fn server(&self) -> Option<&str> {
+        Some("etcd")
+    }
+
     fn install(&self, cluster: &Cluster) -> Result<(), Error> {
         let install = kit::install("etcd", "etcd", &["etcd-server", "etcd-client"]);
-        cluster.on_all(cluster.nodes(), |_, remote| remote.run(&install))
+        let version = Command::new(["etcd", "--version"]).root().idempotent();
+        cluster.on_all(cluster.nodes(), |node, remote| {
+            remote.run(&install)?;
+            let said = remote.exec(&version)?.text();
+            too_old(&said).map_or(Ok(()), |version| {
+                Err(Error::Io {
+                    node: node.name.clone(),
+                    what: format!("etcd {version} is too old"),
+                    reason: "put etcd and etcdctl 3.4 or newer on the PATH of this node".to_owned(),
+                })
+            })
+        })
     }
 
     fn start(&self, cluster: &Cluster) -> Result<(), Error> {
@@ -211,6 +258,27 @@ pub(crate) fn leads_in_term(status: &Value) -> Option<u64> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn the_etcd_of_debian_11_is_too_old() {
+        assert_eq!(
+            too_old("etcd Version: 3.3.25\nGit SHA: none"),
+            Some("3.3.25")
+        );
+        assert_eq!(too_old("etcd Version: 3.4.0"), None);
+        assert_eq!(too_old("etcd Version: 3.10.1"), None);
+    }
+
+    #[test]
+    fn a_member_with_a_host_name_listens_at_its_address() {
+        let node = Node::new("n1", "localhost");
+        let line = Etcd::new(vec![node.clone()]).daemon(&node).argv.join(" ");
+        assert!(
+            line.contains("--listen-peer-urls http://127.0.0.1:2380"),
+            "{line}"
+        );
+        assert!(line.contains("n1=http://localhost:2380"), "{line}");
+    }
 
     #[test]
     fn a_member_leads_only_if_it_names_itself() {

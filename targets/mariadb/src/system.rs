@@ -252,6 +252,10 @@ impl System for Mariadb {
         Ok(said.text().trim().to_owned())
     }
 
+    fn server(&self) -> Option<&str> {
+        Some("mariadbd")
+    }
+
     fn install(&self, cluster: &Cluster) -> Result<(), Error> {
         let packages: &[&str] = match self.is_cluster() {
             true => &["mariadb-server", "galera-4", "rsync"],

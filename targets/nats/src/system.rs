@@ -109,6 +109,10 @@ impl System for Nats {
         Ok(said.trim().trim_start_matches("nats-server: v").to_owned())
     }
 
+    fn server(&self) -> Option<&str> {
+        self.options.binaries.is_empty().then_some("nats-server")
+    }
+
     fn install(&self, cluster: &Cluster) -> Result<(), Error> {
         let install = match &self.options.binaries[..] {
             "" => kit::install("NATS", "nats-server", &["nats-server"]),

@@ -48,6 +48,7 @@ export HOME="$1" LANG=C.UTF-8 ERL_EPMD_PORT="$5" RABBITMQ_NODENAME="$2" RABBITMQ
   RABBITMQ_CONFIG_FILE="$1/rabbitmq.conf" RABBITMQ_CONF_ENV_FILE="$1/environment" RABBITMQ_ENABLED_PLUGINS_FILE="$1/plugins" \
   RABBITMQ_MNESIA_BASE="$1/data" RABBITMQ_LOG_BASE="$1" RABBITMQ_LOGS=- RUNNING_UNDER_SYSTEMD=true \
   RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS='-kernel net_ticktime 10'
+setpriv --help 2>&1 | grep -q pdeathsig || { echo "RabbitMQ is started with the setpriv of util-linux: install it on this node" >&2; exit 1; }
 setpriv --pdeathsig KILL epmd &
 tries=0
 until epmd -names >/dev/null 2>&1; do
@@ -139,6 +140,10 @@ impl System for Rabbitmq {
         let ask = Command::script(ask, [""; 0]).idempotent();
         let said = cluster.remote(&self.nodes[0].name).run(&ask)?;
         Ok(said.text().trim().to_owned())
+    }
+
+    fn server(&self) -> Option<&str> {
+        Some("rabbitmq-server")
     }
 
     fn install(&self, cluster: &Cluster) -> Result<(), Error> {

@@ -139,6 +139,13 @@ impl System for Redis {
         Ok(said.text().trim().to_owned())
     }
 
+    fn server(&self) -> Option<&str> {
+        Some(match self.access.guide() == Guide::Sentinel {
+            true => "redis-sentinel",
+            false => "redis-server",
+        })
+    }
+
     fn install(&self, cluster: &Cluster) -> Result<(), Error> {
         let install = match self.access.guide() == Guide::Sentinel {
             true => kit::install(

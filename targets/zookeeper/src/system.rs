@@ -87,6 +87,10 @@ impl System for Zookeeper {
             .to_owned())
     }
 
+    fn server(&self) -> Option<&str> {
+        Some(PROGRAM)
+    }
+
     fn install(&self, cluster: &Cluster) -> Result<(), Error> {
         let install = kit::install("ZooKeeper", PROGRAM, &["zookeeper"]);
         cluster.on_all(cluster.nodes(), |_, remote| remote.run(&install))
