@@ -41,6 +41,7 @@ mod endpoint;
 mod host_key;
 #[cfg(feature = "ssh")]
 mod login;
+mod long_line;
 #[cfg(feature = "ssh")]
 mod proxy;
 #[cfg(feature = "ssh")]
@@ -163,6 +164,7 @@ impl Remote for Ssh {
         };
         let line = crate::quote(&words).map_err(|e| self.io("sending a command", e))?;
         let input = prefix + command.stdin.as_deref().unwrap_or_default();
+        let (line, input) = long_line::shortened(line, input);
         let mut output = self.with(
             |s| s.exec(&line, input.as_bytes(), command),
             command.idempotent,

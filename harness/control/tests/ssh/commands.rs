@@ -30,6 +30,17 @@ fn output_input_and_status_are_those_of_the_command() {
 }
 
 #[test]
+fn a_command_may_be_longer_than_a_server_accepts_and_keeps_its_input() {
+    let Some(sshd) = Sshd::start() else { return };
+    // OpenSSH gives the command to a shell as one argument, which Linux limits to 128 KiB.
+    let long = " it's \\ $HOME, in a line of some length\n".repeat(2000);
+    let command = sh("printf %s \"$@\"; cat; exit 3", [long.as_str(); 2]);
+    let out = sshd.connect().exec(&command.stdin("input")).unwrap();
+    assert_eq!(out.status, 3, "{}", out.complaint());
+    assert_eq!(out.stdout, format!("{long}{long}input").into_bytes());
+}
+
+#[test]
 fn a_command_ended_by_a_signal_says_so() {
     let Some(sshd) = Sshd::start() else { return };
     let ssh = sshd.connect();

@@ -1,0 +1,22 @@
+//! Sends long commands over standard input. Dropbear closes the connection if a command has more than 9000 bytes.
+
+/// The largest number of bytes that are sent as a command.
+const LONGEST: usize = 8000;
+
+/// Reads `$0` lines and runs them, unless one is missing. read(1) takes no more than its line, so the command gets its whole input.
+const READ: &str = r#"n=$0 all=
+while [ $((n -= 1)) -ge 0 ]; do IFS= read -r line || exit 125; all="$all$line
+"; done
+eval "exec $all""#;
+
+/// Returns a command line that every server accepts, and its input. Together they do what `line` does with `input`.
+pub(super) fn shortened(line: String, input: String) -> (String, String) {
+    if line.len() <= LONGEST {
+        return (line, input);
+    }
+    let lines = line.split('\n').count();
+    (
+        format!("/bin/sh -c '{READ}' {lines}"),
+        format!("{line}\n{input}"),
+    )
+}
