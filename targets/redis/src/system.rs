@@ -1,7 +1,11 @@
 //! Runs Redis on its nodes. There may be one server, a primary with replicas, a Redis Cluster, or several independent servers. A
 //! primary with replicas has a sentinel on each node, and a majority of the sentinels replaces a lost primary.
 
-use std::{sync::Arc, time::Duration};
+use std::{
+    net::{SocketAddr, ToSocketAddrs},
+    sync::Arc,
+    time::Duration,
+};
 
 use control::{
     Cluster, Command, Daemon, Daemons, DataFiles, Error, Node, Password, Primaries, Processes,
@@ -63,6 +67,15 @@ exit 1
 /// The time within which all servers must answer before they become a cluster.
 const START: Duration = Duration::from_secs(60);
 
+/// Replaces the host name of a node by its IPv4 address, if it has one. Sentinels and clusters refuse host names.
+fn by_number(node: Node) -> Node {
+    let found = (node.address.as_str(), PORT).to_socket_addrs();
+    match found.into_iter().flatten().find(SocketAddr::is_ipv4) {
+        Some(found) => Node::new(node.name, found.ip().to_string()),
+        None => node,
+    }
+}
+
 /// Redis servers, one on each node.
 pub struct Redis {
     nodes: Vec<Node>,
@@ -77,6 +90,7 @@ impl Redis {
     /// Returns the system with one server on each of these nodes, and with a new random password. Each primary has `replicas`
     /// replicas. Does nothing on the nodes yet.
     pub fn new(nodes: Vec<Node>, options: &Options, replicas: usize) -> Self {
+        let nodes: Vec<Node> = nodes.into_iter().map(by_number).collect();
         let password = Password::new(format!("{:032x}", rand::random::<u128>()));
         let login = Login {
             user: None,
@@ -205,9 +219,9 @@ impl DataFiles for Redis {
 impl Primaries for Redis {
     /// Returns the server that most sentinels name as the primary. In a cluster, returns the servers that have slots according to
     /// most servers.
-    fn primaries(&self, _: &Cluster) -> Result<Vec<Node>, Error> {
+    fn primaries(&self, cluster: &Cluster) -> Result<Vec<Node>, Error> {
         if self.access.guide() == Guide::Nobody {
-            return Ok(self.nodes.clone());
+            return Ok(cluster.nodes().to_vec());
         }
         let ask = async |node: &Node| self.access.shares(node).await;
         let named = kit::ask_all(&self.nodes, ANSWER, ask).into_iter();
@@ -217,7 +231,9 @@ impl Primaries for Redis {
             named.iter().filter(names).count()
         };
         let leads = |node: &&Node| votes(node) > 0 && votes(node) * 2 >= named.len();
-        Ok(self.nodes.iter().filter(leads).cloned().collect())
+        // The cluster knows its nodes by their host names.
+        let named = |node: &Node| cluster.remote(&node.name).node().clone();
+        Ok(self.nodes.iter().filter(leads).map(named).collect())
     }
 }
 
