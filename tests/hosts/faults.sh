@@ -1,0 +1,35 @@
+#!/usr/bin/env bash
+# Injects faults into a system on the nodes of cluster.sh. Fails unless each one took effect and healed, and nothing is left.
+# The two systems together get every kind of fault that such nodes can take.
+#   faults.sh SCHISM etcd|redis
+set -euo pipefail
+schism=$1 system=$2
+faults=(
+  partition '{ partition: { how: reject } }' '{ partition: { protocol: udp } }' '{ partition: { flap: 500ms } }'
+  '{ packets: { delay: 100ms } }' wan kill terminate pause freeze crash-loop rolling-restart
+  '{ clock: { how: ahead } }' '{ clock: { how: drift } }' '{ cpu: { threads: 1, nice: 19 } }' '{ memory: { megabytes: 50 } }'
+)
+case $system in
+  etcd) target=etcd faults+=(move-leader maintenance membership fill@n2 kill@n2) ;;
+  redis) target='{ adapter: redis, topology: cluster, flush: commit }' faults+=('{ disk: { how: slow } }' lose-unsynced) ;;
+esac
+# A server may end by itself under these faults, so each one strikes the same node, which a kill then starts again.
+for fault in descriptors read-only corrupt; do faults+=("$fault@n2" kill@n2); done
+{
+  echo "target: $target"
+  echo 'cluster: { nodes: [db1, db2, db3] }'
+  echo "run: { time: $((${#faults[@]} * 8))s, rate: 20/s, op_timeout: 1s, settle: 60s }"
+  echo 'schedule:'
+  echo '  sequence:'
+  printf '    - { inject: %s, for: 1s }\n    - { rest: 2s }\n' "${faults[@]}"
+} >"$system.yaml"
+"$schism" run "$system.yaml" --progress none
+
+for step in verify heal-verify; do
+  seen=$(grep -c "\"step\":\"$step\",\"ok\":true" runs/latest/faults.jsonl)
+  [ "$seen" = ${#faults[@]} ] || { echo "$step: only $seen of ${#faults[@]} faults"; exit 1; }
+done
+for node in db1 db2 db3; do
+  left=$(ssh -F "$HOME/.ssh/config" $node 'ls /run /var/lib /var/tmp; cat /proc/mounts')
+  ! grep schism <<<"$left" || { echo "this is left on $node"; exit 1; }
+done

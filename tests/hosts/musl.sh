@@ -1,0 +1,52 @@
+#!/usr/bin/env bash
+# Makes the root of a node like Alpine in $1: musl is its only C library, and BusyBox provides its shell and all its tools. It also
+# has the SSH server Dropbear, iptables and Redis. They are built from Debian's source packages, because Debian's own builds need
+# glibc, and its BusyBox lacks tools that Alpine's has.
+set -euo pipefail
+root=$1 work=$1.build
+mkdir -p "$root" "$work"/{lists/partial,none,include}
+cd "$work"
+
+echo 'deb-src http://deb.debian.org/debian bookworm main' >sources.list
+apt=(apt-get -qq -o "Dir::Etc::sourcelist=$work/sources.list" -o "Dir::Etc::sourceparts=$work/none" -o "Dir::Cache=$work"
+  -o "Dir::State::lists=$work/lists" -o Dir::State::status=/dev/null)
+"${apt[@]}" update
+"${apt[@]}" source --download-only busybox dropbear iptables redis
+for name in busybox dropbear iptables redis; do
+  [ -d $name ] || { mkdir $name && tar -C $name --strip-components=1 -xf "$(ls "$name"_*.orig.tar.* | grep -v '\.asc$')"; }
+done
+
+# musl-gcc does not look for the headers of the kernel.
+ln -sf /usr/include/{linux,asm-generic,mtd,"$(gcc -dumpmachine)"/asm} include
+export CC="musl-gcc -idirafter $work/include" CFLAGS=-O0 MAKEFLAGS=${MAKEFLAGS:--j$(nproc)}
+
+(
+  cd busybox
+  make defconfig
+  # Build `date` without %N, as Debian does.
+  sed -i 's/^CONFIG_FEATURE_DATE_NANO=y/# CONFIG_FEATURE_DATE_NANO is not set/' .config
+  CFLAGS= make CC="$CC" CONFIG_PREFIX="$root" install
+)
+(
+  cd dropbear
+  # Debian's musl has no crypt().
+  echo '#define DROPBEAR_SVR_PASSWORD_AUTH 0' >localoptions.h
+  CFLAGS=-O2 ./configure --prefix=/usr --disable-harden --disable-zlib --enable-bundled-libtom
+  make PROGRAMS='dropbear dropbearkey' DESTDIR="$root" install
+)
+(
+  cd iptables
+  # The flag keeps the headers of the kernel from defining a structure that musl defines, too.
+  ./configure --prefix=/usr --disable-nftables --disable-shared --enable-static --disable-connlabel CPPFLAGS=-D__UAPI_DEF_ETHHDR=0
+  make
+  make DESTDIR="$root" install
+)
+make -C redis/src MALLOC=libc OPTIMIZATION=-O0 DEBUG= USE_SYSTEMD=no redis-server redis-cli
+install redis/src/redis-{server,cli} "$root/usr/bin"
+
+install -D -t "$root/lib" /lib/ld-musl-*.so.1
+mkdir -p "$root"/{dev,etc/dropbear,proc,root,run,sys,tmp,var/{lib,log,tmp}}
+echo 'root:*:0:0::/root:/bin/sh' >"$root/etc/passwd"
+echo 'root:x:0:' >"$root/etc/group"
+cp /etc/protocols "$root/etc"
+rm -rf "$work"

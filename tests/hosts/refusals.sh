@@ -1,0 +1,29 @@
+#!/usr/bin/env bash
+# Checks that schism refuses in words what cannot work on the nodes of cluster.sh.
+#   refusals.sh STATIC DYNAMIC      two builds of schism
+set -euo pipefail
+static=$1 dynamic=$2
+
+# Runs a command of schism on the nodes. It must end with the code $1, and say what the pattern $2 matches.
+ends() {
+  local code=$1 words=$2 said status=0
+  shift 2
+  said=$("$@" --node db1 --node db2 --node db3 2>&1) || status=$?
+  printf '$ %s\n%s\n' "$*" "$said"
+  [ $status = "$code" ] && tr -s '\n ' ' ' <<<"$said" | grep -- "$words" >/dev/null ||
+    { echo "it ended with $status; expected: $code and: $words"; exit 1; }
+}
+on_db2() { ssh -F "$HOME/.ssh/config" db2 '$(command -v sudo) sh -e' <<<"$1"; }
+# Replaces the program $1 on db2 by one that prints $2.
+pretend() { on_db2 "file=\$(command -v $1); rm \$file; printf '#!/bin/sh\necho $2\n' >\$file; chmod 755 \$file"; }
+
+ends 0 'n3: etcd.*partition: possible' "$dynamic" doctor etcd
+ends 0 PASS "$dynamic" run etcd --faults kill --time 15s --rate 30/s --progress none
+ends 2 'linked dynamically.*use the static schism' "$dynamic" run etcd --faults clock
+ends 2 'how it loses its power is not known' "$static" run etcd --faults power
+pretend uname riscv64
+ends 4 'n2 cannot run this program: its processor is riscv64' "$static" doctor etcd --faults clock
+pretend etcd 'etcd Version: 3.3.25'
+ends 4 'etcd 3.3.25 is too old' "$static" run etcd --faults kill
+on_db2 'rm "$(command -v flock)" "$(command -v nohup)"'
+for command in doctor run; do ends 4 'n2 lacks flock, nohup' "$static" $command etcd; done
