@@ -24,11 +24,10 @@ const UNDO: &str = concat!(
     include_str!("read_only/mounts.sh"),
     include_str!("read_only/undo.sh")
 );
-/// Prints `read-only` if no directory is writable. `-w` uses access(2), which returns the same error as a write.
-const LOOK: &str = r#"
-for data; do [ -w "$data" ] && { echo writable; exit 0; }; done
-echo read-only
-"#;
+const LOOK: &str = concat!(
+    include_str!("read_only/mounts.sh"),
+    include_str!("read_only/look.sh")
+);
 
 /// A fault that makes data read-only.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
