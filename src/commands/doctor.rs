@@ -1,12 +1,13 @@
 //! `schism doctor`: reports what a run lacks, and how to get it. It checks the same things as `schism run` does before it
 //! deploys.
 
-use control::{Cluster, Command, Remote, RemoteExt};
+use control::{Cluster, Command, Node, Remote, RemoteExt};
 use reports::escape::inert;
 
 use crate::{
     access::Reached,
     args::{DoctorArgs, Loudness, Progress, RunArgs},
+    broken_run,
     config::Config,
     containers,
     exit::{Exit, Failure},
@@ -183,10 +184,13 @@ impl Page<'_> {
         machine: &str,
         has: impl Fn(&str) -> bool,
     ) -> Result<(), Failure> {
+        // The number of nodes may decide which program a system needs. Their addresses do not.
+        let names = broken_run::names(config).into_iter();
+        let nodes: Vec<Node> = names.map(|name| Node::new(name, "127.0.0.1")).collect();
         let own = matches!(entry.target, Target::Adapter);
         let program = match own {
             true => Some(reach::program(config)?),
-            false => reach::system(entry, config, &[])?
+            false => reach::system(entry, config, &nodes)?
                 .server()
                 .map(str::to_owned),
         };
