@@ -60,7 +60,7 @@ impl Uploads {
         for copy in files.iter_mut() {
             // Remove the copy as root, because the undos that need it also run as root. Root has its own timer on a node, so the
             // same timer runs all these commands, in the right order.
-            deadman.arm_last(&copy.node, &remove(&copy.path).root())?;
+            deadman.arm_last(&copy.node, &remove(&copy.path))?;
             std::mem::replace(&mut copy.timer, DeadMan::none()).stop(&BTreeSet::new());
         }
         Ok(())
@@ -232,8 +232,10 @@ fn runs(remote: &dyn Remote, path: &str) -> Result<(), Unfit> {
     }
 }
 
+/// Returns the command that removes a copy. Root wrote the copy, so in `/var/tmp` only root may remove it.
 fn remove(path: &str) -> Command {
     Command::new(["rm", "-f", path])
+        .root()
         .idempotent()
         .deadline(PATIENCE)
 }
