@@ -23,6 +23,7 @@ mod generated;
 mod index;
 mod judge;
 mod logs;
+mod needs;
 mod nodes;
 mod ourselves;
 mod owner;
