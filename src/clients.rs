@@ -156,6 +156,9 @@ impl<W: Workload> Driven for Of<W> {
             unreachable!("a cluster has a node")
         };
         let prepared = runtime.block_on(async { tokio::time::timeout(PREPARING, trying).await });
+        if prepared.is_ok() {
+            runtime.block_on(opening.await_replicas(nodes, &settings));
+        }
         prepared.map_err(|_| {
             let name = service.system().name();
             Failure::infrastructure(format!(
@@ -187,7 +190,7 @@ impl<W: Workload> Driven for Of<W> {
             .filter(|_| W::expects().first() == Some(&setup.expect));
         // If there is no live check now, repeatedly check everything recorded so far like a whole history. This is slower.
         // That is not sound for an eventual promise: its checker takes the latest reads for the last ones.
-        if load.watch.is_none() && setup.expect != "eventual" {
+        if load.watch.is_none() && !matches!(setup.expect, "eventual" | "everywhere") {
             let expect = setup.expect.to_owned();
             load.watch = Some(Box::new(SoFar::new(W::NAME, move |history| {
                 let assumed = Assumed {

@@ -56,11 +56,55 @@ impl<S: Bank> Client<ops::Bank> for Via<S> {
 }
 
 impl<S: Bank> Speaks<Banks> for Via<S> {
+    /// A replica without the accounts would look as if it had lost all the money.
+    const AWAITS_REPLICAS: bool = true;
+
+    async fn lags(&mut self, settings: &BankSettings) -> bool {
+        let balances = self.0.balances().await;
+        balances.is_ok_and(|balances| balances.len() < settings.accounts as usize)
+    }
+
     async fn prepare(&mut self, settings: &BankSettings) -> Result<Lacks, String> {
         prepared(
             self.0
                 .open(settings.accounts, settings.balance.into())
                 .await,
         )
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::{Certainty, block_on};
+
+    /// A replica that gets four more accounts with each read.
+    struct Replica(i64);
+
+    impl Session for Replica {
+        type Error = String;
+        fn classify(_: &String) -> (Certainty, &'static str) {
+            (Certainty::DidNotHappen, "refused")
+        }
+    }
+
+    impl Bank for Replica {
+        async fn open(&mut self, _: u32, _: i64) -> Result<(), String> {
+            Ok(())
+        }
+        async fn balances(&mut self) -> Result<BTreeMap<Key, i64>, String> {
+            self.0 += 4;
+            Ok((0..self.0).map(|n| (Key::Int(n), 100)).collect())
+        }
+        async fn transfer(&mut self, _: &Key, _: &Key, _: i64) -> Result<bool, String> {
+            Ok(false)
+        }
+    }
+
+    #[test]
+    fn a_replica_lags_until_it_has_all_eight_accounts() {
+        let mut replica = Via(Replica(0));
+        let mut lags = || block_on(Speaks::<Banks>::lags(&mut replica, &Default::default()));
+        assert_eq!([lags(), lags()], [true, false]);
     }
 }

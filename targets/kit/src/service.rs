@@ -41,11 +41,17 @@ type Prepare<W> = dyn Fn(Node, <W as Workload>::Settings) -> BoxFuture<'static, 
     + Send
     + Sync;
 
+type CatchUp<W> = dyn Fn(Node, <W as Workload>::Settings) -> BoxFuture<'static, ()> + Send + Sync;
+
+/// The longest wait for replicas before the first call. What a node lacks after that is left to the checkers.
+const CATCHING_UP: Duration = Duration::from_secs(10);
+
 /// The clients for one workload, and the function that prepares the system for them.
 pub struct Opening<W: Workload> {
     /// Opens the clients.
     pub clients: Clients<W::Op>,
     prepare: Arc<Prepare<W>>,
+    catch_up: Arc<CatchUp<W>>,
 }
 
 impl<W: Workload> Clone for Opening<W> {
@@ -53,6 +59,7 @@ impl<W: Workload> Clone for Opening<W> {
         Self {
             clients: self.clients.clone(),
             prepare: Arc::clone(&self.prepare),
+            catch_up: Arc::clone(&self.catch_up),
         }
     }
 }
@@ -61,6 +68,14 @@ impl<W: Workload> Opening<W> {
     /// Prepares the system for the workload through this node; see [`Speaks::prepare`].
     pub async fn prepare(&self, node: &Node, settings: &W::Settings) -> Result<Lacks, String> {
         (self.prepare)(node.clone(), settings.clone()).await
+    }
+
+    /// Waits until these nodes show what was prepared, if the workload needs this; see [`Speaks::lags`].
+    pub async fn await_replicas(&self, nodes: &[Node], settings: &W::Settings) {
+        let each = nodes
+            .iter()
+            .map(|node| (self.catch_up)(node.clone(), settings.clone()));
+        let _ = tokio::time::timeout(CATCHING_UP, futures::future::join_all(each)).await;
     }
 }
 
@@ -93,6 +108,19 @@ impl Service {
         F: Future<Output = Result<C, String>> + Send + 'static,
     {
         let clients = Clients::new(connect.clone());
+        let open = connect.clone();
+        let catch_up: Arc<CatchUp<W>> = Arc::new(move |node, settings| {
+            if !C::AWAITS_REPLICAS {
+                return Box::pin(async {});
+            }
+            let client = open(node);
+            Box::pin(async move {
+                let Ok(mut client) = client.await else { return };
+                while client.lags(&settings).await {
+                    tokio::time::sleep(Duration::from_millis(50)).await;
+                }
+            })
+        });
         let prepare: Arc<Prepare<W>> = Arc::new(move |node, settings| {
             let client = connect(node);
             Box::pin(async move { client.await?.prepare(&settings).await })
@@ -100,7 +128,11 @@ impl Service {
         let door = Door {
             workload: W::NAME,
             promise: None,
-            opening: Box::new(Opening::<W> { clients, prepare }),
+            opening: Box::new(Opening::<W> {
+                clients,
+                prepare,
+                catch_up,
+            }),
         };
         self.doors.insert(TypeId::of::<W>(), door);
         self

@@ -31,6 +31,9 @@ pub struct Via<T>(pub T);
 /// A client that can make the calls of the workload `W`. A type with the matching client trait, such as [`Bank`](crate::Bank),
 /// becomes such a client if it is wrapped in [`Via`].
 pub trait Speaks<W: Workload>: Client<W::Op> {
+    /// Whether the first call must wait until every node shows what [`prepare`](Self::prepare) has created.
+    const AWAITS_REPLICAS: bool = false;
+
     /// Creates the objects that the calls need, such as tables or accounts. Returns the functions of the workload that this
     /// target lacks. A run does this before its first call, through a single node. If it fails, the run tries again through the
     /// next node.
@@ -39,6 +42,11 @@ pub trait Speaks<W: Workload>: Client<W::Op> {
         _settings: &W::Settings,
     ) -> impl Future<Output = Result<Lacks, String>> + Send {
         async { Ok(Lacks::default()) }
+    }
+
+    /// Returns whether this client's node answers without the objects that [`prepare`](Self::prepare) has created.
+    fn lags(&mut self, _settings: &W::Settings) -> impl Future<Output = bool> + Send {
+        async { false }
     }
 }
 
