@@ -30,7 +30,7 @@ use crate::{
 };
 
 /// The time within which the last message must reach every node.
-const PATIENCE: Duration = Duration::from_secs(2);
+pub(crate) const PATIENCE: Duration = Duration::from_secs(2);
 
 /// A checker for messages that must reach every node.
 #[derive(Debug, Clone, Copy, Default)]

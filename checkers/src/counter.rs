@@ -21,6 +21,7 @@ use history::{
 
 use crate::{
     Budget, Cause, Checker, Verdict,
+    broadcast::PATIENCE,
     findings::{CERTAIN, Findings, Told, evidence},
     words::{Words, answered, capital, on_key},
 };
@@ -33,6 +34,19 @@ pub struct Bounds;
 /// every node was read after the last addition, and none of these reads included the lost one.
 #[derive(Debug, Clone, Copy, Default)]
 pub struct EventualBounds;
+
+/// A checker of counters whose copies may lag behind, but must all be complete in the end. It checks the last read of each node
+/// like [`Bounds`], if this read began at least two seconds after the last addition.
+#[derive(Debug, Clone, Copy, Default)]
+pub struct ConvergingBounds;
+
+/// The reads that must include all acknowledged additions.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Current {
+    All,
+    HighestAtTheEnd,
+    LastOfEachNode,
+}
 
 /// The largest number of calls that a proof lists. If a proof needs more calls, the finding only states the sums.
 const LISTED: usize = 1000;
@@ -81,7 +95,7 @@ impl Checker<Counter> for Bounds {
     }
 
     fn check(&self, history: &History<Counter>, _: Budget) -> Verdict {
-        judge(history, false)
+        judge(history, Current::All)
     }
 }
 
@@ -100,11 +114,29 @@ impl Checker<Counter> for EventualBounds {
     }
 
     fn check(&self, history: &History<Counter>, _: Budget) -> Verdict {
-        judge(history, true)
+        judge(history, Current::HighestAtTheEnd)
     }
 }
 
-fn judge(history: &History<Counter>, eventual: bool) -> Verdict {
+impl Checker<Counter> for ConvergingBounds {
+    fn name(&self) -> &str {
+        "counter"
+    }
+
+    fn decides(&self) -> String {
+        "no value is more than the sum of the possible additions, and in the end every node has all certain ones".to_owned()
+    }
+
+    fn limits(&self) -> &'static str {
+        "sound if the last reads waited for the copies; incomplete: a node must be read two seconds after the last addition"
+    }
+
+    fn check(&self, history: &History<Counter>, _: Budget) -> Verdict {
+        judge(history, Current::LastOfEachNode)
+    }
+}
+
+fn judge(history: &History<Counter>, current: Current) -> Verdict {
     let mut counters: BTreeMap<Option<&Key>, One> = BTreeMap::new();
     for (at, span) in history.spans().iter().enumerate() {
         let one = counters.entry(span.call.key.as_ref()).or_default();
@@ -134,7 +166,13 @@ fn judge(history: &History<Counter>, eventual: bool) -> Verdict {
         let mut told = BTreeSet::new();
         adds += (one.up[1].0.len() + one.down[1].0.len()) as u64;
         reads += one.reads.len() as u64;
-        let highest = eventual.then(|| highest(history, &one));
+        let highest = (current != Current::All)
+            .then(|| highest(history, &one))
+            .flatten();
+        let settled = match current {
+            Current::LastOfEachNode => settled(history, &one),
+            _ => BTreeSet::new(),
+        };
         for (at, value) in one.reads {
             let span = &history.spans()[at];
             let end = span.completed.expect("an ok call has an end");
@@ -144,17 +182,18 @@ fn judge(history: &History<Counter>, eventual: bool) -> Verdict {
                 CounterOp::Read => 0,
             };
             let low = one.up[0].before(span.invoked) + one.down[1].before(end) + own.max(0);
+            let may_lag = current != Current::All && !settled.contains(&at);
             // A node that lacks recent additions may lack recent subtractions, too.
-            let subtracted = match eventual {
+            let subtracted = match may_lag {
                 true => 0,
                 false => one.down[0].before(span.invoked),
             };
             let high = one.up[1].before(end) + subtracted + own.min(0);
             let value = i128::from(value);
-            // Of the reads after the last addition, only the one with the highest value must have all additions.
-            let low = match highest {
-                Some(read) if read != Some(at) => i128::MIN,
-                _ => low,
+            // Of the reads after the last addition, at least the one with the highest value must have all additions.
+            let low = match may_lag && highest != Some(at) {
+                true => i128::MIN,
+                false => low,
             };
             // Use simpler words if there are only additions.
             let only_up = one.down[1].0.is_empty();
@@ -226,6 +265,24 @@ fn judge(history: &History<Counter>, eventual: bool) -> Verdict {
             Vec::new(),
         )),
     })
+}
+
+/// Returns the last read of each node, if all additions had time to spread before it.
+fn settled(history: &History<Counter>, one: &One) -> BTreeSet<usize> {
+    let spans = history.spans();
+    let additions = spans.iter().filter(|span| span.call.op != CounterOp::Read);
+    let quiet_from = additions
+        .map(|span| span.end.unwrap_or(span.start))
+        .max()
+        .unwrap_or_default();
+    let last: BTreeMap<_, _> = one
+        .reads
+        .iter()
+        .map(|(at, _)| (spans[*at].node, *at))
+        .collect();
+    last.into_values()
+        .filter(|at| spans[*at].start.since(quiet_from) >= PATIENCE)
+        .collect()
 }
 
 /// Returns the read with the highest value among the reads after the last addition. Returns `None` unless these reads reached

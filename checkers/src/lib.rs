@@ -41,7 +41,7 @@ pub use broadcast::Everywhere;
 pub use cap::Cap;
 pub use checker::Checker;
 pub use consensus::Agreement;
-pub use counter::{Bounds, EventualBounds};
+pub use counter::{Bounds, ConvergingBounds, EventualBounds};
 pub use coverage::{AtWork, Coverage};
 pub use dirty_read::CommittedReads;
 pub use echo::Repeats;

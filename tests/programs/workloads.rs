@@ -114,3 +114,19 @@ fn a_counter_that_is_merged_late_raises_no_alarm() {
     let ended = run(&shell, "late.py", "g-counter", &["--faults", "none"]).code(0);
     assert!(!ended.err.contains("violation at"), "{}", ended.err);
 }
+
+#[test]
+#[ignore = "long"]
+fn a_counter_fails_if_one_node_never_gets_the_sum() {
+    let shell = shell();
+    let counter = std::fs::read_to_string(shell.path().join("counter.py")).expect("copied");
+    shell.write(
+        "deaf.py",
+        &counter.replace("in node.others()", "in set(node.others()) - {'n2'}"),
+    );
+    let flags = ["--faults", "none", "--set", "run.settle=4s"];
+    run(&shell, "deaf.py", "g-counter", &flags)
+        .code(1)
+        .says("[counter-too-low]")
+        .says("(n2, ");
+}

@@ -211,7 +211,7 @@ impl Program {
             .serves::<UniqueIds, _, _>(opens::<Client>(&dir))
             .serves::<Sets, _, _>(opens::<Client>(&dir))
             .serves::<Counters, _, _>(opens::<Client>(&dir))
-            .promising::<Counters>("eventual")
+            .promising::<Counters>("everywhere")
             .serves::<Logs, _, _>(opens::<Consumer>(&dir))
             .serves::<ListAppend, _, _>(opens::<Client>(&dir))
             .promising::<ListAppend>("strict-serializable")

@@ -1,6 +1,6 @@
 //! Counters: clients add to a number and read it. The workload follows `counter` of Jepsen.
 
-use checkers::{Bounds, EventualBounds, online};
+use checkers::{Bounds, ConvergingBounds, EventualBounds, online};
 use generator::{GeneratorExt as _, Rng, from_fn};
 use history::{
     History, Key,
@@ -68,7 +68,7 @@ impl Workload for Counters {
     const SMALLER: &'static [&'static str] = &["keys"];
 
     fn expects() -> Vec<&'static str> {
-        vec!["bounded", "eventual"]
+        vec!["bounded", "eventual", "everywhere"]
     }
 
     fn is_read(call: &CounterCall) -> bool {
@@ -82,6 +82,7 @@ impl Workload for Counters {
     fn checkers(_: &History<Counter>, _: &Assumed, expect: &str) -> Checks<Counter> {
         Ok(match expect {
             "eventual" => vec![Box::new(EventualBounds)],
+            "everywhere" => vec![Box::new(ConvergingBounds)],
             _ => vec![Box::new(Bounds)],
         })
     }
