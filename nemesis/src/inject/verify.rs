@@ -248,7 +248,8 @@ fn sum_up(probes: &[&Probe], judged: &[Judged], said: &[String], phase: Phase) -
             Judged::Unknown(why) => wrong.push(format!("{place}: could not be asked: {why}")),
             Judged::Open => wrong.push(format!("{place}: not asked")),
         }
-        *asked += 1;
+        // A probe without an answer neither crossed a cut nor was stopped by it.
+        *asked += usize::from(matches!(judged, Judged::Met | Judged::Unmet(_)));
     }
     for (state, nodes) in states {
         parts.push(format!("{}: {state}", nodes.join(" ")));
