@@ -61,6 +61,8 @@ cases:
     workload: queue
     faults: none
     target: { delivery: at-most-once }
+    # A call that times out ends its consumer, as a fault would.
+    run: { op_timeout: 30s }
   - name: single
     workload: list-append
     faults: partition+kill

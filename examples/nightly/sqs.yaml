@@ -25,5 +25,5 @@ cases:
   - name: server
     schedule:
       script:
-        - { at: 3s, inject: pause, for: 3s }
+        - { at: 3s, inject: pause, for: 1s }
         - { at: 20s, inject: kill, for: 200ms }

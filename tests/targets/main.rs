@@ -3,6 +3,7 @@
 
 mod cassandra;
 mod hdfs;
+mod jobs;
 mod kafka;
 mod mariadb;
 mod mongodb;

@@ -1,0 +1,30 @@
+//! Tests jobs on Spark in a lab: nodes that schism creates on this machine. Schism downloads what Spark needs. The lab needs root.
+
+use crate::{root, support::Shell};
+
+#[test]
+fn a_system_for_jobs_has_its_own_defaults() {
+    for system in ["spark", "mapreduce", "storm"] {
+        let shown = Shell::new().schism(&["config", "show", system]);
+        shown.code(0).says("workload: job").says("rate: 3/s");
+    }
+}
+
+#[test]
+#[ignore = "long"]
+fn killed_workers_double_side_effects_but_not_committed_output() {
+    let Some(_alone) = root::or_skip() else {
+        return;
+    };
+    let shell = Shell::new();
+    shell.write(
+        "spark.yaml",
+        include_str!("../../examples/nightly/spark.yaml"),
+    );
+    shell
+        .judged(&["run", "spark.yaml", "side-effects"])
+        .code(1)
+        .says("[doubled-record]");
+    shell.judged(&["run", "spark.yaml", "committed"]).code(0);
+    root::assert_nothing_left(shell.path());
+}
