@@ -155,14 +155,19 @@ impl<W: Workload> Driven for Of<W> {
             }
             unreachable!("a cluster has a node")
         };
-        let prepared = runtime.block_on(async { tokio::time::timeout(PREPARING, trying).await });
+        // Work in the background may take as long to start as to recover.
+        let within = match W::AT_WORK {
+            Some(_) => PREPARING.max(service.system().recovers_within()),
+            None => PREPARING,
+        };
+        let prepared = runtime.block_on(async { tokio::time::timeout(within, trying).await });
         if prepared.is_ok() {
             runtime.block_on(opening.await_replicas(nodes, &settings));
         }
         prepared.map_err(|_| {
             let name = service.system().name();
             Failure::infrastructure(format!(
-                "could not prepare {name} for the workload {} within {PREPARING:?}: {why}",
+                "could not prepare {name} for the workload {} within {within:?}: {why}",
                 W::NAME
             ))
         })

@@ -42,8 +42,13 @@ public record Folder(String namenode, String path) implements Serializable {
     }
   }
 
+  /** Returns the name of the file with the records. */
+  String source() throws IOException {
+    return names().contains("early") ? "early" : "input";
+  }
+
   List<String> input() throws IOException {
-    return child("input").ask("GET", "OPEN").lines().toList();
+    return child(source()).ask("GET", "OPEN").lines().toList();
   }
 
   /** Creates an empty folder as a mark. The NameNode does this in one step, and has it on disk when it answers. */
@@ -52,11 +57,13 @@ public record Folder(String namenode, String path) implements Serializable {
     if (!answer.contains("true")) throw new IOException("HDFS did not create " + name + ": " + answer);
   }
 
-  /** Spends the time for one record. The first record of a process marks the job as running. */
+  /** Spends the time for one record. Before its first record, a process marks the job as running and waits for its submission. */
   void work() throws IOException {
     if (!begun) mark(Launcher.RUNNING);
+    do {
+      LockSupport.parkNanos(WORK.toNanos());
+    } while (!begun && !names().contains("input"));
     begun = true;
-    LockSupport.parkNanos(WORK.toNanos());
   }
 
   /** Counts a record by a side effect, like an insert into a database. A task that runs again counts it again. */

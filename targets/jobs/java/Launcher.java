@@ -64,7 +64,7 @@ abstract class Launcher {
     } else if (marks.contains("submitting")) {
       // The system may have the job. A second submission could count records twice, which would not be the system's fault.
       job.mark(FAILED);
-    } else if (marks.contains("input")) {
+    } else if (marks.contains("input") || marks.contains("early")) {
       job.mark("submitting");
       job.mark("id-" + submit(job));
     }

@@ -43,7 +43,7 @@ public class OnMapReduce extends Launcher {
       job.setOutputKeyClass(Text.class);
       job.setOutputValueClass(IntWritable.class);
       job.setInputFormatClass(NLineInputFormat.class);
-      NLineInputFormat.addInputPath(job, new Path(folder.uri("input")));
+      NLineInputFormat.addInputPath(job, new Path(folder.uri(folder.source())));
       NLineInputFormat.setNumLinesPerSplit(job, (folder.input().size() + 1) / 2);
       job.getConfiguration().set(NAMENODE, master);
       job.getConfiguration().set(FOLDER, folder.path());

@@ -68,7 +68,7 @@ public class OnSpark extends Launcher {
     public static void main(String[] args) throws Exception {
       Folder job = new Folder(args[0], args[1]);
       try (JavaSparkContext spark = new JavaSparkContext()) {
-        JavaRDD<String> records = spark.textFile(job.uri("input"), 2).map(record -> {
+        JavaRDD<String> records = spark.textFile(job.uri(job.source()), 2).map(record -> {
           job.work();
           return record;
         });

@@ -3,6 +3,7 @@
 //! | entry | written by | meaning |
 //! |---|---|---|
 //! | `input` | the client | the records, one per line; the job is submitted once this file exists |
+//! | `early` | the client | the same records before the run: the first job starts with them, but its tasks wait for `input` |
 //! | `submitting`, `id-…` | the launcher | the launcher is handing the job to the system, or has done so |
 //! | `running` | a task | the work on the records has begun |
 //! | `output/part-…` | the job | lines with a record and its count; they are valid once `output/_SUCCESS` exists |
@@ -31,16 +32,30 @@ impl Session for JobClient {
 }
 
 impl Job for JobClient {
+    /// Fails until a task has begun. The run calls it again until then.
+    async fn warm_up(&mut self, job: &Key, records: u32) -> Result<(), CallError> {
+        let entries = self.0.names(&folder(job)).await?;
+        if !has(&entries, "early") {
+            self.0.put(&folder(job), "early", input(records)).await?;
+        }
+        match has(&entries, "running") {
+            true => Ok(()),
+            false => Err(CallError::unsent(
+                "unavailable",
+                "no task of the first job has begun",
+            )),
+        }
+    }
+
     async fn submit(&mut self, job: &Key, records: u32) -> Result<(), CallError> {
-        let input = (1..=records).map(|record| format!("{record}\n")).collect();
-        self.0.put(&folder(job), "input", input).await
+        self.0.put(&folder(job), "input", input(records)).await
     }
 
     async fn output(&mut self, job: &Key) -> Result<(JobState, Vec<i64>), CallError> {
         let state = state(&self.0.names(&folder(job)).await?);
         let output = format!("{}/output", folder(job));
         let names = self.0.names(&output).await?;
-        let committed = names.iter().any(|name| name == "_SUCCESS");
+        let committed = has(&names, "_SUCCESS");
         let mut records = Vec::new();
         for name in &names {
             if let Some((record, _)) = name.split_once('@') {
@@ -64,6 +79,14 @@ fn folder(job: &Key) -> String {
     format!("/schism/jobs/{job}")
 }
 
+fn input(records: u32) -> String {
+    (1..=records).map(|record| format!("{record}\n")).collect()
+}
+
+fn has(entries: &[String], name: &str) -> bool {
+    entries.iter().any(|entry| entry == name)
+}
+
 fn state(entries: &[String]) -> JobState {
     let marks = [
         ("succeeded", JobState::Succeeded),
@@ -73,10 +96,9 @@ fn state(entries: &[String]) -> JobState {
         ("running", JobState::Running),
         ("input", JobState::Waiting),
     ];
-    let mark = marks
-        .iter()
-        .find(|(mark, _)| entries.iter().any(|entry| entry == mark));
-    mark.map_or(JobState::Absent, |(_, state)| *state)
+    let mark = marks.iter().find(|(mark, _)| has(entries, mark));
+    mark.filter(|_| has(entries, "input"))
+        .map_or(JobState::Absent, |(_, state)| *state)
 }
 
 /// Returns the record in a line of output, as often as the line says.
@@ -103,7 +125,7 @@ mod tests {
     #[test]
     fn the_marks_in_the_folder_of_a_job_tell_its_state() {
         let of = |entries: &str| state(&entries.split(' ').map(str::to_owned).collect::<Vec<_>>());
-        assert_eq!(of(""), JobState::Absent);
+        assert_eq!(of("early id-1 running"), JobState::Absent);
         assert_eq!(of("id-1 input"), JobState::Waiting);
         assert_eq!(of("id-1 input output running"), JobState::Running);
         assert_eq!(of("input succeeded"), JobState::Succeeded);

@@ -11,7 +11,7 @@ use crate::{BatchOptions, Output, client::JobClient, system::JobCluster};
 /// The defaults of a run. A job takes half a minute, and clients only watch it.
 pub(crate) const DEFAULTS: &[(&str, &str)] = &[
     ("workload", "job"),
-    ("run.time", "3m"),
+    ("run.time", "2m"),
     ("run.rate", "3/s"),
     ("run.concurrency", "1n"),
 ];

@@ -7,15 +7,24 @@ use history::{
     ops::{self, JobCall, JobOp, JobReturn, JobState},
 };
 use runner::Client;
-use workloads::Jobs;
+use workloads::{Jobs, Lacks, job::JobSettings};
 
 use crate::{
     Session, Speaks, Via,
-    session::{changed, only, read},
+    session::{changed, only, prepared, read},
 };
 
 /// A client that can submit jobs and read their output.
 pub trait Job: Session {
+    /// Starts the processes of the first job before the run, so that faults hit its tasks instead of its start. The job must not
+    /// count anything until it is submitted. By default, does nothing.
+    fn warm_up(
+        &mut self,
+        _job: &Key,
+        _records: u32,
+    ) -> impl Future<Output = Result<(), Self::Error>> + Send {
+        async { Ok(()) }
+    }
     /// Submits a job that counts the numbers from 1 to `records`. Does not wait for the job.
     fn submit(
         &mut self,
@@ -46,4 +55,8 @@ impl<J: Job> Client<ops::Job> for Via<J> {
     }
 }
 
-impl<J: Job> Speaks<Jobs> for Via<J> {}
+impl<J: Job> Speaks<Jobs> for Via<J> {
+    async fn prepare(&mut self, settings: &JobSettings) -> Result<Lacks, String> {
+        prepared(self.0.warm_up(&Key::Int(1), settings.records).await)
+    }
+}
