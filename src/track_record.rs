@@ -73,17 +73,13 @@ impl TrackRecord {
             if words.next() != Some(system) {
                 continue;
             }
-            tried.versions.extend(words.next().map(str::to_owned));
+            let version = words.find(|word| word.starts_with(|c: char| c.is_ascii_digit()));
+            tried.versions.extend(version.map(str::to_owned));
             for (runs, workload, faults) in table.lines().filter_map(judged) {
                 tried.runs += runs;
                 tried.workloads.insert(workload.to_owned());
                 let faults = faults.split('+').filter(|fault| *fault != "none");
-                // `kill@leader` stands there as `kill&#64;leader`, and counts as `kill`.
-                tried.faults.extend(
-                    faults
-                        .filter_map(|fault| fault.split('&').next())
-                        .map(str::to_owned),
-                );
+                tried.faults.extend(faults.map(str::to_owned));
             }
         }
         tried
@@ -144,31 +140,21 @@ mod tests {
     fn a_row_replaces_only_that_of_its_case_and_runs_without_a_verdict_do_not_count() {
         let mut record = TrackRecord::default();
         for (heading, case, run, rate) in [
+            ("db Server 1.2-rc", "a", "queue, kill+pause", "1/9 (11%)"),
             (
-                "db 1.2-rc (Debian)",
-                "a",
-                "queue, kill&#64;leader+pause",
-                "1/9 (11%)",
-            ),
-            (
-                "db 1.2-rc (Debian)",
+                "db Server 1.2-rc",
                 "a",
                 "queue, none",
                 "0/2 (0%); 1 more without a verdict",
             ),
+            ("db Server 1.2-rc", "a", "queue, kill+pause", "1/3 (33%)"),
             (
-                "db 1.2-rc (Debian)",
-                "a",
-                "queue, kill&#64;leader+pause",
-                "1/3 (33%)",
-            ),
-            (
-                "db 1.2-rc (Debian)",
+                "db Server 1.2-rc",
                 "b",
                 "bank, clock",
                 "0/0; 4 more without a verdict",
             ),
-            ("db 1.2-rc (Debian)", "a", "queue, none", "0/0"),
+            ("db Server 1.2-rc", "a", "queue, none", "0/0"),
             ("db2 7", "a", "log, power", "0/1 (0%)"),
         ] {
             record.put(

@@ -312,7 +312,10 @@ impl Remote for Machine {
         };
         Ok(control::Output {
             status: i32::from(fails),
-            stdout: b"pong\n".to_vec(),
+            stdout: match asks(&["uname", "-m"]) {
+                true => std::env::consts::ARCH.into(),
+                false => b"pong\n".to_vec(),
+            },
             stderr: why.into(),
         })
     }

@@ -6,7 +6,10 @@ use crate::{root, support::Shell};
 fn a_system_for_jobs_has_its_own_defaults() {
     for system in ["spark", "mapreduce", "storm"] {
         let shown = Shell::new().schism(&["config", "show", system]);
-        shown.code(0).says("workload: job").says("rate: 3/s");
+        shown
+            .code(0)
+            .says(r#"workload: "job""#)
+            .says(r#"rate: "3/s""#);
     }
 }
 

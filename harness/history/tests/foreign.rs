@@ -247,7 +247,7 @@ fn plume_says_of_each_access_where_it_is_and_awdit_draws_lines() {
     for (text, reason) in [
         (
             "w(1,2,0,0)\nw(1,3,0,1)\nr(1,2,0,0)\n",
-            "transaction 0 of session 0 goes on after",
+            "transaction 0 of session 0 continues after",
         ),
         (
             "w(1,2,0,0)\nw 1 3\n",

@@ -475,7 +475,7 @@ launch:
         }
         let neither = read("adapter: x\nport: 1\n").unwrap_err();
         assert!(
-            neither.contains("DIR/x.yaml: how is it asked?"),
+            neither.contains("DIR/x.yaml: the file does not say how to make calls"),
             "{neither}"
         );
         let both = read(&format!("{GOOD}stdio: python3 a.py\n")).unwrap_err();
