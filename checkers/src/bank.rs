@@ -25,7 +25,7 @@ pub struct Balances {
     accounts: Vec<Key>,
     total: i64,
     overdrafts: bool,
-    /// Whether the accounts and their total come from the first read, because the true ones are unknown. A finding then shows
+    /// Whether the expected accounts and total come from the first read, because the true ones are unknown. A finding then shows
     /// two reads that differ, since either of them may be wrong.
     as_read: bool,
 }

@@ -1,4 +1,4 @@
-//! The checker `broadcast`: every message that is sent to one node reaches all nodes in the end.
+//! The checker `broadcast`: every message that is sent to one node eventually reaches all nodes.
 //!
 //! A message is *known* if a node acknowledged it or returned it in a read. Since messages may take some time to spread, a node
 //! may lack known messages during the run. The checker only looks for missing messages in the last read of each node, and only if

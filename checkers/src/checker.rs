@@ -1,4 +1,4 @@
-//! The trait of all checkers.
+//! The trait `Checker`, which every checker implements: it takes a history and returns a verdict.
 
 use history::{History, Operation};
 

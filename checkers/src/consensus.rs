@@ -1,5 +1,5 @@
-//! The checker `consensus`: each decision is one value (agreement), which was proposed (validity), and which no node forgets
-//! (integrity).
+//! The checker `consensus`: no two nodes decide different values (agreement), a decided value was proposed (validity), and no
+//! node forgets a decision (integrity).
 //!
 //! - *Agreement*: no two answers name different values for one decision, whichever nodes gave the answers.
 //! - *Validity*: a decided value was proposed by a call that did not fail and was made before the answer came.

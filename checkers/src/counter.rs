@@ -35,8 +35,8 @@ pub struct Bounds;
 #[derive(Debug, Clone, Copy, Default)]
 pub struct EventualBounds;
 
-/// A checker of counters whose copies may lag behind, but must all be complete in the end. It checks the last read of each node
-/// like [`Bounds`], if this read began at least two seconds after the last addition.
+/// A checker of counters whose replicas may lag behind, but must all eventually have every addition. It checks the last read of
+/// each node like [`Bounds`], if this read began at least two seconds after the last addition.
 #[derive(Debug, Clone, Copy, Default)]
 pub struct ConvergingBounds;
 
@@ -176,7 +176,7 @@ fn judge(history: &History<Counter>, current: Current) -> Verdict {
         for (at, value) in one.reads {
             let span = &history.spans()[at];
             let end = span.completed.expect("an ok call has an end");
-            // An addition that returns the new sum has certainly happened.
+            // If this call is an addition that returned the new sum, the sum must include the call's own amount.
             let own = match span.call.op {
                 CounterOp::Add(n) => i128::from(n),
                 CounterOp::Read => 0,
@@ -436,7 +436,7 @@ mod tests {
             let verdict = EventualBounds.check(&history, Budget::default());
             assert_eq!(verdict.word(), word, "{drawing}");
         }
-        // The addition may be on n1, which nobody asked again.
+        // The addition may be stored only on n1, and no call read from n1 afterwards.
         let drawing = "
             p0@n1: |-read 1 -> 0-| |-add 1 2-|
             p1@n2:                               |-read 1 -> 0-|";

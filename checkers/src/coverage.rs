@@ -1,6 +1,6 @@
-//! The checker `coverage`: whether the run made calls at the times at which violations would show. The verdict is never `fail`.
-//! It is `unknown` if the run injected no fault, did not read while a fault was in force, or did not read after the last fault
-//! was healed. O((n + f) log n) for n calls and f faults.
+//! The checker `coverage`: decides whether the run made calls at the times when violations would show. The verdict is never
+//! `fail`. It is `unknown` if the run injected no fault, did not read while a fault was in force, or did not read after the last
+//! fault was healed. O((n + f) log n) for n calls and f faults.
 //!
 //! A *window* begins when a fault is certainly in force, and ends when this fault is healed. A read belongs to a window if the
 //! two overlap.
@@ -61,7 +61,8 @@ impl<O: Codec> Coverage<O> {
         self
     }
 
-    /// Requires a fault that hit work in progress, if the run has faults. Without a function, nothing more is required.
+    /// Requires that some fault overlaps background work of the system, if the run has faults. The function `at_work` returns the
+    /// periods of such work. `None` adds no requirement.
     pub fn at_work(mut self, at_work: Option<AtWork<O>>) -> Self {
         self.at_work = at_work;
         self

@@ -1,4 +1,5 @@
-//! The checker `job`: a job that succeeded has counted each record of its input, as often as the system promises.
+//! The checker `job`: a job that succeeded has counted each record of its input at least once or exactly once, whichever the
+//! system promises.
 //!
 //! Each finding is proved by the submission of a job and at most two reads of its output. The checker finds every violation that
 //! a read shows. A job may fail: that is not a violation. O(r log r) for r records in all outputs.
@@ -189,7 +190,8 @@ impl Counted {
     }
 }
 
-/// The differences between an output and its input. Each kind has the number of such records, and the smallest of them.
+/// The differences between an output and its input: records that are not in the input, duplicated records, and missing records.
+/// Each field has the number of such records and the smallest of them.
 struct Flaws {
     foreign: Option<(usize, i64)>,
     doubled: Option<(usize, i64)>,
@@ -237,7 +239,8 @@ fn by_job(history: &History<Job>) -> BTreeMap<Option<&Key>, Calls<'_>> {
     jobs
 }
 
-/// Returns the verdict for a history without violations. A pass needs a job that succeeded, and the end of every accepted job.
+/// Returns the verdict for a history without violations. A pass requires that some job succeeded, and that every accepted job
+/// was seen to end.
 fn without_violation(history: &History<Job>, jobs: &BTreeMap<Option<&Key>, Calls<'_>>) -> Verdict {
     let (mut succeeded, mut failed, mut unfinished, mut records) = (0, 0, 0, 0);
     for job in jobs.values() {
@@ -286,7 +289,7 @@ mod tests {
 
     use super::*;
 
-    /// Returns the codes of the verdicts at the three promises, for a job that is read after its submissions.
+    /// Returns the code of the verdict under each of the three promises, for a job whose output is read after its submissions.
     fn codes(submissions: &str, reads: &[(&str, &str)]) -> [String; 3] {
         let mut drawing = format!("p0: {submissions}\np1: {:60}", "");
         for (state, records) in reads {

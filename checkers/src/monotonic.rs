@@ -151,8 +151,8 @@ fn judge_read(
     };
     let mut sorted = rows.to_vec();
     sorted.sort_unstable();
-    // `earlier` is the row with the largest value among the rows with earlier timestamps. `so_far` is the same among the rows
-    // that have the current timestamp.
+    // `earlier` is the row with the largest value among the rows with earlier timestamps. `so_far` is the row with the largest
+    // value so far among the rows with the current timestamp.
     let (mut earlier, mut so_far): (Option<Stamped>, Option<Stamped>) = (None, None);
     for row in &sorted {
         if so_far.is_some_and(|last| last.time < row.time) {

@@ -1,5 +1,6 @@
 //! The checker `stats`: counts the calls of each kind, such as reads and writes, by their outcomes. Its verdict is never `fail`.
-//! It is `unknown` if there is a kind of which no call succeeded, because the run then shows nothing about this kind. O(n).
+//! It is `unknown` if no call succeeded at all. It is also `unknown` if a kind had ten or more calls and none of them succeeded,
+//! because the run then shows nothing about this kind. O(n).
 //!
 //! The caller passes a function that returns the kind of a call. The encoded form of a call also contains its kind, but it would
 //! take too long to encode millions of calls.

@@ -16,7 +16,7 @@ pub(super) struct Window {
     pub(super) next: Option<Nanos>,
 }
 
-/// Judges either the reads or the writes of one side. `calls` must be in the order in which they were made. They must include
+/// Judges either the reads or the writes of one side. `calls` must be in the order in which they were made. It must include
 /// the calls after the window, which show the recovery, and may include calls before the window.
 pub(super) fn access<'a, O: Operation>(
     cap: &Cap<O>,
@@ -83,8 +83,8 @@ pub(super) fn access<'a, O: Operation>(
     }
 }
 
-/// Returns the lengths of two outages: the longest one, and the one that still lasted when the window ended. A length is zero
-/// if there was no such outage.
+/// Returns the lengths of two outages: the longest one, and the one that was still going on when the window ended. A length is
+/// zero if there was no such outage.
 fn outages(moments: &[(Nanos, bool)], until: Nanos) -> (Nanos, Nanos) {
     let (mut since, mut longest) = (None::<Nanos>, Nanos(0));
     let length = |since: Nanos, to: Nanos| Nanos(to.0.saturating_sub(since.0));

@@ -1,4 +1,5 @@
-//! The result of the checker `cap`, as data. Reports draw their CAP card from it.
+//! The result of the checker `cap`: the *CAP card*, a table of what a system gave up during each partition (consistency,
+//! availability, both or neither). Reports display this data.
 
 use history::{Nanos, fault::FaultId};
 use serde::{Deserialize, Serialize};
@@ -75,7 +76,7 @@ pub enum Role {
     Majority,
     /// One of several sides that share nodes, as in a ring or a bridge.
     Overlapping,
-    /// The nodes that a fault without sides was aimed at, such as a fault that cuts in one direction only.
+    /// The targets of a fault that has no sides, such as a fault that cuts links in one direction only.
     Targets,
     /// All nodes except the targets.
     Others,
@@ -151,8 +152,8 @@ pub enum Consistency {
     NotJudged,
     /// No violation was assigned to this side.
     NoViolation,
-    /// No finding was assigned to this side. But a finding describes only one violation and counts the others of its kind, and
-    /// those others may belong to this side.
+    /// No finding was assigned to this side, but the side may still have violations. A finding describes only one violation and
+    /// merely counts the others of its kind, so their sides are unknown.
     Unclear,
     /// These findings were assigned to this side.
     Violated {
@@ -169,9 +170,9 @@ pub enum Choice {
     NotTried,
     /// The system gave up neither property.
     Neither,
-    /// Some calls were not answered.
+    /// The system gave up availability: no call was answered, or the answers stopped until the heal.
     Availability,
-    /// Some answers contradict each other.
+    /// The system gave up consistency: some answers contradict each other.
     Consistency,
     /// The system gave up both properties.
     Both,

@@ -1,5 +1,5 @@
-//! The checker `cap`. It reports what a system gives up while its nodes cannot talk to each other. It also reports how fast and
-//! how fresh the answers are while the nodes can talk to each other.
+//! The checker `cap`: reports whether a system gives up consistency or availability during a network partition. It also reports
+//! the latency of calls and the staleness of reads while there is no fault.
 //!
 //! The CAP theorem (Gilbert & Lynch, "Brewer's conjecture and the feasibility of consistent, available, partition-tolerant web
 //! services", 2002, section 3) says: while messages are lost, no register can both answer every call and stay linearizable.
@@ -50,7 +50,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::{Budget, Cause, Checker, Evidence, Verdict};
 
-/// The use of a call. This checker judges reads and writes separately.
+/// Whether a call is a read or a write. This checker judges reads and writes separately.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Use {

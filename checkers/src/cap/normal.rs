@@ -1,4 +1,4 @@
-//! The normal case: the latency of calls and the staleness of reads while no fault is in force.
+//! Measures the normal case for the checker `cap`: the latency of calls and the staleness of reads while no fault is in force.
 
 use history::{History, Nanos, Operation, Outcome};
 

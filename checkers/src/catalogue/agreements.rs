@@ -1,4 +1,5 @@
-//! The rows of the catalogue for elections, consensus, atomic commits and the order of writes. `schism explain CODE` prints them.
+//! The anomalies of elections, consensus, atomic commits and the order of writes, as rows of the catalogue.
+//! `schism explain CODE` prints them.
 //!
 //! If the source of a row is "Jepsen's checker for the same workload", the name of the workload is in `excluded_by`.
 

@@ -1,4 +1,5 @@
-//! Splits a history into questions for the search, one for each object.
+//! Splits a history by object, and converts the calls on each object into a *question*: the input of the search that decides
+//! whether they are linearizable.
 //!
 //! As in the checker of registers, failed calls are ignored, since they did not happen. Calls of unknown outcome that never
 //! change anything are ignored too. Only the order of events matters, not the time between them. If a call uses several keys,
@@ -26,7 +27,7 @@ pub(super) struct One<'a, M: Object> {
 /// Returns the objects of a history, in order of first appearance.
 pub(super) fn split<M: Object>(history: &History<M::Recorded>) -> Vec<One<'_, M>> {
     let mut numbers: FastMap<&Key, u32> = FastMap::default();
-    // The calls without a key belong to a separate object, which is the first.
+    // Keys are numbered from 1. The number 0 stands for the separate object to which all calls without a key belong.
     let mut leaders = vec![0];
     let mut keys = Vec::new();
     let mut of_span = Vec::with_capacity(history.spans().len());
@@ -74,7 +75,8 @@ pub(super) fn split<M: Object>(history: &History<M::Recorded>) -> Vec<One<'_, M>
     objects
 }
 
-/// Keys are numbered. Returns the smallest number among the keys of the same object. This number stands for the object.
+/// Returns the number that stands for the object of the key `number`: the smallest number among the keys of that object. This is
+/// the "find" of union-find.
 fn leader(leaders: &mut [u32], mut number: u32) -> u32 {
     while leaders[number as usize] != number {
         let above = leaders[number as usize];

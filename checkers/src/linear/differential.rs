@@ -1,5 +1,5 @@
-//! Compares `zones` and the search, which judge registers, with the oracle `brute`, which tries every order of the calls. Uses
-//! small random histories. Also checks the witnesses: the calls that prove a violation.
+//! Tests the two algorithms that judge registers, `zones` and the search, on small random histories. They must agree with the
+//! oracle `brute`, which tries every order of the calls. Also checks the witnesses: the calls that prove a violation.
 
 use history::{
     Event, History, Index, Moment, Nanos, Nodes, Operation, Outcome, Process, Register,

@@ -192,8 +192,8 @@ fn judge_by_zones(history: &History<Register>, register: &Register1, judged: &mu
     }
 }
 
-/// Returns those of `ops` that are in the witness. The reduction has changed the ops of the witness: values are numbered again,
-/// and some compare-and-sets are writes. The returned ops are unchanged.
+/// Returns the original form of each op in the witness, taken from `ops`. The witness itself has modified ops: the reduction
+/// renumbered their values, and turned some compare-and-sets into writes.
 fn restored(ops: &[Op], witness: &[Op]) -> Vec<Op> {
     let kept = |op: &&Op| witness.binary_search_by_key(&op.start, |w| w.start).is_ok();
     ops.iter().filter(kept).copied().collect()
@@ -317,8 +317,8 @@ fn makers(register: &Register1) -> Vec<Option<u32>> {
     makers
 }
 
-/// Returns the ops at the positions `some`. If an op observed a value, also returns the op that wrote the value, because the
-/// value would otherwise always seem impossible.
+/// Returns the ops at the positions `some`. If an op observed a value, also returns the op that wrote the value, because
+/// without that write the observation would always seem impossible.
 fn with_makers(register: &Register1, makers: &[Option<u32>], some: &[u32]) -> Vec<Op> {
     let mut wanted = some.to_vec();
     let mut chosen = std::collections::BTreeSet::new();

@@ -1,4 +1,4 @@
-//! The functions that a [`Model`] needs in addition, so that recorded histories can be judged against it.
+//! The trait `Object`, which extends a [`Model`] with the functions that are needed to judge recorded histories against it.
 
 use std::{fmt::Debug, hash::Hash};
 

@@ -1,5 +1,5 @@
-//! A question that the search and the oracle answer: do these calls on one object have a legal order? The question contains no
-//! irrelevant data.
+//! The input of the linearizability search and of the brute-force oracle: the calls on one object, with only the data that is
+//! needed to decide whether they have a legal order.
 //!
 //! Equal calls with equal returns share a *class*. So the model computes each step only once per class and state, and the
 //! search recognizes identical calls by the number of their class.
@@ -11,7 +11,7 @@ use super::model::{Effect, Model};
 type Call<M> = <<M as Model>::Op as Operation>::Call;
 type Return<M> = <<M as Model>::Op as Operation>::Return;
 
-/// The end of a call without a known end. The call may take effect at any time after its start, or never.
+/// The value of `end` for a call whose outcome is unknown. Such a call may take effect at any time after its start, or never.
 pub const NEVER: u32 = u32::MAX;
 
 /// The number of recent classes that a new call is compared with. If an equal class is older, the call gets a new class: the

@@ -20,7 +20,7 @@ fn translated<M: Model + Default, C>(
 ) -> Option<Vec<C>> {
     let calls = problem.ops.iter().map(|op| {
         let class = &problem.classes[op.class as usize];
-        // Only the search supports an answer to a call that may not have taken effect.
+        // A call can have an answer although it may not have taken effect. Only the search supports such calls.
         let known = op.end != NEVER;
         call(class, *op).filter(|_| known == class.ret.is_some())
     });
@@ -62,7 +62,7 @@ pub(super) fn stack<M: Model<Op = Stack> + Default>(problem: &Problem<M>) -> Opt
     Some(distinct::stack(&calls))
 }
 
-/// Decides a set that is asked about one element at a time.
+/// Decides a set with add, remove and contains.
 pub(super) fn members<M: Model<Op = Members> + Default>(problem: &Problem<M>) -> Option<Decision> {
     let calls = translated(problem, |class, Op { start, end, .. }| {
         let told = match class.ret {

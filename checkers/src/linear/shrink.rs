@@ -75,8 +75,8 @@ pub(super) fn part(register: &Register1, ops: &[Op]) -> Register1 {
     }
 }
 
-/// Returns some ops as they are in a part that has no other ops: a compare-and-set becomes a write if only removed calls wrote
-/// the value that it expects.
+/// Returns `ops` as they count once all other ops are removed: a compare-and-set becomes a write if only removed calls wrote the
+/// value that it expects.
 pub(super) fn alone(register: &Register1, ops: &[Op]) -> Vec<Op> {
     let made: BTreeSet<u32> = ops.iter().filter_map(Op::brings).collect();
     let here = |from| from == INITIAL || made.contains(&from);

@@ -261,7 +261,7 @@ fn rings(clusters: &Clusters<'_>, visited: &mut [bool], conflicts: &mut Vec<Conf
     }
 }
 
-/// Goes through one block in its forced order.
+/// Checks that the forced order of one block respects real time, and records conflicts. Returns the zone of the block.
 fn block(
     clusters: &Clusters<'_>,
     root: u32,

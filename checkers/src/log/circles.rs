@@ -1,7 +1,7 @@
-//! Finds the anomaly G1c: a circle of transactions in which each one polled a message that the next one sent. Each of them
-//! would have to be committed before itself.
+//! Finds the anomaly G1c: a cycle of transactions in which each one polled a message that the next one sent. Each of them would
+//! have to be committed before itself.
 //!
-//! The circles are found in a graph. Its edges lead from the sender of a message to the call that polled it (read
+//! The cycles are found in a graph. Its edges lead from the sender of a message to the call that polled it (read
 //! dependencies). The order of sends to the same log (write dependencies) is ignored, since Kafka does not isolate sends from
 //! each other. The definition is that of Adya, "Weak Consistency", 1999, section 4.2.3, with read dependencies alone.
 
@@ -20,8 +20,8 @@ use crate::{
     words::Words,
 };
 
-/// The largest number of calls that are tried as the start of a circle in each component of the graph. If a component has no
-/// more calls than this, its shortest circle is found.
+/// The largest number of calls that are tried as the start of a cycle in each component of the graph. If a component has no
+/// more calls than this, its shortest cycle is found.
 const STARTS: usize = 16;
 
 /// Judges transactions that both send and poll.

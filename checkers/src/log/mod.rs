@@ -2,8 +2,8 @@
 //! those of Jepsen's `kafka` workload.
 //!
 //! Every acknowledged send and every polled record shows the offset of a message in a log. Together they give the *order* of each
-//! log. Offsets may have gaps, since transactions use some offsets for themselves. Each message must be sent only once. Messages
-//! that were sent twice are ignored by all rules that depend on this.
+//! log. Offsets may have gaps, since the markers of transactions take up offsets, too. Each message must be sent only once. The
+//! rules that rely on this ignore messages that were sent twice.
 //!
 //! | code | meaning |
 //! |---|---|
@@ -16,7 +16,7 @@
 //! | `aborted-read` | a polled message was only sent by calls that failed |
 //! | `phantom-value`, `future-read` | a polled message was never sent, or was only sent later |
 //! | `precommitted-read` | a transaction polled a message that it sent itself |
-//! | `G1c` | a circle of transactions in which each one polled a message that the next one sent |
+//! | `G1c` | a cycle of transactions in which each one polled a message that the next one sent |
 //!
 //! **Which jumps are allowed.** A consumer *jumps* if it skips messages or goes back to earlier ones. If a consumer was
 //! *assigned* its logs, it continues at its position, so each jump is a finding. If a consumer *subscribed* to its logs, it can
@@ -29,9 +29,9 @@
 //! consumer which jumps are allowed, and not once for the whole run. It never checks gaps between the sends of one transaction,
 //! since Kafka does not promise that there are none.
 //!
-//! **Sound** (all reported violations are real) if offsets and messages are reported correctly. One rule needs more, and its
-//! findings say so: if no call saw a message, but a later message was polled, the rule reports the message as lost. This is
-//! certain only if consumers begin at the start of a log or where others stopped, and if no answer to a poll was lost.
+//! **Sound** (all reported violations are real) if offsets and messages are reported correctly. One rule needs further
+//! assumptions, and its findings say so. This rule reports a message as lost if no call saw it, but a later message was polled.
+//! The loss is certain only if consumers begin at the start of a log or where others stopped, and no answer to a poll was lost.
 //! **Incomplete**: messages above the last poll are *unseen* and only counted. O(n log n) for n records.
 
 mod circles;

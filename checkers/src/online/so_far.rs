@@ -1,10 +1,10 @@
-//! Applies ordinary checkers during the run, to the events that have been recorded so far. Usually, these checkers judge the
-//! whole record after the run. A checker that judges during the run is called a watch.
+//! A watch (a checker that judges during the run) that applies ordinary checkers to the events recorded so far. Ordinary checkers
+//! otherwise judge only the whole record, after the run.
 //!
 //! This watch is used for objects that have no faster watch. It judges the record again whenever the record has grown by half.
 //! All these checks together take three times as long as the last one alone. **Sound** for every checker that treats an open
-//! call as a call whose outcome is unknown. An alarm can be late: since the violation, the record may have grown by half. The
-//! watch stores the whole record, and stops when the record is [too long](MOST).
+//! call as a call whose outcome is unknown. An alarm can be late: the record may grow by half between a violation and its alarm.
+//! The watch stores the whole record, and stops when the record is [too long](MOST).
 
 use history::{Event, History, Moment, Nodes, Operation};
 

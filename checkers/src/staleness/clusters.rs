@@ -52,8 +52,8 @@ pub(super) enum Unclear {
     Unfounded(usize),
 }
 
-/// The effects of one call. `start` and `end` are positions in the record, or times of the clock. All calls of a list use the
-/// same of the two.
+/// The effects of one call. `start` and `end` are either positions in the record or clock times. All calls of a list use the
+/// same unit.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Op {
     pub(super) observes: Option<Option<i64>>,

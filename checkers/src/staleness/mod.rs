@@ -133,7 +133,8 @@ fn measure(history: &History<Register>, calls: &[usize]) -> Result<Measured, Unc
     Ok((found, pair, proof))
 }
 
-/// Returns the stale read with the write that it missed, and all calls that determine the limits of the two clusters.
+/// Returns the stale read with the write that it missed. Also returns the calls that determine the latest start and the earliest
+/// end of the two conflicting clusters.
 fn told(clusters: &[Cluster], behind: Behind) -> (Option<[usize; 2]>, Vec<usize>) {
     let mut calls = Vec::new();
     let mut limits = |i: usize| {

@@ -4,7 +4,7 @@
 //!
 //! A transaction may read a list after its own appends. These appends are then removed from the end of the result, because other
 //! transactions could not see them yet. Appends that no read saw come after all that were seen, in an unknown order. At snapshot
-//! isolation and above, one thing more is known: if a transaction first read the longest list and then appended, its append
+//! isolation and above, one more fact is known: if a transaction first read the longest list and then appended, its append
 //! comes first among those that no read saw. O(elements that were read).
 
 mod wrong;

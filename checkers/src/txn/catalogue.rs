@@ -20,7 +20,7 @@ pub enum Anomaly {
     TornAppends,
     /// G1a: a read saw a value of a transaction that failed.
     AbortedRead,
-    /// G1b: a read saw a value that its transaction later replaced.
+    /// G1b: a read saw a value that the writing transaction later replaced.
     IntermediateRead,
     /// A committed transaction wrote on top of an aborted write.
     DirtyUpdate,

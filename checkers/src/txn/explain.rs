@@ -386,8 +386,8 @@ impl Teller<'_> {
         })
     }
 
-    /// Explains why a read or write of one transaction comes before a write of another transaction to the same key. The reason
-    /// is that some transactions first read a version and then replaced it.
+    /// Explains why a read or write of the transaction `from` comes before a write of the transaction `to` to the same key. This
+    /// order is known because some transactions read a version of the key and then replaced it.
     fn next(&self, from: u32, to: u32, label: Label, a: &str, b: &str) -> Option<String> {
         let steps = || self.table.steps(from).map(|(_, step)| step);
         let made = |key: u32| match self.table.kinds[key as usize] {

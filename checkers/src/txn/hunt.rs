@@ -1,4 +1,5 @@
-//! Finds the shortest cycle of one class in one strongly connected component of the graph of transactions.
+//! Finds the shortest cycle of one class (G0, G1c, G-single and so on: see `cycles`) in one strongly connected component of the
+//! graph of transactions.
 //!
 //! Each class has a kind of edge that all its cycles contain: for G0, an edge between two writes; for G1c, an edge from a write
 //! to a read; for the other classes, an anti-dependency (an edge from a read to the write that replaced the value). For each
@@ -22,9 +23,9 @@ const RW: [u16; 3] = [
     Label::Rw.bit() | Label::RwNext.bit() | Label::RwSession.bit(),
     Label::Rw.bit() | Label::RwNext.bit() | Label::RwSession.bit() | Label::RwRealtime.bit(),
 ];
-/// The labels of edges between writes that are only certain if no transaction replaces a version that it did not see. They are
-/// not used for dirty writes (G0) and circular information flow (G1c): levels that do not guarantee this exclude G0 and G1c,
-/// too.
+/// The labels of edges between writes that are only certain if no transaction replaces a version that it did not see. The search
+/// for dirty writes (G0) and circular information flow (G1c) does not use these edges, because levels without that guarantee
+/// exclude G0 and G1c, too.
 const NEXT: [u16; 3] = [
     Label::WwNext.bit(),
     Label::WwNext.bit() | Label::WwSession.bit(),
@@ -105,7 +106,7 @@ impl Iterator for AlternatingNeighbors<'_> {
     }
 }
 
-/// A function that returns the positions of an edge's start and end in the list of components.
+/// A function that maps the two ends of an edge to their indices in the table that gives the component of each node.
 type Ends = fn(u32, u32) -> (usize, usize);
 
 /// The search for one class in one component.

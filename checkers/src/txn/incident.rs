@@ -1,4 +1,5 @@
-//! The results of judging a single key: edges of the graph, versions of steps, and violations without a cycle.
+//! The results of judging the accesses of transactions to a single key: edges for the graph of transactions, the version that each
+//! step read or wrote, and *incidents*, which are anomalies that are proved without a cycle.
 
 use smallvec::SmallVec;
 

@@ -1,5 +1,5 @@
-//! The checker `isolation`: decides whether a history of transactions shows an anomaly that a level excludes, and which levels
-//! the history violates.
+//! The checker `isolation`: decides whether a history of transactions satisfies the expected isolation level. Also reports the
+//! anomalies that the history shows, and all levels that it violates.
 
 use history::{History, Txn, foreign::Start};
 use rayon::prelude::*;
@@ -21,8 +21,8 @@ use super::{
 };
 use crate::{Budget, Cause, Checker, Evidence, Finding, Verdict};
 
-/// The number by which the budget is divided. The result limits each single search, such as the search for one class of cycles
-/// in one component.
+/// Each single search, such as the search for one class of cycles in one component, may use the whole budget divided by this
+/// number.
 const SHARE: u64 = 50;
 /// A history with at most this many steps is judged at all levels. Some levels need a search for an order of transactions. A
 /// longer history is judged at these levels only if the expected level needs such a search, too.

@@ -1,6 +1,6 @@
 //! Tests the checker `isolation` on small random histories, in which some calls fail and some answers are lost. For each level,
-//! a search decides whether the level allows the history. The searches do not use a graph of transactions. They also try which
-//! transactions of unknown outcome took effect. They look for:
+//! a search decides whether the level allows the history. The searches do not use a graph of transactions. For each transaction
+//! of unknown outcome, they try both that it took effect and that it did not. They look for:
 //!
 //! - *serializable*, *repeatable read* (which is the same as serializable here, because the transactions only use single keys),
 //!   *strong session* and *strict serializable*: a serial order that explains every read; see `differential`.

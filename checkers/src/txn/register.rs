@@ -226,8 +226,8 @@ impl Registers {
         }
     }
 
-    /// Checks whether a value that was read but never written can be the initial value. If not, the error has a value that was
-    /// never written, and the transaction that had read another initial value before; [`NOBODY`] if there is none.
+    /// Checks whether a value that was read but never written can be the initial value. If not, the error contains a value that
+    /// was never written. It also contains the transaction that had read a different initial value before, or [`NOBODY`].
     fn was_first(
         &mut self,
         seen: Option<i64>,

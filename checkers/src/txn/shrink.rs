@@ -4,8 +4,8 @@
 //! [`project`](super::project)). So the remaining transactions prove the anomaly on their own. If any one of them is removed,
 //! the others do not prove it.
 //!
-//! The witness has at most [`MOST`] transactions from the beginning. So the cost does not depend on the size of the history, but
-//! only on the number of accesses to the keys concerned.
+//! Even the initial witness has at most [`MOST`] transactions. So the cost does not depend on the size of the history, but only on
+//! the number of accesses to the keys concerned.
 
 use std::collections::BTreeSet;
 
@@ -95,8 +95,8 @@ pub(super) fn shrink(
     }
     let mut all = core.clone();
     support(table, versions, &core, &mut all);
-    // Begin with the supporting transactions. If reads contradict each other, these transactions can hide the anomaly. In this
-    // case, begin without them.
+    // First try the core together with the supporting transactions. If reads contradict each other, the supporting transactions
+    // can hide the anomaly. In this case, use the core alone.
     let (mut kept, mut shown) = [&all, &core].into_iter().find_map(|txns| {
         let txns: Vec<u32> = txns.iter().copied().collect();
         let shown = (txns.len() <= MOST).then(|| shows(isolation, table, anomaly, &txns));

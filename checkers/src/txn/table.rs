@@ -113,7 +113,8 @@ impl<'h> Numbers<'h> {
     }
 }
 
-/// Writes the steps of some transactions to their positions. The keys are numbered separately for these transactions.
+/// Writes the steps of the transactions `spans` into `places`. Returns a numbering of the keys that is local to these
+/// transactions.
 fn place<'h>(spans: &'h [Span<Txn>], places: &mut [Step<'h>]) -> Numbers<'h> {
     let mut numbers = Numbers::default();
     let mut places = places.iter_mut();

@@ -1,4 +1,5 @@
-//! Tests each model, with random calls and their possible answers.
+//! Tests the linearizability checker with each model. Each test defines the random calls for its model and their possible
+//! answers, and the parent module compares the verdicts with a brute-force search.
 
 use history::{
     Key, Outcome, Seen, Txn, TxnCall, TxnOp, TxnReturn, TxnStep,

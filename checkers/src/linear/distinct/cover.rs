@@ -1,5 +1,5 @@
-//! Finds the times at which an object certainly has some element inside, and the elements that prove it. At these times, the
-//! answer "empty" is impossible.
+//! Finds the times at which a queue, a stack or a priority queue is certainly not empty, and the elements that prove it. At these
+//! times, the answer "empty" is impossible.
 //!
 //! All starts and ends of calls are numbered in order of time, and these numbers are called *ranks*. A *gap* is the time
 //! between two neighbouring ranks: gap `g` lies between ranks `g` and `g + 1`. A call from rank `s` to rank `t` takes effect in
@@ -15,10 +15,9 @@ use super::{Pattern, SHOWN, Violation, elements::Elements};
 pub(super) struct Cover {
     /// For each element: the first gap in which it is certainly inside, the gap after the last, and the number of the element.
     by_start: Vec<(u32, u32, u32)>,
-    /// For each position in `by_start`: which of the elements up to this position is certainly inside until the latest gap. The
-    /// element is given by its own position in `by_start`.
+    /// For each prefix of `by_start`: the position in `by_start` of the element whose interval of gaps ends last.
     furthest: Vec<u32>,
-    /// For each element in `by_start`: the first gap after its start in which possibly no element is inside.
+    /// For each element in `by_start`: the first gap after its start in which the object may be empty.
     solid_until: Vec<u32>,
 }
 
@@ -54,7 +53,7 @@ impl Cover {
         }
     }
 
-    /// Returns the first gap from `from` on in which possibly no element is inside. O(log n).
+    /// Returns the first gap at or after `from` in which the object may be empty. O(log n).
     pub(super) fn hole(&self, from: u32) -> u32 {
         let before = self
             .by_start
@@ -65,8 +64,8 @@ impl Cover {
         }
     }
 
-    /// Returns as few elements as possible that together cover these gaps: in each gap, one of them is certainly inside.
-    /// Returns an empty list if no element covers one of the gaps. O(log n) for each element.
+    /// Returns as few elements as possible that together cover the gaps `from .. until`: in each gap, one of the elements is
+    /// certainly inside. Returns an empty list if some gap is covered by no element. O(log n) for each element.
     pub(super) fn chain(&self, from: u32, until: u32) -> Vec<usize> {
         let mut chain = Vec::new();
         let mut at = from;

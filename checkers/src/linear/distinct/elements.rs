@@ -1,5 +1,5 @@
-//! Converts calls into elements: values, each with the times at which it went in and came out. Also finds elements whose calls
-//! are impossible on their own.
+//! Converts the calls on a queue, a stack or a priority queue into *elements*: values, each with the times at which it went in and
+//! came out. Also finds elements whose calls are impossible on their own.
 
 use foldhash::fast::RandomState;
 use hashbrown::HashMap;

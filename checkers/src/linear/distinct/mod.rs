@@ -16,10 +16,10 @@
 //! - An insertion of unknown outcome happened if its element came out. Its end then counts as infinitely late. Otherwise the
 //!   insertion is ignored, because an element that never comes out can be deleted from every legal order.
 //! - A removal of unknown outcome may have taken any element that no other call removed. If the other calls have a legal order,
-//!   the whole history has one, too: the order in which the lost removals never happened. If they have none, the algorithm
-//!   judges only the answers "empty" and the elements that certainly came out. If these calls are impossible, this is a
-//!   violation, whatever the lost removals took. Otherwise the result is [`Decision::NotApplicable`].
-//! - A removal from a set names its element, so unknown outcomes are always decided there.
+//!   the whole history has one, too: the order in which the lost removals never happened. If the other calls have no legal order,
+//!   the algorithm judges only the answers "empty" and the elements that certainly came out. If these calls are impossible, this
+//!   is a violation, whatever the lost removals took. Otherwise the result is [`Decision::NotApplicable`].
+//! - A removal from a set names its element, so the algorithm for sets always reaches a decision despite unknown outcomes.
 //!
 //! **Sources.** The proofs here are our own, and all verdicts agree with the oracle of [`brute`](super::brute) on random
 //! histories. The ideas are from these papers:
@@ -67,7 +67,7 @@ pub enum What {
     Insert(i64),
     /// The call removed this value: dequeue, pop, delete-min.
     Remove(i64),
-    /// The call tried to remove a value, and was told that there was none.
+    /// The call tried to remove a value, and returned "empty".
     Empty,
     /// The call tried to remove a value, and its answer was lost.
     Lost,

@@ -1,4 +1,5 @@
-//! Judges priority queues, where the smallest value comes out first. O(n log n), and nearly linear after sorting by value.
+//! Decides whether a priority queue with distinct values is linearizable. The smallest value must come out first. O(n log n), and
+//! nearly linear after sorting by value.
 //!
 //! Time is cut into *gaps*, which lie between neighbouring starts and ends of calls (see `cover`). A value can come out in any
 //! gap, unless a smaller value stays inside for the whole gap. Larger values do not matter. So the algorithm places the values
@@ -81,7 +82,7 @@ struct Gaps {
 }
 
 impl Gaps {
-    /// Returns gaps that are all free, followed by one that is never occupied.
+    /// Returns `ranks` free gaps, followed by a sentinel gap that is never occupied.
     fn new(ranks: u32) -> Self {
         Self {
             next: (0..=ranks).collect(),
@@ -89,7 +90,7 @@ impl Gaps {
         }
     }
 
-    /// Returns the first free gap from this one on.
+    /// Returns the first free gap at or after `gap`.
     fn free(&mut self, gap: u32) -> u32 {
         let mut at = gap.min(self.owner.len() as u32) as usize;
         while self.next[at] as usize != at {

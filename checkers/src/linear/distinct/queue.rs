@@ -1,4 +1,4 @@
-//! Judges queues, where the first value in is the first one out. O(n log n).
+//! Decides whether a FIFO queue with distinct values is linearizable. O(n log n).
 //!
 //! The calls of a single element can be impossible on their own (see `elements`). Besides that, there are two kinds of
 //! violations.

@@ -1,5 +1,5 @@
-//! Two trees over positions, for the algorithm for stacks. One returns the largest key in a range, and the other finds positions
-//! that no interval covers.
+//! Two segment trees that the linearizability check of stacks uses. One returns the largest key in a range of positions, and the
+//! other finds positions that no interval covers.
 
 /// A tree that stores a key at each position, and finds the largest key in a range of positions. O(log n) per operation.
 pub(super) struct Largest {

@@ -76,7 +76,8 @@ pub fn set(calls: &[SetCall]) -> Decision {
             return Decision::NotApplicable(reason);
         }
     }
-    // The second pass checks the calls that did not see an element, although the element was certainly present at some time.
+    // Judge each element without the calls that did not see it. Then check whether one of those calls lies completely within the
+    // time in which the element was certainly present.
     let mut found: Vec<Violation> = Vec::new();
     let mut sides: Vec<Side> = Vec::with_capacity(elements.len());
     for element in &elements {
@@ -158,7 +159,7 @@ struct One {
     ranks: u32,
 }
 
-/// What is known about one element from all calls, except those that did not see the element.
+/// The conclusion about one element, drawn from all its calls except those that did not see it.
 enum Side {
     Impossible(Pattern, Vec<usize>, u32),
     /// The element need only be present for a single moment.

@@ -1,4 +1,4 @@
-//! Judges stacks, where the last value in is the first one out. O(n log n).
+//! Decides whether a stack (last in, first out) with distinct values is linearizable. O(n log n).
 //!
 //! Time is cut into *gaps*, which lie between neighbouring starts and ends of calls (see `cover`). From the end of its
 //! insertion to the start of its removal, an element is *certainly inside*.
@@ -88,7 +88,7 @@ fn wrong_order(elements: &Elements) -> Vec<Violation> {
         {
             waiting.set(place, 0);
             let item = &items[at[place as usize]];
-            // No end has rank 0, which would mean "no key", because rank 0 is the start of a call.
+            // The key 0 would mean "no key". It cannot occur here, because rank 0 is always the start of a call, never an end.
             candidates.set(place, item.taken.end);
         }
         match candidates.within(first, hole) {

@@ -1,4 +1,5 @@
-//! Tests each kind of violation on the smallest history that shows it.
+//! Tests the linearizability checks of queues, stacks, priority queues and sets with distinct values. Each kind of violation is
+//! tested on the smallest history that shows it.
 
 use What::{Empty, Insert, Lost, Remove};
 

@@ -1,5 +1,5 @@
-//! Registers and lists that transactions read and write together: the multi-register of Jepsen's checker Knossos, and lists to
-//! which values are appended. For transactions, linearizable means strictly serializable.
+//! The model of registers and lists that transactions read and write together. It combines the multi-register of Jepsen's checker
+//! Knossos with lists to which values are appended. For transactions, linearizable means strictly serializable.
 //!
 //! Keys are judged separately unless transactions connect them, directly or through other keys. Connected keys are one object.
 

@@ -1,5 +1,5 @@
-//! Two models of registers. The certificates of [`Linearizable`](crate::Linearizable) are verified with [`CasRegister`]. The
-//! registers of [`VersionedRegister`] have versions.
+//! Two models of registers. [`CasRegister`] supports read, write and compare-and-set, and is used to verify the certificates of
+//! [`Linearizable`](crate::Linearizable). [`VersionedRegister`] also has a version number, which counts its writes.
 
 use history::{
     Register, Span,

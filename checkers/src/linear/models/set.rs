@@ -1,4 +1,4 @@
-//! Models of sets: one that is read as a whole, and one that is asked about one element at a time.
+//! Two models of sets: one whose reads return all elements, and one with add, remove and contains for single elements.
 
 use std::collections::BTreeSet;
 
@@ -76,8 +76,8 @@ impl Object for Elements {
     }
 }
 
-/// A set that is asked about one element at a time. The additions and removals of an element may be removed from a witness (the
-/// calls that prove a violation) together if no remaining call asks for this element, since nothing else depends on them.
+/// A set with add, remove and contains. The additions and removals of an element may be removed together from a witness (the
+/// calls that prove a violation) if no remaining call asks whether the set contains it, since nothing else depends on them.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Hash)]
 pub struct Membership(BTreeSet<i64>);
 

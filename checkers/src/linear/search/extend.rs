@@ -1,5 +1,5 @@
-//! One step of the search: finds the configurations that follow when one more open call takes effect. The parent module
-//! explains configurations, and when a call is due, used or free.
+//! One step of the linearizability search: finds the configurations that follow when one more open call takes effect. The parent
+//! module explains configurations, and when a call is due, used or free.
 
 use smallvec::SmallVec;
 
@@ -100,9 +100,9 @@ impl<M: Model> Search<'_, M> {
         }
     }
 
-    /// Lets an overwriting call that leaves the current state unchanged take effect permanently. All other overwriting calls
-    /// then go right before it. This only helps if one of the others must still take effect, and it is only possible before the
-    /// state changes.
+    /// Picks an overwriting call that leaves the current state unchanged, and lets it take effect permanently. All other
+    /// overwriting calls can then go right before it. This only helps if some overwriting call must still take effect, and it is
+    /// only possible before the state changes.
     fn absorb(&mut self, state: u32, row: &[u64], trail: u32, returning: u32) {
         if !self.overwriting_due(row) {
             return;

@@ -1,5 +1,5 @@
-//! A set of configurations of the search, in which none dominates another. The search moves from one such set to the next. The
-//! parent module defines configurations and domination.
+//! The frontier of the linearizability search: a set of configurations in which none dominates another. The search moves from one
+//! frontier to the next. The parent module defines configurations and domination.
 
 use super::NONE;
 

@@ -272,7 +272,7 @@ impl<'a, M: Model> Search<'a, M> {
     }
 
     /// Processes the return of a call: keeps the configurations in which the call has taken effect or is free. In the other
-    /// configurations, lets further open calls take effect until the same is true.
+    /// configurations, lets further open calls take effect until the returning call has taken effect or is free.
     fn give_back(&mut self, slot: u32) {
         let (word, bit) = place(slot);
         let class = self.class(slot as usize);
@@ -299,7 +299,7 @@ impl<'a, M: Model> Search<'a, M> {
             }
             let mut at = 0;
             while at < self.work.states.len() && self.steps <= self.budget.steps {
-                // The extensions with the fewest calls come first, so drop the others.
+                // The extensions with the fewest calls come first. A bounded search drops the later ones.
                 if self.narrow() && at > 4 * self.width {
                     self.narrowed = true;
                     break;

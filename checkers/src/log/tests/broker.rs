@@ -1,5 +1,5 @@
-//! Tests the checker with a simulated broker, which is correct or has one known fault. The checker must accept the correct one
-//! and recognize each fault.
+//! Tests the checker `log` with a simulated message broker, which is correct or has one known bug. The checker must accept the
+//! correct broker and recognize each bug.
 
 use std::collections::BTreeMap;
 
@@ -141,7 +141,8 @@ impl Broker {
         }
     }
 
-    /// Makes sends visible only when the call ends.
+    /// Runs the steps of a transaction. A correct broker runs the polls before the sends, so that the transaction does not see
+    /// its own messages.
     fn transact(&mut self, process: u32, steps: &[LogStep]) -> Vec<LogSeen> {
         let mut did: Vec<LogSeen> = vec![LogSeen::Sent(None); steps.len()];
         let sends_first = self.twin == Twin::ShowsOwnSends;

@@ -388,8 +388,8 @@ impl<'a> Events<'a> {
         }
     }
 
-    /// Returns the transactions of a cycle. An event with a count above 0 in `waits` must come after another event with such a
-    /// count. The search goes from event to event in this way, until it meets one for the second time.
+    /// Returns the transactions of a cycle. Each event with a count above 0 in `waits` has a predecessor whose count is above 0,
+    /// too. The search follows these predecessors until it meets an event for the second time.
     fn circle(&self, from: u32, waits: &[u32]) -> Vec<u32> {
         let mut met = vec![u32::MAX; waits.len()];
         let mut way = Vec::new();

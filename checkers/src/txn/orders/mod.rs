@@ -1,5 +1,5 @@
 //! Judges the isolation levels that require an order of transactions: snapshot isolation, serializability and their variants.
-//! This is needed if the graph of transactions does not lead to a decision, because it contains only what is sure.
+//! This is needed if the graph of transactions cannot decide a level, because it has only the dependencies that are certain.
 //!
 //! A cycle in the graph proves that there is no order. But there may be no order even without a cycle. The reason is that the
 //! graph does not have the complete order of a register's versions, and every possible order of them may lead to a cycle. So
@@ -40,7 +40,7 @@ const LEVELS: [(Rule, Tier, Level); 6] = [
     (Rule::Snapshots, Tier::Plain, Level::SnapshotIsolation),
 ];
 
-/// The largest number of transactions in a history for which [`proof`] looks for the reasons.
+/// The largest number of transactions in a history for which [`proof`] tries to explain why there is no order.
 const PROVED: usize = 48;
 
 /// Transactions that no order explains.

@@ -1,4 +1,5 @@
-//! Proves that a few transactions have no order. Each step of the proof follows from the steps before it.
+//! Builds a proof, for people to read, that no order of a few transactions explains their reads. Each step of the proof follows
+//! from the steps before it.
 //!
 //! A choice has two options, and at least one of them must hold (see `events`). The prover looks at all choices again and again,
 //! until one has no option left. If a choice has only one option left, this option becomes a known fact. If no choice is decided

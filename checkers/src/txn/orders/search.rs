@@ -215,7 +215,7 @@ impl<'e> Search<'e> {
         }
     }
 
-    /// Returns the events that must move behind the event `from` if the arc is added: the event `to`, and the events that must
+    /// Returns the events that must be moved after the event `from` if the arc is added: the event `to`, and the events that must
     /// come after `to`. If `from` itself is one of these, the arc is impossible, and the function returns the reason.
     fn reach(&mut self, (from, to): Arc) -> Result<Result<Vec<u32>, Reason>, Stop> {
         if self.holds((from, to)) {
@@ -275,8 +275,8 @@ impl<'e> Search<'e> {
         reason
     }
 
-    /// Adds an arc. `reached` has the event `to` and the events that must come after it. These events are moved behind `from`
-    /// and behind the events that must come before `from`.
+    /// Adds an arc. `reached` has the event `to` and the events that must come after it. These events are moved after `from`
+    /// and after the events that must come before `from`.
     fn add(&mut self, (from, to): Arc, reached: Vec<u32>, reason: Rc<Reason>) -> Result<(), Stop> {
         self.steps = self
             .steps

@@ -1,4 +1,4 @@
-//! Describes in words why no order explains some transactions.
+//! Describes in words why no order of some transactions explains their reads.
 
 use super::{
     Disorder,

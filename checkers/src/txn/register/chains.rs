@@ -141,7 +141,7 @@ impl Registers {
         }
     }
 
-    /// Adds edges between chains if a link of one was known to exist when a writer of the other began.
+    /// Adds edges from a chain A to a chain B if a version of A was known to exist when a writer of B began.
     fn in_time(&self, chains: &[Chain], labels: [Label; 2], part: &mut Part) {
         let mut by_late: Vec<&Chain> = chains.iter().collect();
         by_late.sort_unstable_by_key(|chain| chain.late);

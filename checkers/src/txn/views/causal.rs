@@ -7,7 +7,7 @@
 //! Bouajjani et al., "On verifying causal consistency", POPL 2017, call this causal convergence. Causal memory, where each
 //! session may have its own order, is different: see [`weak`](crate::weak).
 //!
-//! For each transaction, a vector stores how much of each session happened before the transaction. Among the writers of x in
+//! For each transaction, a vector clock stores how much of each session happened before the transaction. Among the writers of x in
 //! this part of a session, only the last one matters. O(n·k) for n steps in k sessions, times a logarithm for the look-up
 //! (Møldrup & Pavlogiannis 2025, section 4). Vectors are made for [`WIDTH`] sessions at a time, so that memory is linear. The
 //! search records a *tie* for each constraint that the rule adds (T2 comes before T1). Constraints that already follow from a
@@ -63,8 +63,8 @@ impl<'f> Past<'f> {
         self.facts.len() + self.hub.len()
     }
 
-    /// Returns the direct predecessor of a node at the position `i`. The result is `None` if there is none at this position,
-    /// although there may be one at a later position. It is `Err` after the last position.
+    /// Returns entry `i` of a node's list of direct predecessors. The result is `None` if this entry is empty, although later
+    /// entries may not be. It is `Err` if `i` is past the end of the list.
     fn before(&self, node: u32, i: usize) -> Result<Option<u32>, ()> {
         let Some(hub) = (node as usize).checked_sub(self.facts.len()) else {
             return match i.checked_sub(1) {

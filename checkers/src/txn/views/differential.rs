@@ -1,7 +1,7 @@
 //! Compares the checks of read committed, read atomic, PRAM, causal and prefix consistency with a search through all orders of
 //! commits. The tests use small random histories, in which some calls fail and some answers are lost. A level allows a history
-//! if, in some order of commits, every read sees the newest of the writes that the level requires it to see. The search also
-//! tries which transactions of unknown outcome committed.
+//! if, in some order of commits, every read sees the newest of the writes that the level requires it to see. For each transaction
+//! of unknown outcome, the search tries both that it committed and that it did not.
 
 use history::{
     Event, History, Index, Key, Moment, Nanos, Nodes, Outcome, Process, Reason, Seen, Txn, TxnCall,

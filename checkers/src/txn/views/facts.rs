@@ -24,7 +24,7 @@ pub(super) struct Read {
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Write {
     pub(super) key: u32,
-    /// For a list, the position of its first element.
+    /// For a list, the position of the first element that the transaction appended.
     version: u32,
 }
 
@@ -286,7 +286,7 @@ impl Facts {
         source.into_iter().chain(elements)
     }
 
-    /// `writer` is a transaction that wrote the key, and that the reader should see. Returns what the read shows about it.
+    /// Returns what a read shows about `writer`: a transaction that wrote the same key, and that the reader should see.
     pub(super) fn sight(&self, reader: u32, read: Read, writer: Writer) -> Sight {
         if writer.txn == reader || writer.txn == read.source {
             return Sight::Fine;

@@ -183,7 +183,8 @@ impl Ought {
         Self { facts, ties, fine }
     }
 
-    /// Collects the ties if there are registers, since these must be checked even if there are other violations.
+    /// Collects the ties if the history has registers. Registers always need this check, whereas for lists, the graph of
+    /// transactions may already show that no write was missed.
     pub(super) fn of_registers(seen: &Seen<'_>) -> Option<Self> {
         let registers = seen.table.kinds.contains(&Kind::Register);
         registers.then(|| Self::of(seen))
