@@ -78,7 +78,8 @@ impl EngineHost {
         })
     }
 
-    /// Returns how to reach the host under each of these names. Each name gets its own connections, and errors begin with it.
+    /// Returns an `Access` with one node for each of these names, all of which lead to this host. Each node gets its own
+    /// connections, and its error messages begin with its name.
     pub(crate) fn as_nodes<'a>(&self, names: impl IntoIterator<Item = &'a str>) -> Access {
         let named = |name: &str| NodeSpec {
             name: Some(name.to_owned()),
@@ -281,9 +282,9 @@ fn secret_text(of: &Secret) -> Result<String, Failure> {
     }
 }
 
-/// Returns the local addresses from which this machine connects to these hosts. The packet filters of the hosts recognize
-/// clients by these addresses. To find them, it connects UDP sockets. This sends nothing, but the kernel then says which local
-/// address it would use.
+/// Returns the local addresses from which this machine connects to these hosts. The packet filters of the hosts recognize clients
+/// by these addresses. To find the addresses, this function connects UDP sockets. This sends nothing, but the kernel then says
+/// which local address it would use.
 fn own_addresses(hosts: &[(String, u16)]) -> Vec<String> {
     let ask = |(host, port): &(String, u16)| -> std::io::Result<String> {
         let to = (host.as_str(), *port)

@@ -1,8 +1,8 @@
 //! Writes the page for a run that broke because something outside of the tested system failed. The page says what failed and
 //! what to do.
 //!
-//! Even a run that could not reach its nodes gets a directory with this page. If nightly runs have failed to connect for a week,
-//! the overview page must show it.
+//! Even a run that could not reach its nodes gets a directory with this page. Otherwise, nightly runs could fail to connect for a
+//! week, and the overview page would not show it.
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 

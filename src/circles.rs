@@ -60,7 +60,7 @@ fn names_after_crate(text: &str) -> BTreeSet<&str> {
     names
 }
 
-/// Returns the modules that are in a circle, and those that use a module in a circle. To find them, it repeatedly removes all
+/// Returns the modules that are in a dependency cycle, and those that use such a module. To find them, it repeatedly removes all
 /// modules that use none of the remaining ones.
 fn in_circles<'a>(
     mut needs: BTreeMap<&'a str, BTreeSet<&'a str>>,

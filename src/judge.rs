@@ -31,7 +31,7 @@ pub(crate) struct Looks<O: Operation> {
     pub(crate) is_read: fn(&O::Call) -> bool,
     /// Returns true if a call can change the system's state.
     pub(crate) changes: fn(&O::Call) -> bool,
-    /// The periods of work, if the system works in the background.
+    /// Returns the periods in which the system did background work, such as jobs; `None` if the system does no such work.
     pub(crate) at_work: Option<checkers::AtWork<O>>,
     /// Returns true if a successful call reveals something about the system's state, as a compare-and-set does.
     pub(crate) shows: fn(&O::Call) -> bool,
@@ -172,7 +172,7 @@ pub(crate) fn judge<O: Codec>(
     }
 }
 
-/// Returns the messages to draw in the report, and how many they would be without the limit `MAX_MESSAGES`. If a finding says
+/// Returns the messages to draw in the report, and how many there would be without the limit `MAX_MESSAGES`. If a finding says
 /// that a node lacked a value, only messages with that value are drawn.
 fn drawn(messages: &program::Messages, findings: &[FindingView]) -> (Vec<Passage>, usize) {
     let lacking = |view: &FindingView| Some(checkers::broadcast::lacking(&view.finding)?.1);

@@ -1,4 +1,4 @@
-//! Finds what this machine or a node lacks for a run. `schism run` and `schism doctor` both ask here, so they agree.
+//! Finds what this machine or a node lacks for a run. `schism run` and `schism doctor` both use this module, so they agree.
 
 use control::{Command, Error, Local, Node, Remote, RemoteExt};
 use lab::Missing;
@@ -6,7 +6,7 @@ use nemesis::Kind;
 
 use crate::config::Config;
 
-/// The programs that schism's scripts use, and that a small Linux may lack.
+/// The programs that schism's scripts use, and that a minimal Linux installation may lack.
 const TOOLS: [&str; 8] = [
     "base64", "cut", "flock", "grep", "nohup", "sed", "setsid", "stat",
 ];
@@ -34,7 +34,7 @@ pub(crate) fn is_here(program: &str) -> bool {
         .is_ok_and(|lacks| lacks.stdout.is_empty())
 }
 
-/// Returns whether root on a node has a program. If the login cannot become root, it looks itself.
+/// Returns whether root can find a program on a node. If the login user cannot become root, searches as that user instead.
 pub(crate) fn is_on(remote: &dyn Remote, program: &str) -> bool {
     let look = look_for(&[program]);
     let lacks = remote
@@ -55,7 +55,7 @@ pub(crate) fn partitions(config: &Config) -> bool {
     tracks.any(|track| track.fault.kind() == Kind::Partition && !track.optional)
 }
 
-/// Returns everything that this machine lacks for a lab. Its nodes have the programs of this machine.
+/// Returns everything that this machine lacks for a lab. The nodes of a lab use the programs of this machine.
 pub(crate) fn of_lab(partitions: bool) -> Vec<Missing> {
     let mut missing = lab::preflight();
     if partitions && !is_here("nft") && !is_here("iptables") {

@@ -25,7 +25,7 @@ impl Caller {
     fn new() -> Option<Self> {
         let number = |name| std::env::var(name).ok()?.parse::<u32>().ok();
         let (user, group) = (number("SUDO_UID")?, number("SUDO_GID")?);
-        // The largest number stands for no user.
+        // The id `u32::MAX` (-1) is not a valid user or group.
         let is_another = geteuid().is_root() && user != 0 && user.max(group) < u32::MAX;
         is_another.then(|| Self {
             user: Uid::from_raw(user),

@@ -23,7 +23,7 @@ pub(crate) enum Target {
     Adapter,
 }
 
-/// The functions of a [`Product`], which is a system that schism knows how to run, without the type of its options.
+/// The functions of a [`Product`], with the type of its options erased. A product is a system that schism knows how to run.
 #[derive(Clone, Copy)]
 pub(crate) struct Made {
     service: fn(&Mapping, Vec<Node>) -> Result<Service, String>,

@@ -269,7 +269,7 @@ fn steps(dir: &RunDir) -> Result<Vec<FaultEvent>, Failure> {
     crate::record::fault_events(&dir.path().join(FAULTS))
 }
 
-/// Notices interrupts between runs. During a run, the run notices them itself.
+/// A watcher for interrupts, such as Ctrl-C, that arrive between runs. During a run, the run handles them itself.
 #[derive(Clone)]
 pub(crate) struct Interrupts(Arc<Signals>);
 

@@ -1,4 +1,5 @@
-//! Tests faults on packets: their plans, their texts and their refusals. The tests need neither a network nor root.
+//! Tests packet faults, such as delay and loss: their plans, their descriptions, and the cases in which they are refused. The
+//! tests need neither a network nor root.
 #![expect(clippy::unwrap_used, reason = "a test that cannot go on has failed")]
 
 mod support;
@@ -49,7 +50,7 @@ fn a_seed_decides_the_effect_and_every_effect_is_measured() {
 /// Returns the reasons why these faults are refused on three nodes that cannot be reached.
 fn refusals(faults: &str) -> Vec<String> {
     let dir = tempfile::tempdir().unwrap();
-    // The model has its own links, so no network is used.
+    // `Toy` simulates its links with files, so no network is used.
     let toy = Toy::new(dir.path(), 3);
     let faults: Faults = serde_yaml::from_str(faults).unwrap();
     match preflight(

@@ -24,7 +24,7 @@ use support::{
 };
 use tempfile::TempDir;
 
-/// Returns the path of `schism-node`, the program that faults run on the nodes. The first call builds it.
+/// Returns the path of `schism-node`, the helper program that faults start on the nodes. The first call builds it.
 fn helper() -> &'static Path {
     static BUILT: OnceLock<PathBuf> = OnceLock::new();
     BUILT.get_or_init(|| {
@@ -39,7 +39,7 @@ fn helper() -> &'static Path {
     })
 }
 
-/// Nodes with the means to shape their packets, and an injector for them.
+/// Nodes that are set up for traffic shaping, and the injector that applies faults to them.
 struct Scene {
     world: World,
     injector: Injector,
@@ -49,7 +49,7 @@ struct Scene {
 }
 
 impl Scene {
-    /// Returns a scene for these faults. Tests inject them by their positions in this list.
+    /// Returns a scene for these faults. Tests inject a fault by its position in `faults`.
     fn new(nodes: usize, address: fn(usize) -> String, faults: &str) -> Option<Self> {
         let world = World::new(nodes, address)?;
         let dir = tempfile::tempdir().unwrap();
@@ -133,7 +133,7 @@ impl Scene {
 
 impl Drop for Scene {
     fn drop(&mut self) {
-        // Even a failed test must end its delayers, since nothing else does.
+        // Even a failed test must end the processes that delay packets, since nothing else ends them.
         let left = self.injector.heal_all(Duration::from_secs(10));
         if !std::thread::panicking() {
             assert!(left.is_empty(), "{left:?}");
@@ -229,8 +229,8 @@ fn every_effect_bites_where_it_was_aimed_and_heals() {
         }),
     ];
     for address in [four as fn(usize) -> String, six] {
-        // Every third effect is enough for IPv6. It differs from IPv4 only in the positions of addresses and checksums, and in
-        // how copies are sent.
+        // For IPv6, it is enough to test every third effect. IPv6 differs from IPv4 only in the positions of addresses and
+        // checksums, and in how copies are sent.
         let some = if address(1) == four(1) { 1 } else { 3 };
         for (effect, bites) in effects.iter().step_by(some) {
             let line = format!("packets: {{ at: [[n1]], {effect} }}");
@@ -452,8 +452,8 @@ fn a_partition_that_tells_resets_and_one_of_ports_spares_the_others() {
         let world = &scene.world;
         let before = scene.traces(1);
         scene.inject(0);
-        // Without a refusal, the connection would time out. The node itself would also refuse it, since nobody listens there, so
-        // only the answer to ping proves that the filter refuses.
+        // If the filter dropped packets, the connection would time out. A refusal may also come from the node itself, since
+        // nobody listens on the port. So only the answer to ping proves that the filter refuses.
         assert_eq!(connection(world, 2, 1, 7000), "refused");
         let ping = Command::new(["ping", "-n", "-c1", "-W1", &address(1)]);
         assert!(world.exec(2, &ping).text().contains("nreachable"));

@@ -1,4 +1,5 @@
-//! Tests the plans of faults: the exact choices of a seed, and that every shape matches its name, for every seed and size.
+//! Tests the plans of faults: the exact plan that a given seed produces, and that every partition has the shape that its name
+//! says, for every seed and cluster size.
 #![expect(clippy::unwrap_used, reason = "a test that cannot go on has failed")]
 
 mod support;
@@ -272,7 +273,7 @@ fn impossible_shapes_are_skipped_with_a_reason() {
     );
 }
 
-/// A way to parse places, for tests only.
+/// A shorthand for parsing an `Aim`: the nodes whose processes a fault affects.
 trait Read {
     fn read_(text: &str) -> Self;
 }

@@ -9,7 +9,7 @@ use control::{Cluster, Command, Error, Node, Output, Remote};
 use schism_nemesis::{Faults, Kind, preflight};
 use support::{Toy, cluster, nodes};
 
-/// A node that gives the same answer to all commands that need root. All others succeed.
+/// A node that gives the same answer to all commands that need root. All other commands succeed.
 struct Answers {
     node: Node,
     root: fn(&Node) -> Result<Output, Error>,

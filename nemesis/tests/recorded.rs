@@ -1,4 +1,4 @@
-//! Tests the script that is made from the record of an earlier run.
+//! Tests the script that repeats the faults of an earlier run. The script is made from the record of that run.
 #![expect(clippy::unwrap_used, reason = "a test that cannot go on has failed")]
 
 use history::{

@@ -1,4 +1,5 @@
-//! Tests the schedule in virtual time: complete sequences of orders, and properties that are the same for every seed.
+//! Tests the schedule of faults in virtual time: the exact sequences of its orders (such as to inject or heal a fault), and
+//! properties that hold for every seed.
 #![expect(clippy::unwrap_used, reason = "a test that cannot go on has failed")]
 
 use std::{
@@ -360,7 +361,7 @@ fn a_script_keeps_its_times() {
 
 #[test]
 fn a_fault_waits_for_what_it_is_to_follow() {
-    // The first three watches see that n1 leads, and all later ones see that n2 leads.
+    // The first three `Watch` orders see n1 as the leader, and all later ones see n2.
     let looks = std::cell::Cell::new(0);
     let ends = |order: &Order| match order {
         Order::Watch {

@@ -11,8 +11,8 @@ use crate::{
 /// At most this many reasons to doubt a finding are named.
 const MAX_DOUBTS: usize = 3;
 
-/// Returns the meanings of the violated properties, in words for everyone. If none is violated, returns the meaning of the
-/// expected property. Returns at most two meanings.
+/// Returns the meanings of the violated properties, in plain words. If none is violated, returns the meaning of the expected
+/// property. Returns at most two meanings.
 pub(crate) fn meanings(r: &Report) -> Vec<glossary::Entry> {
     let mut names: Vec<&str> = match r.conclusion {
         Conclusion::Fail => {

@@ -39,7 +39,7 @@ pub struct Aftermath {
 
 /// The meaning of a kind of failure, and what helps.
 struct Advice {
-    /// Words from our own error messages that show this kind of failure.
+    /// The phrases in schism's own error messages that identify this kind of failure.
     signs: &'static [&'static str],
     means: &'static str,
     look: &'static str,

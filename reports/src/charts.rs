@@ -1,9 +1,8 @@
 //! Draws the throughput and the latencies of a run as SVG text, with the crate `plotters`. The drawing of
 //! [`lanes`](crate::lanes) has the same time axis.
 //!
-//! The colours that plotters writes are only markers. [`themed`] replaces them by CSS variables, so that the light and
-//! dark palettes of the page apply. The dots of an outcome are one path instead of one element per call, which is fifty
-//! times smaller.
+//! The colours that plotters writes are only placeholders. [`themed`] replaces them by CSS variables, so that the light and dark
+//! palettes of the page apply. All dots of an outcome form one SVG path, which is fifty times smaller than one element per call.
 
 use history::Nanos;
 use plotters::{
@@ -28,7 +27,7 @@ pub(crate) const OK: RGBColor = RGBColor(4, 4, 4);
 pub(crate) const FAIL: RGBColor = RGBColor(5, 5, 5);
 const INFO: RGBColor = RGBColor(6, 6, 6);
 
-/// Replaces the markers by the colours of the page, and adds the SVG text `extra`. `name` describes the drawing for
+/// Replaces the placeholder colours by the colours of the page, and adds the SVG text `extra`. `name` describes the drawing for
 /// readers who cannot see it.
 pub(crate) fn themed(svg: &str, name: &str, extra: &str) -> String {
     let mut out = svg.replacen(

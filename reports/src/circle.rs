@@ -1,11 +1,11 @@
-//! Draws transactions that form a circle: each transaction must come before the next one, and the last one before the
-//! first, which is impossible. The layout is computed here, without Graphviz.
+//! Draws transactions that form a circle (a dependency cycle): each transaction must come before the next one, and the last one
+//! before the first, which is impossible. The layout is computed here, without Graphviz.
 //!
-//! Each process has a lane. The horizontal axis is real time with long idle times cut out, as in
-//! [`timeline`](crate::timeline). A transaction is a box that lists its steps, as wide as its words need. A bar below
-//! the box shows when the transaction really happened. An arrow goes from each transaction to the one that must come
-//! after it. Two letters and the dashes of the arrow show the reason, so that colour alone never shows it (Adya 1999;
-//! Elle, Kingsbury & Alvaro 2020, figure 3).
+//! Each process has a lane. The horizontal axis is real time with long idle times cut out, as in [`timeline`](crate::timeline). A
+//! transaction is a box that lists its steps, as wide as its words need. A bar below the box shows when the transaction really
+//! happened. An arrow goes from each transaction to the one that must come after it. Two letters, such as `ww`, and the dash
+//! pattern of the arrow show the kind of dependency, so that readers need not rely on colour (Adya 1999; Elle, Kingsbury & Alvaro
+//! 2020, figure 3).
 
 use checkers::{Dependency, Precedence};
 use history::Index;
@@ -68,7 +68,7 @@ pub(crate) fn drawing(view: &FindingView) -> Option<String> {
     for b in &boxes {
         b.draw(&mut svg);
     }
-    // The letters are drawn last, so that no line crosses them.
+    // The labels of the arrows are drawn last, so that no line crosses them.
     svg.extend(arrows.iter().map(|arrow| arrow.line(number)));
     svg.extend(arrows.iter().map(Arrow::letters));
     axis.draw(&mut svg, 8.0, height - 30.0);
@@ -231,7 +231,7 @@ struct Arrow<'a> {
     kind: Dependency,
     because: &'a str,
     path: String,
-    /// The position of the letters.
+    /// The position of the label, such as `ww`.
     label: (f64, f64),
 }
 

@@ -19,7 +19,7 @@ use crate::{
 /// A reason for or against a finding, in one line.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct Doubt {
-    /// Whether the reason speaks for the finding. If not, it is a reason to look twice.
+    /// Whether the reason speaks for the finding. If not, it is a reason to doubt the finding.
     pub settled: bool,
     /// The reason, in words.
     pub text: String,

@@ -1,5 +1,5 @@
-//! Makes text from a system under test inert, because such text may be hostile. Inert text cannot move a cursor,
-//! reverse a line, hide, or fill a page. Each renderer still has to escape it for HTML, XML or Markdown.
+//! Makes text from a system under test inert, because such text may be hostile. Inert text cannot move a cursor, reverse a line,
+//! be invisible, or fill a page. Each renderer still has to escape it for HTML, XML or Markdown.
 //!
 //! Sources: Unicode 16 §23.2 (layout controls), "Trojan Source" (Boucher & Anderson 2021) for the bidirectional
 //! controls, XML 1.0 §2.2 for the characters that XML cannot carry.
@@ -89,7 +89,7 @@ pub fn markdown(text: &str) -> String {
             '"' => out.push_str("&quot;"),
             // The colons of `http://` and `:smile:` are escaped, but times like 0:31 stay readable in the source.
             ':' if rest.peek().is_none_or(|n| n.is_ascii_digit() || *n == ' ') => out.push(':'),
-            // Some renderers also find mentions, links and cell borders behind a backslash.
+            // Some renderers recognize mentions, links and cell borders even after a backslash.
             '@' | '|' | ':' | '`' => out.push_str(&format!("&#{};", c as u32)),
             '\n' => out.push(' '),
             '\\' | '*' | '_' | '[' | ']' | '#' | '!' | '~' | '$' => {

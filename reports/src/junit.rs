@@ -46,7 +46,7 @@ pub struct Suite<'a> {
 /// An attempt at a run that broke, so that the run was made again.
 #[derive(Debug, Clone, Copy)]
 pub struct Rerun<'a> {
-    /// The id of the attempt, if it came far enough to have one.
+    /// The id of the attempt, if it got far enough to have one.
     pub run: Option<&'a str>,
     /// The reason why the attempt broke.
     pub why: &'a str,
@@ -195,8 +195,8 @@ fn of_broken(broken: &Broken) -> Case<'_> {
     }
 }
 
-/// Returns the test case of a run that came to its end after earlier attempts broke. The test cases of its checkers say
-/// whether they found something.
+/// Returns the test case of a run that came to its end after earlier attempts broke. This test case passes; violations appear in
+/// the test cases of the checkers.
 fn made_again(report: &Report) -> Case<'_> {
     Case {
         name: RUN,

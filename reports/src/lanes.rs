@@ -131,8 +131,8 @@ impl Bar {
         }
     }
 
-    /// Draws the bar with its label. The label stands in the bar if it fits, or beside the bar if there is room up to
-    /// `free`. Otherwise the label is shortened.
+    /// Draws the bar with its label. The label goes inside the bar if it fits, or else between the bar and the horizontal
+    /// position `free`. If it fits in neither place, it is shortened.
     fn draw(&self, svg: &mut String, y: usize, free: f64) {
         let width = self.until - self.from;
         svg.push_str(&format!(

@@ -1,9 +1,9 @@
 //! The consistency matrix: a row for each consistency model, a column for each kind of fault, and in each cell what was
 //! found. It is an observation, not a proof.
 //!
-//! A violation counts for every kind of fault that may have been in force while it came about. It counts for "no fault"
-//! only if no fault was in force. A checker reports the clearest violation of a kind and only counts the others. The times of
-//! the others are not known. So if a model has violations that were only counted, none of its cells is called clear.
+//! A violation counts for every kind of fault that may have been in force while it came about. It counts for "no fault" only if
+//! no fault was in force. A checker reports the clearest violation of a kind and only counts the others. The times of the others
+//! are not known. So if a model has violations that were only counted, none of its cells says that no violation was found.
 
 use std::collections::BTreeSet;
 
@@ -29,8 +29,8 @@ pub struct Matrix {
 pub struct Column {
     /// The name of the column: `no fault`, `partition`, `whole run`.
     pub name: String,
-    /// The number of calls that were open at some moment of this part of the run. For a kind of fault, this part of the run has
-    /// only the times of faults that a probe saw take effect.
+    /// The number of calls that were open at some moment of this part of the run. In the column of a kind of fault, a fault
+    /// counts only if a probe saw it take effect.
     pub calls: u64,
     /// Whether this part of the run existed. For a kind of fault, a probe must have seen at least one fault take
     /// effect.

@@ -22,7 +22,7 @@ pub(crate) enum Family {
     Others,
 }
 
-/// The statement of a finding about a model.
+/// What a finding means for a consistency model.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Says {
     /// The finding violates the model.
@@ -84,8 +84,8 @@ impl Family {
         }
     }
 
-    /// Returns the statement of a finding about a model. An anomaly of transactions counts as a violation of the weakest levels
-    /// that do not allow it, whatever level was expected.
+    /// Returns what a finding means for a model. An anomaly of transactions counts as a violation of the weakest levels that do
+    /// not allow it, whatever level was expected.
     pub(crate) fn says(self, finding: &Finding, model: &str) -> Says {
         if let (Self::Transactions, Some(anomaly)) = (self, anomaly(finding)) {
             let weakest = anomaly.entry().excluded_by;

@@ -1,9 +1,9 @@
 //! Packs the calls of a run into a few bytes, for the timeline explorer of the page. A call takes about eight bytes.
 //!
-//! The data are columns of variable-length integers (LEB128), then the words of all calls, then a JSON object with the
-//! tables that the columns refer to. Times are stored as differences. The data are deflated (zlib) and written in
-//! base64, so that words from a system under test are inert in the source of the page. The script of the page inserts
-//! them as text only.
+//! The data are columns of variable-length integers (LEB128), then the words of all calls (the text that describes each call),
+//! then a JSON object with the tables that the columns refer to. Times are stored as differences. The data are deflated (zlib)
+//! and written in base64, so that words from a system under test are inert in the source of the page. The script of the page
+//! inserts them as text only.
 //!
 //! ```text
 //! n | index Δ | start Δ (µs) | length + 1 (µs; 0 = never ended) | process | node + 1 | 3 f + outcome | key + 1 |

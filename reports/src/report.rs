@@ -46,7 +46,7 @@ impl Conclusion {
         }
     }
 
-    /// Returns the sign of the verdict: `✓`, `?` or `✗`. Colour alone never tells a verdict.
+    /// Returns the sign of the verdict: `✓`, `?` or `✗`. With this sign, readers need not rely on colour.
     pub fn glyph(self) -> &'static str {
         match self {
             Self::Pass => "✓",

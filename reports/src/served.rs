@@ -1,8 +1,8 @@
-//! The two pages that need a server: one shows a run while it goes on, and the other shows parts of a run's history.
+//! The two pages that need a server: one shows a run in progress, and the other shows parts of a run's history.
 //!
-//! Each page has static markup and one script. The policy of the page names the script by its hash. The script may ask
-//! only the server that sent the page, and it inserts what it receives as text only. All links are relative, so the
-//! pages also work below a path of a proxy.
+//! Each page has static markup and one script. The content security policy of the page names the script by its hash. The script
+//! may send requests only to the server that sent the page, and it inserts what it receives as text only. All links are relative,
+//! so the pages also work behind a proxy that adds a path prefix.
 
 use askama::Template;
 use history::Nanos;
@@ -47,8 +47,7 @@ pub struct Page {
     pub policy: String,
 }
 
-/// Returns the page that shows a run while it goes on. Once the run is over, the page shows its verdict and the end of
-/// its log.
+/// Returns the page that shows a run in progress. Once the run is over, the page shows its verdict and the end of its log.
 pub fn live(run: &Run) -> Page {
     let policy = policy(LIVE);
     let page = LivePage {

@@ -49,7 +49,7 @@ pub fn pages(runs: &[Told<'_>]) -> String {
     page.text
 }
 
-/// A text that can tell whether one more block fits.
+/// The summary as it is being written. It accepts a block only if the block fits within the size limit.
 #[derive(Default)]
 struct Page {
     text: String,

@@ -14,8 +14,8 @@ use crate::{
 const MAX_FINDINGS: usize = 3;
 pub(crate) const INDENT: usize = 5;
 
-/// Returns the summary of a run: its verdict, findings, checks, faults and calls. The `places` of files come last, each
-/// with a name: `("report", "runs/latest/report.html (1.1 MB)")`.
+/// Returns the summary of a run: its verdict, findings, checks, faults and calls. It ends with `places`, the labelled paths of
+/// files: `("report", "runs/latest/report.html (1.1 MB)")`.
 pub fn summary(report: &Report, style: Style, places: &[(&str, String)]) -> String {
     let mut out = String::new();
     headline(&mut out, report, style);
@@ -118,7 +118,7 @@ pub fn card(report: &Report, number: usize, style: Style) -> Option<String> {
     Some(finish(out, style))
 }
 
-/// The meaning of `info`. Every text and every page gives it at the first use of the word.
+/// The explanation of the outcome `info`. Every text and every page gives it at the first use of the word.
 pub(crate) const GLOSS: &str = "info = outcome unknown, may or may not have taken effect";
 
 pub(crate) fn faults_line(report: &Report) -> String {

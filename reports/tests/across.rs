@@ -182,7 +182,7 @@ fn the_index_comes_back_from_its_text_and_counts_what_is_torn() {
     assert_eq!((again.entries.len(), again.unreadable), (2, 1));
 }
 
-/// Returns an index in which one run has this text in every field that can contain it. The index is read from text, as from a
+/// Returns an index in which one run has `attack` in every field that can contain it. The index is parsed, as if it came from a
 /// file, because the program must also be safe with an index that somebody else wrote.
 fn hostile_index(attack: &str) -> Index {
     let mut hostile = fail(3, attack);

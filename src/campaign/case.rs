@@ -1,4 +1,4 @@
-//! The cases of a configuration: each entry of `cases` with each of its fault sets and each of its seeds.
+//! Expands a configuration into the cases of a campaign: each entry of `cases` with each of its fault sets and each of its seeds.
 
 use std::{collections::BTreeMap, fmt};
 

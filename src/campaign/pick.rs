@@ -35,7 +35,7 @@ impl Suite {
     }
 
     /// Returns true if a run will probably end within the budget. The estimate is the run's expected duration, plus the longest
-    /// delay of an earlier run of the campaign.
+    /// time by which an earlier run of the campaign exceeded its own expected duration.
     fn fits(&self, case: &Planned, elapsed: f64) -> bool {
         let ended = self.cases.iter().filter(|c| c.state == State::Ended);
         let longer = ended.map(|c| c.seconds - c.expected).fold(0.0, f64::max);

@@ -74,7 +74,7 @@ const SERVICES: [Service; 6] = [
 ];
 
 impl Shard {
-    /// Reads `I/N`, or takes both from the variables of a service if the text is `auto`.
+    /// Parses `I/N`, or takes both numbers from the variables of a service if the text is `auto`.
     pub(crate) fn read(
         text: &str,
         variable: impl Fn(&str) -> Option<String>,
@@ -93,7 +93,7 @@ impl Shard {
         })
     }
 
-    /// Reads the index of this job, and how many jobs there are, from the variables of the first service that has set its own.
+    /// Reads the index of this job, and how many jobs there are, from the first of the `SERVICES` whose index variable is set.
     fn of_service(variable: impl Fn(&str) -> Option<String>) -> Result<Self, String> {
         let Some(service) = SERVICES.iter().find(|s| variable(s.index).is_some()) else {
             let known = SERVICES.map(|service| service.index).join(", ");

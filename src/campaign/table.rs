@@ -121,8 +121,8 @@ pub(crate) fn table(suite: &Suite, terminal: &Terminal) -> String {
     text
 }
 
-/// Returns the title of a run, such as `register-etcd × kill`. The seed and the repetition are added unless they are the first
-/// ones.
+/// Returns the title of a run, such as `register-etcd × kill`. It also names the seed unless that is the first derived seed, and
+/// the repetition unless that is the first one.
 fn title(case: &Planned) -> String {
     let mut title = format!("{} × {}", case.case, case.faults);
     if !matches!(case.draw.as_str(), "0") {

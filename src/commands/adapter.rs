@@ -104,7 +104,8 @@ fn test(args: &AdapterTestArgs, terminal: &Terminal) -> Result<Exit, Failure> {
         }
     }
     let looked = all.iter().filter(|(_, c)| c.mark != Mark::Skipped).count();
-    // The check `lie drill` ends with `Mark::Advice` if it could not judge all of its calls.
+    // The check `lie drill` tests whether the adapter reports outcomes truthfully. It ends with `Mark::Advice` if it could not
+    // judge all of its calls.
     let unsure = |(_, c): &(_, Checked)| c.name == "lie drill" && c.mark == Mark::Advice;
     let as_far = match all.iter().any(unsure) {
         true => " as far as it could judge",

@@ -17,7 +17,7 @@ use crate::{
     terminal::Terminal,
 };
 
-/// How a run ended. If it was checked, this is its report without the calls, which only the run's own page shows.
+/// How a run ended. A run that was checked has a report. The report omits the calls, because only the run's own page shows them.
 enum Ended {
     Judged(Box<Report>, RunDir),
     Broken(Box<Broken>),

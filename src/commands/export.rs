@@ -123,7 +123,8 @@ impl Source {
         let reading = self.subject.reading(self.history.assumed(), to);
         let command = check::again(output, self.subject, None, &reading);
         let command = shlex::try_join(command.iter().map(String::as_str));
-        // Name this command only for a file. What was written to a device or a pipe cannot be checked afterwards.
+        // Suggest the command `schism check` only if the output is a regular file. What was written to a device or a pipe cannot
+        // be checked afterwards.
         let command = command.ok().filter(|_| output.is_file());
         let judged = command.map_or_else(String::new, |c| format!("; to check it: {c}"));
         let calls = self.history.calls();

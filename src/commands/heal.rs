@@ -154,7 +154,7 @@ fn access(run: &RunDir) -> Result<Option<Access>, Failure> {
     }
 }
 
-/// Returns the reason if nothing is left that could be healed.
+/// Returns why the nodes need no healing, such as that they no longer exist. Returns `None` if they may need it.
 fn gone(access: &Access) -> Option<String> {
     match access {
         Access::Embedded { .. } => Some("its nodes ended with it".to_owned()),

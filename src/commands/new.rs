@@ -1,4 +1,5 @@
-//! `schism new`: creates a folder for testing the user's own database. It works at once, and is meant to be edited.
+//! `schism new`: creates a folder for testing the user's own database. The files in the folder work at once, and are meant to be
+//! edited.
 
 use std::{fs, path::Path};
 
@@ -18,8 +19,8 @@ const WORKFLOW_PLACE: &str = ".github/workflows/nightly.yml";
 
 /// An example of an adapter program. It has one part for each workload that it serves.
 const PROGRAM: &str = include_str!("../../examples/adapters/sqlite.py");
-/// The beginning of the line before each part. The rest of this line is the name of the part's workload. After the last part
-/// comes such a line without a name.
+/// The marker that begins the line before each part of `PROGRAM`. The rest of that line names the part's workload. A marker
+/// without a name follows the last part.
 const PART: &str = "\n# ---";
 
 /// A model program, which decides which answers are correct.

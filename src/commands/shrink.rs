@@ -345,7 +345,7 @@ fn lines_then(lines: &[Line], seen: Option<(Nanos, Nanos)>) -> Vec<Line> {
     then.cloned().collect()
 }
 
-/// Returns how long a run with these faults must last, or `None` if one of them lasts until its end.
+/// Returns how long a run with these faults must last, or `None` if one of the faults lasts until the end of the run.
 fn enough(lines: &[Line]) -> Option<Time> {
     let ends = lines.iter().map(|line| {
         let at = line.at?.0;

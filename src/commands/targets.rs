@@ -22,11 +22,11 @@ struct Known {
     entry: &'static Entry,
     /// The workloads that the target serves, with the consistency level that it promises for each.
     workloads: Vec<(&'static str, &'static str)>,
-    /// The faults that the target supports in addition to those of every node.
+    /// The parts of the target that faults can act on, such as `its leader`, in addition to the faults that every node supports.
     faults: Vec<&'static str>,
     /// The settings of the target, each with its default and its description.
     settings: Vec<(String, String, &'static str)>,
-    /// The runs against the real system.
+    /// A summary of the recorded runs against the real system, from the track record.
     tried: Tried,
 }
 

@@ -2,7 +2,8 @@
 //! earlier publication about its violation. If a case found a violation and names no publication, the command fails like a run
 //! with a violation.
 //!
-//! The rows of cases without any run here stay as they were. So a machine that tests only some systems can write its part.
+//! If a case has no run in this folder of runs, its rows in the file stay unchanged. So a machine that tests only some systems
+//! can write its part.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -100,7 +101,7 @@ fn runs_by_version<'a>(case: &Case, index: &'a Index) -> BTreeMap<String, Vec<&'
         .iter()
         .filter(|entry| is_of(entry, case))
         .collect();
-    // A run that broke before the system told its version counts for the version of the other runs.
+    // A run that broke before the system reported its version counts for the version of the other runs.
     let known = entries
         .iter()
         .rev()

@@ -5,7 +5,7 @@ use std::{fmt, str::FromStr};
 use adapter::Address;
 use serde::{Deserialize, de};
 
-/// The port of encrypted HTTP, which a URL need not name.
+/// The default port of HTTPS.
 const HTTPS: u16 = 443;
 
 /// The address of a server that is already running: `HOST:PORT` or a URL, such as `https://sqs.eu-west-1.amazonaws.com`.
@@ -13,7 +13,7 @@ const HTTPS: u16 = 443;
 pub(crate) struct At {
     /// The host and the port.
     pub(crate) address: Address,
-    /// Whether the URL asks for encryption; `None` if the address is no URL.
+    /// Whether the URL asks for encryption; `None` if the address is not a URL.
     pub(crate) encrypted: Option<bool>,
 }
 

@@ -458,7 +458,7 @@ fn join(path: &str, key: &str) -> String {
 /// The keys of `cluster` that select the nodes.
 const WAYS: [&str; 6] = ["lab", "nodes", "docker", "podman", "compose", "pods"];
 
-/// Those of [`WAYS`] whose nodes have a container engine. Setting another one removes the host of the engine.
+/// The keys in [`WAYS`] that use a container engine. Setting any other key of `WAYS` removes `engine_host`.
 const WITH_ENGINE: [&str; 3] = ["docker", "podman", "compose"];
 
 /// Maps that are replaced as a whole.

@@ -1,8 +1,9 @@
 //! The configuration of a run, with all values resolved.
 //!
-//! Each source is a YAML tree: the built-in defaults, the file, `SCHISM_…` variables (`SCHISM_RUN__TIME=5m` is `run: { time: 5m
-//! }`), and the flags. Later sources override earlier ones, value by value. Each tree is checked on its own, so that an error
-//! names its source. For a file, the error also has a line and a column. The source of each value is kept as its [`Origin`].
+//! Each source is a YAML tree: the built-in defaults, the file, `SCHISM_…` variables (`SCHISM_RUN__TIME=5m` is
+//! `run: { time: 5m }`), and the flags. Later sources override earlier ones, value by value. Each tree is checked on its own, so
+//! that an error names its source. For a file, the error also has a line and a column. The source of each value is kept as its
+//! [`Origin`].
 
 mod at;
 mod cases;
@@ -82,7 +83,7 @@ pub(crate) struct Config {
     pub(crate) jobs: u32,
 }
 
-/// Returns 1, the default number of cases to run at the same time.
+/// Returns 1, the default of `repeat` and `jobs`.
 fn once() -> u32 {
     1
 }
@@ -195,7 +196,7 @@ impl ClusterConfig {
         named || self.compose.is_some() || self.pods.is_some()
     }
 
-    /// Returns those keys that select the nodes and are set.
+    /// Returns which of the keys that select the nodes (`lab`, `nodes`, `docker` …) are set.
     fn said(&self) -> Vec<&'static str> {
         let said = [
             ("lab", self.lab.is_some()),

@@ -84,7 +84,8 @@ impl<'a> Sources<'a> {
     }
 }
 
-/// Returns the environment variables with the prefix `SCHISM_`. Only their values must be UTF-8.
+/// Returns the environment variables with the prefix `SCHISM_`. Their values must be UTF-8, but other variables may contain any
+/// bytes.
 fn variables() -> Result<Vec<(String, String)>, Failure> {
     let all =
         std::env::vars_os().filter_map(|(name, value)| Some((name.into_string().ok()?, value)));

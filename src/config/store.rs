@@ -54,8 +54,8 @@ impl TargetConfig {
         }
     }
 
-    /// Returns an option whose value needs another replication mode, with an explanation. Default values need no mode, because the
-    /// record of a run contains them all.
+    /// Returns an option whose value needs another replication mode, with an explanation. A default value is accepted in every
+    /// mode, because the recorded configuration of a run lists all options.
     pub(super) fn misplaced(&self) -> Option<(&'static str, String)> {
         let needs = |option, value: String, mode: &str| {
             let why = format!("{value} needs the replication mode {mode}: add --mode {mode}");

@@ -1,4 +1,4 @@
-//! Calls the programs of container engines, and reads their answers.
+//! Runs the commands of container engines (`docker`, `podman`), and parses their output.
 
 use std::{path::Path, time::Duration};
 
@@ -9,7 +9,7 @@ use crate::exit::Failure;
 
 /// Returns the words to put before a command, so that the command sees the variable `DOCKER_HOST`. They are needed because the
 /// command runs as root, with another environment. Returns an error if the variable names an engine on another machine. The
-/// variable does not count for commands on another host.
+/// variable is ignored if `machine` is another host.
 fn environment(machine: &Machine) -> Result<Vec<String>, Failure> {
     let Some(host) = std::env::var("DOCKER_HOST")
         .ok()

@@ -75,7 +75,8 @@ pub(super) struct Door {
 }
 
 impl Published {
-    /// Returns the place of this port, unless it is on loopback. `any` is the address for a port that is published for all.
+    /// Returns where clients reach this published port, or `None` if it is published only on loopback. `any` is the address to
+    /// use if the port is published for all addresses.
     fn door(&self, any: Option<&str>, inside: u16) -> Option<Door> {
         let host = match self.host_ip.as_str() {
             "" | "0.0.0.0" | "::" => any?,

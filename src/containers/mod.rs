@@ -40,8 +40,8 @@ pub(crate) struct Nodes {
 }
 
 impl Nodes {
-    /// Returns a system that knows what runs its containers. `each` has one copy of the system for every node, and this copy
-    /// knows only that node.
+    /// Wraps `system`, so that faults act on it through the container engine or Kubernetes. `each` has one copy of the system for
+    /// every node, and each copy knows only its own node.
     pub(crate) fn around(
         &self,
         system: &Arc<dyn System>,

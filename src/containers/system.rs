@@ -7,7 +7,7 @@ use control::{
     Cluster, Command, Container, Error, Net, Node, Primaries, Processes, Remote as _, System,
 };
 
-/// Whatever runs the containers of the nodes.
+/// The container engine or the Kubernetes cluster that runs the containers of the nodes.
 pub(super) trait Housing: Send + Sync {
     /// Prepares the containers for faults, before the run starts.
     fn prepare(&self, _cluster: &Cluster) -> Result<(), Error> {
@@ -27,7 +27,7 @@ pub(super) struct Contained {
     pub(super) system: Arc<dyn System>,
     /// One copy of the system for every node, which knows only that node. The whole system is healthy when every copy is.
     pub(super) each: Vec<Arc<dyn System>>,
-    /// Whatever runs the containers.
+    /// The engine or the cluster that runs the containers.
     pub(super) housing: Arc<dyn Housing>,
 }
 

@@ -1,5 +1,5 @@
-//! A cluster on this machine. Its nodes are commands that run here, perhaps inside a network namespace. The system under test is
-//! a directory of files, so every fault can be carried out for real and examined.
+//! A cluster on this machine, for tests of faults. The commands for its nodes run locally, perhaps inside a network namespace.
+//! The system under test is a directory of files, so every fault can be carried out for real and examined.
 #![allow(
     dead_code,
     unreachable_pub,
@@ -8,8 +8,7 @@
     reason = "each test binary uses a part of it"
 )]
 
-/// Defines the methods that every `System` needs, for a system that already exists. So there is nothing to install, start or
-/// stop.
+/// Defines the methods that every `System` needs, for a system that has nothing to install, start or stop.
 macro_rules! there_already {
     ($name:literal, $port:literal) => {
         fn name(&self) -> &str {

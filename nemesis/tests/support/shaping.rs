@@ -14,7 +14,7 @@ use super::{
     world::{four, six},
 };
 
-/// Returns capabilities with these means, for nodes with an IPv4 and an IPv6 address.
+/// Returns the capabilities of nodes that shape packets with `means`. Each node has an IPv4 and an IPv6 address.
 pub fn shaping(nodes: usize, means: Means) -> Capabilities {
     let addresses = (1..=nodes).map(|i| {
         (

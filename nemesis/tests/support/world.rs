@@ -1,5 +1,5 @@
-//! Nodes that are network namespaces on a bridge, for one test. The host's own namespace is never entered: even the bridge is in
-//! another namespace.
+//! Creates the nodes for one test, as network namespaces on a bridge. The host's own namespace is never entered: even the bridge
+//! is in another namespace.
 
 use std::{
     collections::BTreeMap,
@@ -60,7 +60,7 @@ impl Drop for Space {
     }
 }
 
-/// Nodes with an IPv4 and an IPv6 address, and a place for the clients, all on one bridge.
+/// Nodes with an IPv4 and an IPv6 address, and a namespace for the clients, all on one bridge.
 pub struct World {
     pub outer: Space,
     pub spaces: Vec<Space>,
@@ -164,7 +164,7 @@ impl World {
     }
 }
 
-/// Returns whether such nodes can be created here.
+/// Returns whether this machine has the privileges and the tools to create the nodes of a `World`.
 pub fn possible() -> bool {
     let ran = |words: &[&str]| {
         std::process::Command::new(words[0])

@@ -1,9 +1,9 @@
 //! The board of the findings of all runs, with one row for each fingerprint. It shows how often a finding was seen,
 //! compared with how often it could have been seen, and whether this rate changes.
 //!
-//! The rate is the number of runs that show the finding, divided by the number of runs that could have shown it. A run
-//! could have shown it if it belongs to the same case and came to its end, and if probes saw the faults of the finding
-//! take effect. The board also says how many runs could not have shown the finding.
+//! The rate is the number of runs that show the finding, divided by the number of runs that could have shown it. A run could have
+//! shown it if it belongs to the same case, was completed, and had the faults of the finding. A fault counts only if a probe saw
+//! it take effect. The board also says how many runs could not have shown the finding.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -11,7 +11,8 @@ use chrono::{DateTime, Utc};
 
 use crate::across::{Entry, Fingerprint, Index, Interval, Seen, fisher, wilson};
 
-/// The limit for changes of a rate. A change is reported if chance alone would cause it less than one time in twenty.
+/// The significance level for changes of a rate. A change is reported if chance alone would cause it less than one time in
+/// twenty.
 const SIGNIFICANT: f64 = 0.05;
 
 /// The direction in which a rate changes.

@@ -34,7 +34,7 @@ pub struct Campaign {
 /// A run that a campaign is to make.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Planned {
-    /// The id of the run, if it came far enough to have one.
+    /// The id of the run, if it got far enough to have one.
     pub id: Option<String>,
     /// The ending of the run, if it has ended. A run that was refused has an ending, but no id.
     pub ending: Option<Ending>,

@@ -26,7 +26,7 @@ const FEWEST: usize = 4;
 /// The 99.5th percentile of the normal distribution. Four numbers of each pair of runs are compared. With this limit, less than
 /// 5 % of the pairs without a true difference give a false alarm.
 const Z: f64 = 2.576;
-/// The smallest difference that is of interest, however sure it is.
+/// The smallest difference that is of interest, even if a smaller one is statistically significant.
 const LEAST: f64 = 0.05;
 
 /// A number that both runs have.

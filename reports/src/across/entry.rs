@@ -18,7 +18,7 @@ use crate::{
 /// The version of [`Entry`] that this program writes.
 pub const INDEX_SCHEMA: u32 = 1;
 
-/// The ending of a run.
+/// The way in which a run ended: its verdict, or an error.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Ending {
@@ -60,7 +60,7 @@ impl Ending {
 /// A finding, reduced to what is needed to compare runs.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Seen {
-    /// The name of the finding in all runs.
+    /// The fingerprint, which identifies the finding across runs.
     pub fingerprint: Fingerprint,
     /// The number that the finding has in the report of its run, from 1.
     pub number: usize,

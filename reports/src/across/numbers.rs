@@ -2,8 +2,8 @@
 //! the file with all calls of the run. Only the times and outcomes of the calls are read, so every workload can be
 //! measured.
 //!
-//! Latencies are counted in bins. An octave is a factor of two, and a bin is a 32nd of an octave wide, which is about 2
-//! %. The counts of two seconds can be added, and a quantile of any set of seconds needs one pass over the bins.
+//! Latencies are counted in bins. An octave is a factor of two, and a bin is a 32nd of an octave wide, which is about 2%. The
+//! histograms of different seconds can be added, and a quantile of any set of seconds needs one pass over the bins.
 
 use std::{borrow::Cow, collections::BTreeMap};
 

@@ -1,5 +1,5 @@
-//! The page `index.html`: one static file about all runs. It loads nothing and runs no script. A server shows the same
-//! page, together with the runs that go on now.
+//! The page `index.html`: one static file about all runs. It loads nothing and runs no script. A server shows the same page,
+//! together with the runs in progress.
 
 use askama::Template;
 
@@ -25,7 +25,7 @@ pub const POLICY: &str =
 /// The facts that only a server knows. Their texts are already free of invisible and control characters.
 #[derive(Debug, Clone, Default)]
 pub struct Now {
-    /// The runs without a verdict. Those that go on come first.
+    /// The runs without a verdict. Runs in progress come first.
     pub unfinished: Vec<Unfinished>,
     /// The problems that occurred while the page was made.
     pub notes: Vec<String>,
@@ -42,7 +42,7 @@ pub struct Unfinished {
     pub faults: String,
     /// The time at which the run started.
     pub started: chrono::DateTime<chrono::Utc>,
-    /// Whether the run still goes on.
+    /// Whether the run is still in progress.
     pub running: bool,
     /// The last message of the run about its progress.
     pub phase: String,
@@ -54,7 +54,7 @@ pub fn index_page(index: &Index, known: &dyn Fn(&Row) -> Option<String>) -> Stri
     render(index, known, None)
 }
 
-/// Returns the page as a server shows it: with the runs that go on now, and with links to pages that only a server has.
+/// Returns the page as a server shows it: with the runs in progress, and with links to pages that only a server has.
 pub fn live_index_page(index: &Index, known: &dyn Fn(&Row) -> Option<String>, now: &Now) -> String {
     render(index, known, Some(now))
 }

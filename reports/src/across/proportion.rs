@@ -1,4 +1,4 @@
-//! Computes proportions from few observations, and how sure they are.
+//! Estimates proportions from few observations, with confidence intervals, and tests whether two proportions differ.
 //!
 //! - E. B. Wilson, "Probable inference, the law of succession, and statistical inference", JASA 22 (1927): the score
 //!   interval. Unlike p ± 1.96·√(p(1−p)/n) it is right near 0 and 1, where the rates of rare bugs are.
@@ -8,7 +8,7 @@ use serde::Serialize;
 
 use crate::number::percent;
 
-/// A proportion, with the interval that contains its true value in 95 of 100 cases.
+/// A proportion, with its 95 % confidence interval.
 #[derive(Debug, Clone, Copy, PartialEq, Serialize)]
 pub struct Interval {
     /// The number of times that something was seen.

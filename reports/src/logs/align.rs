@@ -1,9 +1,9 @@
 //! Converts the times in a node's log to the time of the run.
 //!
-//! The error of a node's clock was measured when its logs were fetched. A fault may have changed the clock for a part
-//! of the run, and this additional error was measured, too. A log line does not say whether its time has the additional
-//! error. So both times are tried, and the one that fits better to the previous line is used, because the lines of a
-//! log are in order.
+//! The error of a node's clock was measured when its logs were fetched. A fault may have changed the clock for a part of the run,
+//! and this additional error was measured, too. A log line does not say whether its time has the additional error. So its time is
+//! computed with and without that error. The lines of a log are in order, so the result that better fits the previous line is
+//! used.
 
 use history::Nanos;
 

@@ -58,9 +58,9 @@ pub(super) struct Line {
     pub(super) text: String,
 }
 
-/// A time counts only if it begins among this many first bytes of the line.
+/// A timestamp counts only if it begins within this many bytes of the start of the line.
 const NEAR: usize = 64;
-/// A level counts only if it is among this many first words after the time.
+/// A log level counts only if it is within this many words after the timestamp.
 const WORDS: usize = 8;
 
 const TIMES: [&str; 4] = ["ts", "time", "timestamp", "@timestamp"];
@@ -147,7 +147,7 @@ fn severity(word: &str) -> Option<LogKind> {
         Some((name, value)) => (LEVELS.contains(&name), value),
         None => (word.starts_with('['), bare),
     };
-    // The word `error` in a sentence is no level.
+    // The word `error` in a sentence is not a log level.
     if !named && bare.chars().any(char::is_lowercase) {
         return None;
     }
@@ -175,7 +175,7 @@ fn kind(level: &str, text: &str) -> LogKind {
     }
 }
 
-/// Converts a time since 1970 to nanoseconds. The unit of the number is not known, so the unit is used that gives a
+/// Converts a time since 1970 to nanoseconds. The unit of the number is not known, so this function picks the unit that gives a
 /// time in this century.
 fn since_1970(number: f64) -> Option<i64> {
     let nanos = match number {
@@ -231,7 +231,7 @@ fn find_stamp(text: &str) -> Option<(i64, &str)> {
     let when = NaiveDateTime::parse_from_str(&seconds, "%Y-%m-%dT%H:%M:%S").ok()?;
     let (zone, length) = zone(&text[end..]);
     let utc = when.and_utc().timestamp().checked_sub(zone)?;
-    // Ignore a time that is too far from 1970 to be counted in nanoseconds. No run was at that time.
+    // Ignore a time that is too far from 1970 to be counted in nanoseconds. No run took place at such a time.
     DateTime::from_timestamp(utc, 0)?.timestamp_nanos_opt()?;
     Some((
         utc.checked_mul(1_000_000_000)?.checked_add(nanos)?,

@@ -118,7 +118,7 @@ pub struct NodeLines {
     pub shown: u64,
     /// The number of lines of each kind, without [`LogKind::Plain`].
     pub counts: BTreeMap<LogKind, u64>,
-    /// The number of lines without a time that could be read.
+    /// The number of lines without a readable timestamp.
     pub undated: u64,
     /// The clock of the node, if it was measured.
     pub clock: Option<NodeClock>,
@@ -247,8 +247,8 @@ fn of_node(report: &Report, node: &str, logs: &[&NodeLog]) -> (NodeLines, Vec<Lo
     (summary, told)
 }
 
-/// Gives a time to the lines that have none. Such a line gets the time of the line before it, as in the trace of a
-/// panic. A line that announces the start of a process gets the time of the line after it.
+/// Gives a time to the lines that have none. Such a line, for example a line of a stack trace, gets the time of the line before
+/// it. But a line that announces the start of a process gets the time of the line after it.
 fn borrow_times(lines: &mut [LogLine]) {
     let mut next = None;
     for line in lines.iter_mut().rev() {

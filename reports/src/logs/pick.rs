@@ -15,7 +15,7 @@ const SAME: u64 = 3;
 /// The largest number of shown lines that say the same, if they are about leaders, starts or panics. This number is
 /// larger, because each of these lines reports a new event.
 const SAME_NEWS: u64 = 12;
-/// The number of lines after a panic that count as its trace.
+/// The number of lines after a panic that count as its stack trace.
 const TRACE: usize = 12;
 /// The number of lines from the end of the log that are shown if no line stands out.
 const LAST: usize = 5;

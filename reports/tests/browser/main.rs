@@ -1,5 +1,5 @@
-//! Tests the pages of runs in a real browser: Chromium without a window and without a network, from a file. Firefox
-//! opens the same pages.
+//! Tests the pages of runs in a real browser. Headless Chromium opens them from files, without a network. Firefox opens the same
+//! pages.
 //!
 //! If its browser is not installed, a test is skipped with a message, or fails if `SCHISM_REQUIRE_BROWSER=1` is set. Pictures
 //! and printed pages are kept in the directory that `SCHISM_ARTEFACTS` names. The accessibility checker axe-core comes from
@@ -599,7 +599,7 @@ fn firefox_shows_the_same() {
     }
 }
 
-/// Returns the report on `n` calls by fifty processes at a time. A few of the calls fail, and a few are lost.
+/// Returns the report on `n` calls by fifty processes at a time. A few of the calls fail, and a few have an unknown outcome.
 fn crowd(n: u64) -> Report {
     let mut calls = fixture::Calls::new();
     let each = 60_000_000 / (n / 50);
@@ -609,7 +609,7 @@ fn crowd(n: u64) -> Report {
         let start = nth * each + noise % (each / 4 + 1);
         let end = start + 1 + (noise >> 8) % (each / 2 + 1);
         let key = Key::Int((noise % 512) as i64);
-        // A lost call ends its process.
+        // A call with an unknown outcome ends its process.
         let process = (worker + nth / 500 * 50) as u32;
         let (op, outcome) = match (nth % 500, noise % 3) {
             (499, _) => (

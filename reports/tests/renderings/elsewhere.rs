@@ -1,4 +1,4 @@
-//! Tests reports on histories that are not of registers, and on histories that came from files. A report must not say
+//! Tests reports on histories of workloads other than registers, and on histories that came from files. A report must not say
 //! anything that is not known about its history.
 
 use checkers::{Balances, Budget, Check, Checker, Isolation, txn::Level};

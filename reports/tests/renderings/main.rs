@@ -102,7 +102,7 @@ fn without_scripts(page: &str) -> String {
     read
 }
 
-/// Reads the page as XML and counts its elements by name. `meta` is the only element without an end.
+/// Reads the page as XML and counts its elements by name. `meta` is the only element without an end tag.
 fn page_elements(page: &str) -> BTreeMap<String, usize> {
     let static_page = without_scripts(page);
     let closed: String = static_page

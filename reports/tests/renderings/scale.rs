@@ -1,4 +1,4 @@
-//! Tests that the pages of large runs have a bearable size, and say what they leave out.
+//! Tests that the pages of large runs stay small enough, and say what they leave out.
 
 use checkers::{Finding, Verdict};
 use history::Nanos;

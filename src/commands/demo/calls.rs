@@ -37,7 +37,7 @@ pub(super) fn returned(call: &Call) -> Option<Option<i64>> {
     }
 }
 
-/// Returns the position at which a call was acknowledged.
+/// Returns the position in the history at which a call was acknowledged.
 fn acknowledged(call: &Call) -> Option<Index> {
     match call.outcome {
         Outcome::Ok(_) => call.completed,

@@ -42,7 +42,7 @@ fn quorum(of: u8) -> RunArgs {
     }
 }
 
-/// All designs, the one that promises most first.
+/// All designs, beginning with the one that promises most.
 pub(super) const DESIGNS: &[Design] = &[
     Design {
         name: "consensus",

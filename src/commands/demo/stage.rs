@@ -52,7 +52,7 @@ impl Played {
 }
 
 impl<'a> Stage<'a> {
-    /// Returns the stage for these arguments.
+    /// Creates the shared settings of the demo's runs from its arguments.
     pub(super) fn new(args: &'a DemoArgs, terminal: &'a Terminal) -> Result<Self, Failure> {
         let Time(whole) = args
             .time

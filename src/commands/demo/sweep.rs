@@ -34,13 +34,13 @@ enum Found {
 struct Row {
     quorum: Quorum,
     found: Found,
-    /// Two reads of which the later one returned the older value, formatted as text, if there are any. This can happen even if
-    /// no read is stale.
+    /// An inversion as text, if there is one: a read returned a value, and a later read returned an older one. This can happen
+    /// even if no read is stale.
     inversion: Option<String>,
 }
 
 impl Quorum {
-    /// Returns true if every read meets every acknowledged write on at least one node.
+    /// Returns true if every read quorum shares at least one node with every write quorum (R + W > N).
     fn overlaps(self) -> bool {
         self.r + self.w > self.n
     }

@@ -128,7 +128,7 @@ fn commands_in_the_examples_for_continuous_integration_are_taken() {
             let command = line.trim_start().trim_start_matches("- ");
             let command = command.strip_prefix("run: ").unwrap_or(command);
             if command.starts_with("schism ") {
-                // These variables of the shell and of the service stand for numbers.
+                // Replace the variables of the shell and of the CI service by numbers.
                 let line = command.replace("${{ matrix.shard }}", "2");
                 let line = line.replace("${{ github.run_id }}", "77");
                 let line = line.replace("$CI_PIPELINE_ID", "77");

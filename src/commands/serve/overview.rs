@@ -17,7 +17,8 @@ use serve::Overview;
 
 use crate::{baseline, exit::Failure, index};
 
-/// How many runs without an index line are read at most when the page is created. The next page reads the next ones.
+/// The greatest number of runs without an index line to read each time the page is created. The remaining runs are read the next
+/// time.
 const UNINDEXED: usize = 200;
 /// The greatest number of unfinished runs to show.
 const UNFINISHED: usize = 50;

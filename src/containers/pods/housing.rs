@@ -1,7 +1,8 @@
-//! What faults can do with pods. All commands run on this machine, because they call `kubectl`, and none of them needs root.
+//! Carries out faults on Kubernetes pods. All commands run on this machine, because they call `kubectl`, and none of them needs
+//! root.
 //!
-//! Kubernetes itself deletes a pod, and makes it anew. To cut links, a container in the pod changes the packet filter of the
-//! pod's own network. To pause processes, the container must see them.
+//! Kubernetes itself deletes a pod, and recreates it. To cut links, a container in the pod changes the packet filter of the pod's
+//! own network. To pause processes, the container must see them.
 
 use std::{collections::BTreeMap, net::SocketAddr, sync::Arc, time::Duration};
 
@@ -16,11 +17,11 @@ use crate::containers::system::Housing;
 
 /// The functions that all scripts need.
 const FUNCTIONS: &str = include_str!("scripts/pods.sh");
-/// The script that looks at processes from inside a pod.
+/// The script that inspects processes from inside a pod.
 const PROCESSES: &str = include_str!("scripts/processes.sh");
-/// The name of the container that schism adds to a pod. The scripts have the same name.
+/// The name of the container that schism adds to a pod. The scripts use this name, too.
 const ADDED: &str = "schism";
-/// The longest time for a command that may wait for a new pod.
+/// The timeout of a command that may wait for a new pod.
 const PATIENCE: Duration = Duration::from_secs(110);
 
 /// The pods of a run.
@@ -31,13 +32,14 @@ pub(crate) struct Pods {
     pub(super) part: String,
     /// The port at which the pods serve.
     pub(super) port: u16,
-    /// How often Kubernetes had started the container of each node again before the run.
+    /// How often Kubernetes had restarted the container of each node before the run.
     pub(super) restarts: BTreeMap<String, u64>,
-    /// Whether Kubernetes starts the container again when it does not answer. A restart then says nothing about the system.
+    /// Whether Kubernetes restarts the container when it does not answer (a liveness probe). A restart then says nothing about
+    /// the system.
     pub(super) watched: bool,
-    /// Whether the processes of the system can be paused, and looked at.
+    /// Whether the processes of the system can be paused and inspected.
     pub(super) visible: bool,
-    /// The arguments that all scripts have before the node.
+    /// The first arguments of every script. The name of the node follows them.
     pub(super) shared: [String; 5],
     /// Whether faults need tools in the pods.
     pub(super) equipped: bool,
@@ -48,7 +50,7 @@ pub(crate) struct Pods {
     pub(super) _names: TempDir,
 }
 
-/// Returns the arguments that all scripts have before the node.
+/// Returns the first arguments of every script. The name of the node follows them.
 pub(super) fn shared(
     kubectl: &Kubectl,
     selector: &str,
@@ -118,13 +120,13 @@ impl Pods {
             .deadline(PATIENCE)
     }
 
-    /// Returns the script that looks at processes, or nothing if they are not visible.
+    /// Returns the script that inspects processes, or an empty text if they are not visible.
     fn processes_script(&self) -> &'static str {
         if self.visible { PROCESSES } else { "" }
     }
 }
 
-/// Returns an error with what a command complained about, unless it was successful.
+/// Returns an error with the error output of a command, unless the command succeeded.
 fn succeeded(node: &Node, what: &str, said: &Output) -> Result<(), Error> {
     let reason = match said.complaint() {
         _ if said.success() => return Ok(()),

@@ -1,4 +1,5 @@
-//! Keeps track of the pods of the nodes. A pod that is made anew has another address, and may have another name.
+//! Caches the current name and address of each node's pod. A pod that Kubernetes recreates has another address, and may have
+//! another name.
 
 use std::{
     net::IpAddr,
@@ -12,9 +13,9 @@ use super::{
     listing::{self, Pod},
 };
 
-/// The time for which an answer of the cluster counts, if nothing speaks against it.
+/// How long the list of pods is cached, as long as every pod answers at its address.
 const LONG: Duration = Duration::from_secs(5);
-/// The time for which an answer counts in any case. A pod cannot be made anew faster.
+/// How long the list of pods is cached even if a pod did not answer. A pod cannot be recreated faster.
 const SHORT: Duration = Duration::from_millis(300);
 
 /// The pods of the nodes, as the cluster last described them.
@@ -24,7 +25,8 @@ pub(super) struct Known {
     /// The directory in which scripts look for the names of pods.
     names: PathBuf,
     state: Mutex<State>,
-    /// The lock of whoever asks the cluster. The state is not locked meanwhile, because an answer may take seconds.
+    /// The lock that a thread holds while it queries the cluster. `state` is not locked meanwhile, because an answer may take
+    /// seconds.
     asking: Mutex<()>,
 }
 
@@ -42,7 +44,7 @@ struct Place {
     node: String,
     /// The name of the present pod.
     pod: String,
-    /// The replica set that makes the pod anew under another name.
+    /// The replica set that recreates the pod under another name.
     set: Option<String>,
     /// The address, if the pod has one now.
     address: Option<IpAddr>,
@@ -86,7 +88,7 @@ impl Known {
         self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Asks the cluster if its last answer is old, or if there are doubts about it.
+    /// Fetches the list of pods again if the cached list has expired. It expires sooner after a pod did not answer.
     pub(super) fn refresh(&self) {
         let _alone = self.asking.lock().unwrap_or_else(PoisonError::into_inner);
         let State { when, doubted, .. } = *self.state();
@@ -96,7 +98,7 @@ impl Known {
         }
         let answer = listing::list(&self.kubectl, &self.selector);
         let mut state = self.state();
-        // If the cluster does not answer, the last answer stays.
+        // If the cluster does not answer, keep the cached list.
         if let Ok(pods) = answer {
             follow(&mut state.places, &pods);
             for place in state.places.iter().filter(|place| place.pod != place.node) {
@@ -144,7 +146,7 @@ fn follow(places: &mut [Place], pods: &[Pod]) {
 mod tests {
     use super::{super::listing::tests::recorded, *};
 
-    /// Returns the name and the address of the second node's pod, after the first list of pods was followed by the second one.
+    /// Returns the name and the address of the second node's pod, after the list of pods has changed from `before` to `after`.
     fn second(before: &[Pod], after: &[Pod]) -> (String, Option<IpAddr>) {
         let mut places: Vec<Place> = before.iter().map(Place::of).collect();
         follow(&mut places, after);

@@ -8,7 +8,7 @@ use reports::escape::inert;
 
 use crate::{containers::machine::Machine, exit::Failure, nodes::PodsSpec};
 
-/// The longest time for one call.
+/// The timeout of one call.
 const PATIENCE: Duration = Duration::from_secs(20);
 /// The largest number of characters of an answer in an error message.
 const ANSWER: usize = 500;
@@ -37,7 +37,7 @@ impl Kubectl {
             place: format!("the namespace {}", pods.namespace),
         };
         let context = kubectl.ask(["config", "current-context"])?;
-        // A pod of the cluster may call it without a configuration, and then there are no contexts.
+        // Inside a pod of the cluster, `kubectl` works without a configuration, and then there are no contexts.
         let within = std::env::var_os("KUBERNETES_SERVICE_HOST").is_some();
         match context.success() {
             true => {
@@ -90,7 +90,7 @@ impl Kubectl {
     }
 }
 
-/// Returns what `kubectl` complained about, as one line for messages.
+/// Returns the error output of `kubectl`, as one line for messages.
 pub(super) fn told(said: &Output) -> String {
     match said.complaint() {
         nothing if nothing.is_empty() => format!("exit status {}", said.status),

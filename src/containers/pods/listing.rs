@@ -21,7 +21,7 @@ const FLEETING: [&str; 9] = [
     "image",
 ];
 
-/// The annotation that names the container which commands mean by default.
+/// The annotation that names the default container for `kubectl` commands.
 const DEFAULT_CONTAINER: &str = "kubectl.kubernetes.io/default-container";
 
 #[derive(Deserialize)]
@@ -137,13 +137,13 @@ impl Pod {
         self.metadata.deletion_timestamp.is_some()
     }
 
-    /// Returns whether the cluster makes the pod anew after its end.
+    /// Returns whether the cluster recreates the pod after it has ended.
     pub(super) fn comes_back(&self) -> bool {
         self.metadata.owner_references.iter().any(|o| o.controller)
     }
 
-    /// Returns the identifier of the replica set to which the pod belongs. A replica set gives every new pod another name.
-    /// Others, such as a stateful set, use the name again.
+    /// Returns the identifier of the replica set to which the pod belongs. A replica set gives every new pod another name. Other
+    /// controllers, such as a stateful set, reuse the name.
     pub(super) fn replica_set(&self) -> Option<&str> {
         let mut owners = self.metadata.owner_references.iter();
         let set = owners.find(|o| o.controller && o.kind == "ReplicaSet")?;
@@ -160,7 +160,7 @@ impl Pod {
         self.spec.share_process_namespace
     }
 
-    /// Returns the container of the system that usually serves at this port: the one that names the port, or else the default
+    /// Returns the container of the system under test: the one that declares the system's `usual` port, or else the default
     /// container of the pod.
     pub(super) fn serving(&self, usual: u16) -> Option<&Part> {
         let named = self.metadata.annotations.get(DEFAULT_CONTAINER);
@@ -176,7 +176,7 @@ impl Pod {
         state.is_some_and(|status| status.state.contains_key("running"))
     }
 
-    /// Returns how often Kubernetes has started a container of this pod again.
+    /// Returns how often Kubernetes has restarted a container of this pod.
     pub(super) fn restarts(&self, part: &str) -> u64 {
         self.state(part).map_or(0, |status| status.restart_count)
     }
@@ -220,7 +220,7 @@ impl Part {
         }
     }
 
-    /// Returns whether Kubernetes starts the container again when it does not answer.
+    /// Returns whether Kubernetes restarts the container when it does not answer (a liveness probe).
     pub(super) fn is_watched(&self) -> bool {
         self.liveness_probe.is_some()
     }

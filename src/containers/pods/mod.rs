@@ -1,8 +1,8 @@
 //! Kubernetes pods as the nodes of a run. Schism reaches them through the user's own `kubectl`, and configures nothing in them.
 //! Clients connect to the pods directly.
 //!
-//! A pod that is deleted is made anew by its cluster, with another address and sometimes with another name. So every command
-//! looks both up when it runs.
+//! Kubernetes recreates a deleted pod, with another address and sometimes with another name. So every command looks up the
+//! address and the name when it runs.
 
 mod housing;
 mod known;
@@ -33,7 +33,7 @@ use self::{
 use super::Nodes;
 use crate::{config::Config, exit::Failure, nodes::PodsSpec, ui::Ui};
 
-/// The longest time for the first connection to a pod.
+/// The timeout of the first connection to a pod.
 const CONNECT: Duration = Duration::from_secs(3);
 
 /// The pods of a configuration, after all checks.

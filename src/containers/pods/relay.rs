@@ -1,8 +1,8 @@
-//! Gives every pod an address on this machine that stays the same for the whole run. The address of the pod itself changes when
-//! the pod is made anew, and clients keep the address with which they started.
+//! Relays TCP connections, so that every pod has an address on this machine that stays the same for the whole run. The address of
+//! the pod itself changes when the pod is recreated, and clients keep the address with which they started.
 //!
-//! Nothing listens here while a pod takes no connections. So clients are refused, as they would be by the pod, and know that
-//! their request was not sent.
+//! A relay stops listening while its pod accepts no connections. So clients are refused, as they would be by the pod, and know
+//! that their request was not sent.
 
 use std::{
     io,
@@ -19,19 +19,19 @@ use tokio::{
 
 use super::known::Known;
 
-/// The longest time for connecting to a pod.
+/// The timeout for connecting to a pod.
 const CONNECT: Duration = Duration::from_secs(1);
-/// The pause before the next attempt to reach a pod that takes no connections.
+/// The pause before the next attempt to reach a pod that accepts no connections.
 const PAUSE: Duration = Duration::from_millis(100);
 
 /// The relays to all pods. They end when this value is dropped.
 pub(super) struct Relays {
     runtime: Option<Runtime>,
-    /// The address for clients of each pod.
+    /// For each pod, the address to which clients connect.
     pub(super) at: Vec<SocketAddr>,
 }
 
-/// The way from an address of this machine to a pod.
+/// The relay from an address of this machine to one pod.
 struct Way {
     known: Arc<Known>,
     /// The position of the node.
@@ -81,8 +81,8 @@ async fn keep_fresh(known: Arc<Known>) {
     }
 }
 
-/// Returns a loopback address that only this process uses. On the usual address, another program could take the port while a
-/// relay does not listen.
+/// Returns a loopback address that only this process uses. On 127.0.0.1, another program could take the port while a relay does
+/// not listen.
 fn own_address() -> Ipv4Addr {
     let [_, high, middle, low] = std::process::id().to_be_bytes();
     Ipv4Addr::new(127, 64 + (high & 63), middle, low)
@@ -108,14 +108,14 @@ impl Way {
         }
     }
 
-    /// Passes connections on until the pod takes none.
+    /// Forwards connections until connecting to the pod fails.
     async fn pass(&self, listener: &TcpListener) {
         while let Ok((mut client, _)) = listener.accept().await {
             let Ok(mut server) = self.connect().await else {
                 return;
             };
             tokio::spawn(async move {
-                // Small requests must not wait for more data. If this cannot be set, they are only slower.
+                // Set TCP_NODELAY, so that small requests do not wait for more data. If that fails, they are only slower.
                 let _ = (client.set_nodelay(true), server.set_nodelay(true));
                 // An error ends both connections, and the client sees that.
                 let _ = tokio::io::copy_bidirectional(&mut client, &mut server).await;

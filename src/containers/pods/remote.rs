@@ -1,4 +1,4 @@
-//! The way to a pod: commands for it run on this machine, where `kubectl` is.
+//! Implements `Remote` for a Kubernetes pod. The commands for the pod run on this machine, where `kubectl` is.
 
 use std::{path::Path, sync::Arc};
 
@@ -18,7 +18,8 @@ impl Remote for Pod {
     }
 
     fn exec(&self, command: &Command) -> Result<Output, Error> {
-        // A run asks each node for its time. The pod is on another machine than this one, which may have another time.
+        // A run reads each node's clock with `date`. Run this command inside the pod, because the clock of the pod's machine may
+        // differ from the local one.
         if command
             .argv
             .first()
