@@ -9,7 +9,7 @@ use mongodb::error::{
     Error, ErrorKind, SYSTEM_OVERLOADED_ERROR, UNKNOWN_TRANSACTION_COMMIT_RESULT, WriteFailure,
 };
 
-/// An error code of the server. Says whether a change that failed with this code may have taken effect.
+/// An error code of the server, and whether a change that failed with this code may have taken effect.
 #[derive(Debug)]
 pub struct Code {
     /// The number of the error.
@@ -93,7 +93,7 @@ fn look_up(error: &Error) -> (Certainty, &'static str) {
     }
 }
 
-/// Creates an error of a change outside of transactions.
+/// Converts the error of a change that was made outside of a transaction.
 pub(crate) fn of_change(error: &Error) -> CallError {
     let (certainty, class) = look_up(error);
     CallError {
@@ -103,7 +103,7 @@ pub(crate) fn of_change(error: &Error) -> CallError {
     }
 }
 
-/// Creates an error of a commit.
+/// Converts the error of a commit.
 pub(crate) fn of_commit(error: &Error) -> CallError {
     let mut made = of_change(error);
     if error.contains_label(UNKNOWN_TRANSACTION_COMMIT_RESULT) {
@@ -112,7 +112,7 @@ pub(crate) fn of_commit(error: &Error) -> CallError {
     made
 }
 
-/// Creates an error of a read, or of a transaction that was not committed. Such a call has no effect.
+/// Converts the error of a read, or of a transaction that was not committed. Such a call has no effect.
 pub(crate) fn without_effect(error: &Error) -> CallError {
     CallError::unsent(look_up(error).1, words(error))
 }

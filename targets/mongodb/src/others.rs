@@ -26,7 +26,7 @@ impl Attachment for Others {
         let admin = self.access.own(node)?;
         let said = admin.run_command(doc! { "buildInfo": 1 }).await;
         let said = said.map_err(|e| words(&e))?;
-        // The first command needs no login, but this one does. So a missing login is noticed here.
+        // `buildInfo` needs no login, but `listDatabases` does. So a missing login is noticed here.
         let allowed = admin.run_command(doc! { "listDatabases": 1, "nameOnly": true });
         allowed
             .await

@@ -94,9 +94,9 @@ fn check(options: &Options) -> Result<(), String> {
     }
 }
 
-/// Returns the guarantees that MongoDB gives for registers and for sets. Each register and each set is a single document. With
-/// weaker read or write concerns than the strongest, the guarantee only holds within a session, and each client has its own
-/// session (MongoDB's documentation, Causal Consistency and Read and Write Concerns).
+/// Returns the guarantees that MongoDB gives for registers and for sets. Each register and each set is a single document. Unless
+/// the read concern and the write concern are both the strongest, the guarantee only holds within a session. Each client has its
+/// own session. Source: MongoDB's documentation, "Causal Consistency and Read and Write Concerns".
 fn promised(options: &Options) -> (&'static str, &'static str) {
     match (options.write_concern, options.read_concern) {
         (WriteConcern::Majority, ReadConcern::Linearizable) => ("linearizable", "linearizable"),

@@ -127,7 +127,7 @@ impl Daemons for Mongodb {
         let set = ["--replSet", replica_set::NAME];
         let memory = ["--wiredTigerCacheSizeGB", "0.25"];
         let parameters = [
-            // By default, the server writes measurements of itself to disk all the time.
+            // By default, the server writes diagnostic data to disk all the time.
             "diagnosticDataCollectionEnabled=false",
             // By default, if a client is gone, its open transaction blocks other clients for a minute.
             "transactionLifetimeLimitSeconds=5",
@@ -135,7 +135,7 @@ impl Daemons for Mongodb {
             // would have to wait that long.
             "oplogFetcherSteadyStateMaxFetcherRestarts=0",
             "oplogNetworkTimeoutBufferSeconds=1",
-            // By default, the server continues to serve for a while after the signal to end.
+            // By default, the server continues to serve for a while after the termination signal.
             "shutdownTimeoutMillisForSignaledShutdown=1000",
         ];
         let parameters = parameters.iter().flat_map(|p| ["--setParameter", *p]);

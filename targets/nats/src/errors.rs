@@ -70,7 +70,7 @@ impl Ended {
         Self { why, text }
     }
 
-    /// Creates an error of a call that changes something.
+    /// Converts the error of a call that changes something.
     pub(crate) fn of_change(self) -> CallError {
         let known = ROWS.iter().find(|known| known.why == self.why);
         let (certainty, class) =
@@ -82,7 +82,7 @@ impl Ended {
         }
     }
 
-    /// Creates an error of a call that only reads.
+    /// Converts the error of a call that only reads.
     pub(crate) fn of_read(self) -> CallError {
         match self.why {
             // After an error of this class, schism opens a new connection.

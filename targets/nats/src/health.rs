@@ -11,8 +11,8 @@ use crate::{
 /// The prefix of all names of streams, on servers that schism started.
 pub(crate) const SPACE: &str = "schism";
 
-/// Checks whether each stream has a leader and all its replicas, as the server at this connection knows it. Creates a stream for
-/// this check, because otherwise a new cluster would have no stream that can be checked.
+/// Checks whether each stream has a leader and all its replicas, according to the server at the other end of `link`. Creates a
+/// stream for this check, because otherwise a new cluster would have no stream that can be checked.
 pub(crate) async fn look(link: &Link, replicas: usize) -> Result<(), String> {
     let probe = Stream::of(PROBE, SPACE, replicas);
     let mut streams = link.streams().await.map_err(words)?;
@@ -38,7 +38,7 @@ pub(crate) async fn look(link: &Link, replicas: usize) -> Result<(), String> {
     Ok(())
 }
 
-/// Returns the name of the server that leads the stream of the clients.
+/// Returns the name of the server that leads the stream that the clients use.
 pub(crate) async fn leader(link: &Link) -> Result<String, String> {
     let streams = link.streams().await.map_err(words)?;
     let probe = |name: &&String| name.ends_with(PROBE);

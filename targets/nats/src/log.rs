@@ -61,7 +61,7 @@ impl Log for NatsClient {
 }
 
 impl NatsClient {
-    /// Returns the next message of a log, and moves the position behind it.
+    /// Returns the next message of a log, and moves the client's position past it.
     async fn following(&mut self, log: &Key) -> Result<Option<Record>, CallError> {
         let from = self.position.next.get(log).copied().unwrap_or(1);
         let subject = self.stream.subject(log);

@@ -77,8 +77,8 @@ impl Administration for Postgres {
             let at = format!("host={} port={PORT}", to.address);
             quote(&Self::ask(at, statement).argv).ok()
         };
-        // Before the promotion, write down on the new primary that it leads. Otherwise, if the server were killed and started
-        // again, it would discard its data and copy another server.
+        // Before the promotion, record in the new primary's file `leader` that it leads. Otherwise, if the server were killed and
+        // started again, it would discard its data and copy another server.
         let know = ask(&format!(
             "COPY (SELECT '{}') TO '{HOME}/leader'",
             to.address

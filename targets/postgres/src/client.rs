@@ -200,7 +200,9 @@ impl PostgresClient {
 
     /// Returns the connection that has a transaction.
     ///
-    /// # Panics If no transaction was begun.
+    /// # Panics
+    ///
+    /// If no transaction was begun.
     pub(crate) fn begun(&self) -> &tokio_postgres::Client {
         let connection = self.primary.as_ref();
         &connection.expect("a transaction was begun").client

@@ -52,7 +52,7 @@ impl Drop for Connection {
 }
 
 impl Access {
-    /// Creates the access from the user's settings. `Err` says what is wrong with the certificates.
+    /// Creates an `Access` from the user's settings. `Err` says what is wrong with the certificates.
     pub(crate) fn new(at: Vec<Server>, login: &Login, database: &str) -> Result<Self, String> {
         let user = login.user.clone().unwrap_or_else(|| "postgres".to_owned());
         Ok(Self {

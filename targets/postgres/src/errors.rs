@@ -21,10 +21,10 @@ pub struct PostgresError {
     pub text: String,
 }
 
-/// A SQLSTATE, or the common beginning of several. Says whether a commit that failed with this code may have taken effect.
+/// A SQLSTATE or a prefix of SQLSTATEs, and whether a commit that failed with such a code may have taken effect.
 #[derive(Debug)]
 pub struct State {
-    /// The beginning of the SQLSTATE. If several entries match, the longest one counts.
+    /// A prefix of the SQLSTATE. If several entries match, the longest one counts.
     pub code: &'static str,
     /// Whether the commit may have taken effect.
     pub certainty: Certainty,
@@ -96,7 +96,7 @@ fn look_up(code: &str) -> (Certainty, &'static str) {
 }
 
 impl PostgresError {
-    /// Creates the error of a statement that came before the commit. Whatever the error is, the transaction is not committed.
+    /// Converts the error of a statement that came before the commit. Whatever the error is, the transaction is not committed.
     pub(crate) fn before_commit(error: &tokio_postgres::Error) -> Self {
         let class = match error.code() {
             Some(code) if !ends_session(error) => look_up(code.code()).1,
@@ -110,7 +110,7 @@ impl PostgresError {
         }
     }
 
-    /// Creates an error of a statement that commits.
+    /// Converts the error of a statement that commits.
     pub(crate) fn of_commit(error: &tokio_postgres::Error) -> Self {
         let (certainty, class) = match error.code() {
             Some(code) => look_up(code.code()),
@@ -123,7 +123,7 @@ impl PostgresError {
         }
     }
 
-    /// Creates an error of a call that was never sent.
+    /// Creates the error for a call that was never sent.
     pub(crate) fn unsent(class: &'static str, text: impl Into<String>) -> Self {
         Self {
             certainty: DidNotHappen,

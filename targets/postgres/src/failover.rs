@@ -1,4 +1,4 @@
-//! Replaces the primary when its process is gone, and only then. The standby with the longest log takes over.
+//! Replaces the PostgreSQL primary when its process is gone, and only then. The standby with the longest log takes over.
 //!
 //! A primary that is paused or cut off keeps leading, because to replace it would create a second primary. If the process of a
 //! primary is gone, its node first gets the address of the new primary. The old server cannot be started during this step, and
@@ -109,8 +109,8 @@ impl Watch {
         state.is_ok_and(|state| state.text() == "gone")
     }
 
-    /// Promotes the standby with the longest log, or finds a server that already leads. Returns `None` if this must be tried
-    /// again.
+    /// Promotes the standby with the longest log, or finds a server that already leads. Returns `None` if the attempt must be
+    /// repeated.
     fn replace(&mut self) -> Option<()> {
         let others: Vec<Node> = self
             .nodes

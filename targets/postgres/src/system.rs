@@ -86,7 +86,8 @@ pub(crate) const SWAP: &str = r#"
 if [ -e "$1/binaries" ]; then rm "$1/binaries"; else printf '%s' "$2" >"$1/binaries" && sync "$1/binaries"; fi
 "#;
 
-/// Runs a server. The primary may change while a standby waits for its copy, so the script looks it up before each attempt.
+/// Runs a server. The primary may change while a standby tries to copy the data, so the script looks up the primary before each
+/// attempt.
 const RUN: &str = r#"
 home=$1 name=$2 address=$3 port=$4 hosts=$5 ports=$6 standbys=$7
 data=$home/data
@@ -261,7 +262,7 @@ impl System for Postgres {
     }
 
     fn stop(&self, cluster: &Cluster) -> Result<(), Error> {
-        // First stop the thread that watches the primary. Otherwise it would mistake the end of the servers for a failure.
+        // First stop the thread that watches the primary. Otherwise it would mistake the shutdown of the servers for a failure.
         drop(self.operator().take());
         kit::clear(cluster, self, &self.nodes)
     }

@@ -33,9 +33,9 @@ const LOOK: Duration = Duration::from_millis(2);
 const MANY: usize = 100;
 /// The number of messages that a measurement of the round trip sends.
 const ROUND_TRIPS: usize = 5;
-/// The longest time for the answer to a command.
+/// The time limit for the router's answer to a command.
 const ANSWER: Duration = Duration::from_secs(10);
-/// The longest time that a measurement of the round trip waits for the answer to a message.
+/// The longest time that a measurement of the round trip or of loss waits for answers to its messages.
 const PATIENCE: Duration = Duration::from_secs(3);
 
 /// Runs the command `schism node program ARGS`.

@@ -1,5 +1,5 @@
-//! The directory of a cluster, and the file `cluster.json` in it, which tells the router, the process that starts the nodes,
-//! what to start.
+//! Defines the directory of a cluster and its file `cluster.json`. This file names the program and the nodes for the router, the
+//! process that starts the nodes.
 
 use std::{
     fs::{self, File},

@@ -5,7 +5,7 @@ use serde_json::{Map, Value, json};
 /// The part of a message that is meant for the receiver.
 pub(crate) type Body = Map<String, Value>;
 
-/// The largest number of characters of a program's output that a complaint about the program quotes.
+/// The largest number of characters that an error message quotes from a program's output.
 const QUOTED: usize = 200;
 
 /// A message with its addresses.
@@ -73,7 +73,7 @@ pub(crate) fn text_of<'a>(body: &'a Body, field: &str) -> &'a str {
     body.get(field).and_then(Value::as_str).unwrap_or_default()
 }
 
-/// Returns a program's text as a complaint quotes it: shortened, in one line, and without control characters.
+/// Prepares a program's output for quoting in an error message: shortened, in one line, and without control characters.
 pub(crate) fn quoted(text: &str) -> String {
     let shown: String = text.trim().chars().take(QUOTED).collect();
     let more = if text.trim().chars().count() > QUOTED {

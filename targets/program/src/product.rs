@@ -56,8 +56,8 @@ impl kit::Product for Product {
     const NAME: &'static str = "program";
     const ABOUT: &'static str =
         "your own node: a program that speaks Maelstrom's protocol; needs nothing";
-    /// Short runs, because people who are learning want a quick answer. The only faults are partitions, because a program that
-    /// keeps nothing on disk does not survive a kill.
+    /// The defaults. Runs are short, because people who are learning want a quick answer. The only faults are partitions, because
+    /// a program that keeps nothing on disk does not survive a kill.
     const DEFAULTS: &'static [(&'static str, &'static str)] = &[
         ("faults", "partition"),
         ("run.time", "10s"),

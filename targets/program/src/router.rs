@@ -41,9 +41,9 @@ use crate::{
 
 /// The largest number of events that may wait. If there are more, their senders have to wait, too.
 const EVENTS: usize = 4096;
-/// The longest time that a client may take to accept an answer.
+/// The timeout for writing an answer to a client's socket.
 const TAKE: Duration = Duration::from_secs(1);
-/// The largest number of different complaints that are kept.
+/// The largest number of different program mistakes that the router records.
 const COMPLAINTS: usize = 20;
 
 /// Something that the router has to react to.
@@ -452,7 +452,7 @@ impl Router {
     }
 }
 
-/// Returns the body of an error that the router sends instead of a node.
+/// Returns the body of an error that the router sends on behalf of a node.
 fn refusal(code: u32, text: &str, to: i64) -> Value {
     json!({ "type": "error", "code": code, "text": text, "in_reply_to": to })
 }

@@ -50,8 +50,8 @@ pub(crate) struct Clients {
 pub struct RabbitmqClient {
     pub(crate) clients: Clients,
     pub(crate) channel: Channel,
-    /// The connection, which ends with the client. The server then delivers to other clients the messages that this client has
-    /// not acknowledged.
+    /// The connection, which ends with the client. The server then redelivers this client's unacknowledged messages to other
+    /// clients.
     pub(crate) connection: Connection,
 }
 

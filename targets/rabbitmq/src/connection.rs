@@ -15,8 +15,8 @@ use tokio::{
 /// The first bytes that a client sends. The server answers with its properties.
 const GREETING: &[u8] = b"AMQP\x00\x00\x09\x01";
 
-/// The number of seconds after which a silent connection is considered lost. The server then delivers to other clients the
-/// messages that this client has not acknowledged.
+/// The number of seconds after which a silent connection is considered lost. The server then redelivers the client's
+/// unacknowledged messages to other clients.
 const HEARTBEAT: u16 = 4;
 
 /// The addresses of the servers, and the credentials for them.

@@ -59,7 +59,7 @@ pub(crate) fn of_reply(code: u16, text: String) -> CallError {
     }
 }
 
-/// Creates the error of a message that was sent.
+/// Converts an error that occurred after a message was sent.
 pub(crate) fn of_message(error: &Error) -> CallError {
     match error.kind() {
         ErrorKind::ProtocolError(reply) => of_reply(reply.get_id(), error.to_string()),

@@ -1,8 +1,8 @@
 //! Erlang expressions that check and configure running nodes. `erl_call` sends an expression to a node, and prints its value
 //! within milliseconds. `rabbitmqctl` could do the same, but needs seconds to start.
 
-/// Returns `healthy`, or a text that says what is missing. `{size}` is the number of nodes that must have met. `{apart}` says
-/// whether nodes may stay separated after a partition.
+/// Returns `healthy`, or a text that says what is missing. `{size}` is the number of nodes that must be running in the cluster.
+/// `{apart}` says whether nodes may stay separated after a partition.
 const HEALTHY: &str = r#"
 Listens = [L || L <- rabbit_networking:node_listeners(node()), element(3, L) =:= amqp] =/= [],
 Met = length(rabbit_mnesia:cluster_nodes(running)),
@@ -28,8 +28,8 @@ lists:any(fun (Queue) ->
 end, rabbit_amqqueue:list()).
 "#;
 
-/// Returns the expression that checks whether a node serves and has met all others in a cluster of this size. If `apart` is
-/// true, a node is also healthy if a partition has separated it from others in the meantime.
+/// Returns the expression that checks whether a node serves and is connected to all other nodes of a cluster of this size. If
+/// `apart` is true, a node is also healthy if a partition has separated it from others in the meantime.
 pub(crate) fn healthy(size: usize, apart: bool) -> String {
     let question = HEALTHY.replace("{size}", &size.to_string());
     question.replace("{apart}", &apart.to_string())

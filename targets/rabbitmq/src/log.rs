@@ -86,8 +86,8 @@ impl Reader {
         })
     }
 
-    /// Starts to read the assigned logs that are not being read yet. Each begins after the last message that the client has
-    /// read. One log is enough for success, because after a partition others may be missing for a while.
+    /// Starts to read the assigned logs that are not being read yet. Reading continues after the last message that the client has
+    /// read. Succeeds if at least one log is being read, because other logs may be missing for a while after a partition.
     async fn begin(&mut self) -> Result<(), CallError> {
         let client = self.client().await?;
         let is_read = |log: &Key| self.consumers.iter().any(|(read, _)| read == log);

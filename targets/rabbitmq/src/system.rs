@@ -111,7 +111,7 @@ impl Rabbitmq {
         value.ok_or_else(|| said.trim().to_owned())
     }
 
-    /// Checks whether each node serves and has met all others.
+    /// Checks whether each node serves and is connected to all other nodes.
     fn healthy(&self, cluster: &Cluster) -> Result<(), String> {
         // With this setting, nodes that a partition separated stay apart, but they still serve.
         let apart = self.options.partition_handling == PartitionHandling::Ignore;

@@ -52,7 +52,7 @@ pub const WORDS: &[Word] = &[
     word("WRONGTYPE", "bad-value", KIND),
 ];
 
-/// Creates an error of a call that changes something.
+/// Converts the error of a call that changes something.
 pub(crate) fn of_change(failure: Failure) -> CallError {
     let error = match failure {
         Failure::Unsent(why) => return CallError::unsent(NO_CONNECTION, why),
@@ -66,7 +66,7 @@ pub(crate) fn of_change(failure: Failure) -> CallError {
     }
 }
 
-/// Creates an error of a call that only reads.
+/// Converts the error of a call that only reads.
 pub(crate) fn of_read(failure: Failure) -> CallError {
     match failure {
         // After an error of this class, schism opens a new connection.

@@ -93,7 +93,7 @@ impl Log for RedisClient {
 }
 
 impl RedisClient {
-    /// Returns the next messages of a log, and moves the position behind them.
+    /// Returns the next messages of a log, and moves the client's position past them.
     async fn following(&mut self, log: &Key) -> Result<Vec<Record>, CallError> {
         let name = self.name("log", log);
         let from = self.position.next.get(log).copied().unwrap_or(0);

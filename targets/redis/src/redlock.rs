@@ -2,7 +2,7 @@
 //! acquired the lock on a majority of the servers, and the lock has not expired there yet. Source: "Distributed Locks with
 //! Redis", in the documentation of Redis.
 //!
-//! Redlock itself has no fencing tokens. Here, each server counts how often it gave the lock, and the largest count is the
+//! Redlock itself has no fencing tokens. Here, each server counts how often it has granted the lock, and the largest count is the
 //! token. Before the client uses the token, a majority of the servers must raise their counts to the token. The next owner needs
 //! the lock from at least one of these servers, so its token is larger.
 //!
@@ -137,7 +137,7 @@ impl Lock for Redlock {
                 return Ok(Some(token));
             }
         }
-        // Ask all servers to release the lock, because servers that did not answer may also have given it.
+        // Ask all servers to release the lock, because servers that did not answer may also have granted it.
         self.ask(&names.give_back(&value), |_| true).await;
         match self.is_most(answers.len()) {
             true => Ok(None),

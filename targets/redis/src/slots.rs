@@ -16,7 +16,7 @@ pub(crate) struct Share {
 }
 
 impl Share {
-    /// Creates a share in which one server has all slots.
+    /// Creates a range of all slots, which belongs to one server.
     pub(crate) fn all(primary: Place) -> Self {
         let slots = 0..=SLOTS - 1;
         Self { slots, primary }

@@ -111,7 +111,7 @@ impl Redis {
         }
     }
 
-    /// Makes a cluster of all servers when each of them answers.
+    /// Waits until all servers answer, and then joins them into a Redis Cluster.
     fn join(&self, cluster: &Cluster) -> Result<(), Error> {
         let answers = || self.each(async |node| self.access.own(node).await.map(drop));
         self.await_that(cluster, START, answers)?;
@@ -187,7 +187,7 @@ impl System for Redis {
         }
     }
 
-    /// Returns the time that a recovery may take. The sentinels ask the servers for news only every ten seconds.
+    /// Returns the time that a recovery may take. The sentinels poll the state of the servers only every ten seconds.
     fn recovers_within(&self) -> Duration {
         Duration::from_secs(if self.nodes.len() > 1 { 30 } else { 10 })
     }
@@ -231,7 +231,7 @@ impl Primaries for Redis {
             named.iter().filter(names).count()
         };
         let leads = |node: &&Node| votes(node) > 0 && votes(node) * 2 >= named.len();
-        // The cluster knows its nodes by their host names.
+        // `cluster` knows its nodes by host name, but `self.nodes` has IP addresses. So return the nodes of `cluster`.
         let named = |node: &Node| cluster.remote(&node.name).node().clone();
         Ok(self.nodes.iter().filter(leads).map(named).collect())
     }

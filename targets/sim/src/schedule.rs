@@ -19,9 +19,9 @@ pub struct Load {
     pub ops: usize,
     /// The number of clients that call at the same time.
     pub concurrency: u32,
-    /// How often a client gives up waiting: at this many steps of its call out of a thousand.
+    /// The probability that a client gives up waiting at a step of its call, in thousandths.
     pub lost: u32,
-    /// How often the system crashes: at this many moments out of ten thousand.
+    /// The probability that the system crashes at a moment, in ten-thousandths.
     pub crashes: u32,
 }
 

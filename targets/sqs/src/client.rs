@@ -1,4 +1,4 @@
-//! A client with a connection to one node. The calls of the workload are in a separate file.
+//! An SQS client with a connection to one node. The calls of the workload are in a separate file.
 
 use std::sync::Arc;
 
@@ -51,7 +51,7 @@ impl Session for SqsClient {
 }
 
 impl SqsClient {
-    /// Asks for an action of SQS, and returns the answer. Opens another connection first if there is none any more.
+    /// Sends a request for an SQS action, and returns the answer. Reconnects first if the connection is gone.
     pub(crate) async fn ask(&mut self, action: &str, asked: &Value) -> Result<Value, SqsError> {
         let queues = Arc::clone(&self.clients.queues);
         let attempt = queues.attempt();

@@ -6,10 +6,11 @@ use crate::{Storage, system::PORT};
 
 /// Returns the configuration of the server on a node, which keeps its files in `data`.
 pub(crate) fn text(node: &Node, storage: Storage, data: &str) -> String {
-    // Without one of these, the server forgets its queues when it ends. The file of the second has queues, but no messages.
+    // Without `messages-storage` or `queues-storage`, the server forgets its queues when it ends. `queues-storage` saves the
+    // queues, but not their messages.
     let kept = match storage {
         Storage::Disk => messages(data, ";WRITE_DELAY=0"),
-        // The URL sets the default of H2, because ElasticMQ 2 would choose 0 if the URL said nothing.
+        // 500 ms is the default of the database H2. It must be in the URL, because ElasticMQ 2 would otherwise choose 0.
         Storage::Later => messages(data, ";WRITE_DELAY=500"),
         Storage::Memory => {
             format!("queues-storage {{ enabled = true, path = \"{data}/queues.conf\" }}\n")

@@ -61,7 +61,7 @@ impl Drop for Link {
 }
 
 impl Access {
-    /// Creates the access to these servers. An error says what is wrong with the certificates.
+    /// Creates an `Access` for these servers. An error says what is wrong with the certificates.
     pub(crate) fn new(
         at: Vec<Server>,
         login: &Login,
@@ -133,7 +133,7 @@ impl Access {
     }
 }
 
-/// Lets a task read from a stream and write to it.
+/// Starts HTTP on a stream. Returns the sender for requests, and the task that reads from the stream and writes to it.
 async fn drive<T>(stream: T) -> Result<(SendRequest<String>, JoinHandle<()>), String>
 where
     T: AsyncRead + AsyncWrite + Unpin + Send + 'static,
@@ -141,7 +141,7 @@ where
     let (sender, connection) = handshake(TokioIo::new(stream))
         .await
         .map_err(|e| kit::causes(&e))?;
-    // The sender learns of errors, too.
+    // Ignore errors of the connection here, because requests through `sender` report them, too.
     let driving = tokio::spawn(async { drop(connection.await) });
     Ok((sender, driving))
 }
@@ -152,7 +152,7 @@ impl Link {
         self.sender.is_closed()
     }
 
-    /// Asks for an action of SQS, such as `SendMessage`, and returns the answer.
+    /// Sends a request for an SQS action, such as `SendMessage`, and returns the answer.
     pub(crate) async fn ask(&mut self, action: &str, asked: &Value) -> Result<Value, SqsError> {
         let unsent = |e: &dyn std::error::Error| SqsError::Unconnected(kit::causes(e));
         let unanswered = |e: &dyn std::error::Error| SqsError::Unanswered(kit::causes(e));
@@ -175,7 +175,7 @@ impl Link {
         self.sender.ready().await.map_err(|e| unsent(&e))?;
         let answer = self.sender.try_send_request(request).await;
         let answer = answer.map_err(|mut error| match error.take_message() {
-            // It returns only requests of which it has written nothing.
+            // `hyper` gives a request back only if it has written no part of it.
             Some(_) => unsent(error.error()),
             None => unanswered(error.error()),
         })?;

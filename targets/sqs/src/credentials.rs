@@ -28,7 +28,7 @@ pub(crate) fn signer(
 ) -> Result<Option<Signer>, String> {
     let said = |name| variable(name).filter(|text| !text.is_empty());
     let (id, secret, token) = match (&login.user, &login.password) {
-        // The variables may have the credentials of somebody else.
+        // Ignore the environment, including its session token, because it may have the credentials of somebody else.
         (Some(id), Some(secret)) => (Some(id.clone()), Some(secret.clone()), None),
         (None, None) => (
             said("AWS_ACCESS_KEY_ID"),

@@ -1,4 +1,4 @@
-//! Errors, and what they say about the call that they ended.
+//! Defines the errors of SQS requests, and decides whether a call that ended with an error may have taken effect.
 
 use std::fmt;
 
@@ -43,7 +43,7 @@ pub enum Why {
     Refused(&'static str),
 }
 
-/// An error, and its meaning for the call that it ended.
+/// An error, and whether the failed call may have taken effect.
 pub type Row = kit::ErrorRow<Why>;
 
 const NOT_SENT: &str =
@@ -60,8 +60,8 @@ const RECEIPT: &str =
 /// The name of the error if there is no such queue.
 pub(crate) const NO_QUEUE: &str = "QueueDoesNotExist";
 
-/// The errors of a request that changes something. After an error of the server that is not here, such as `InternalFailure` or
-/// `ServiceUnavailable`, the change may have happened.
+/// The errors of a request that changes something. After an error of the server that is not listed here, such as
+/// `InternalFailure` or `ServiceUnavailable`, the change may have happened.
 pub const ROWS: &[Row] = &[
     Row::new(Unconnected, DidNotHappen, NO_CONNECTION, NOT_SENT),
     Row::new(Unanswered, MayHaveHappened, "connection-lost", LATE),
@@ -96,8 +96,8 @@ pub(crate) fn of_change(error: &SqsError) -> CallError {
     }
 }
 
-/// Returns the error of a call that had changed nothing yet. A message that the server delivered without success is delivered
-/// again.
+/// Returns the error of a call that had changed nothing yet. A failed receive is such a call: if the server sent a message that
+/// never arrived, it delivers the message again.
 pub(crate) fn before_change(error: &SqsError) -> CallError {
     CallError::unsent(judge(error).1, error.to_string())
 }

@@ -1,4 +1,4 @@
-//! The jars that ElasticMQ needs.
+//! Describes the Java libraries (jars) that an ElasticMQ server needs: their version, their Maven project and their checksums.
 
 use kit::Jars;
 

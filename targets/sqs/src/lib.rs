@@ -3,7 +3,7 @@
 //! - [`Product`] is the entry point of `schism run sqs`, and [`Options`] are its settings.
 //! - [`Elasticmq`] manages the server on its node: it installs, starts and kills it, and collects logs.
 //! - [`SqsClient`] makes the calls of the workload `queue`.
-//! - [`errors`] says what each error means for the call that it ended.
+//! - [`errors`] says for each error whether the failed call may have taken effect.
 
 mod client;
 mod configuration;

@@ -17,8 +17,8 @@ pub struct Options {
     pub acknowledge: Acknowledge,
     /// Where ElasticMQ keeps messages.
     pub storage: Storage,
-    /// The directory on the nodes that has the jars of another version of ElasticMQ, directly or in its `libs`; empty for those
-    /// that Maven downloads.
+    /// The directory on the nodes that has the jars of another version of ElasticMQ, directly or in its subdirectory `libs`. If
+    /// the setting is empty, Maven downloads the jars.
     pub binaries: String,
 }
 
@@ -38,7 +38,7 @@ impl Options {
     /// Checks the settings. Returns an error that says what is wrong.
     pub(crate) fn check(&self) -> Result<(), String> {
         match self.visibility {
-            // A message would be given to several consumers at once.
+            // With 0, a message would be given to several consumers at once.
             0 => Err("visibility: it must be at least 1 second".to_owned()),
             1..=LONGEST => Ok(()),
             _ => Err(format!("visibility: SQS accepts at most {LONGEST} seconds")),
@@ -62,11 +62,11 @@ pub enum Acknowledge {
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Storage {
-    /// In a file, which has each message before the message is acknowledged.
+    /// In a file. Each message is written to the file before it is acknowledged.
     #[default]
     Disk,
-    /// In a file, to which the database H2 writes up to half a second later. This is what ElasticMQ 1 does if it is only told to
-    /// store messages.
+    /// In a file, to which the database H2 writes up to half a second later. This is what ElasticMQ 1 does if message storage is
+    /// enabled without further settings.
     Later,
     /// In memory only. This is the default of ElasticMQ.
     Memory,

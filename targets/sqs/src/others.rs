@@ -1,4 +1,4 @@
-//! Uses a server that others run. The queues of a run are removed at its end.
+//! Tests an SQS server that other people run. The queues of a run are removed at the end of the run.
 
 use std::{collections::BTreeSet, sync::Arc};
 
@@ -11,7 +11,7 @@ use crate::{
     queues::Queues,
 };
 
-/// The version of the interface. SQS does not tell the version of its servers.
+/// The version of the SQS API. It is reported instead of the version of the server, which SQS does not reveal.
 const INTERFACE: &str = "2012-11-05";
 
 /// The access to a server that others run.
@@ -53,7 +53,8 @@ impl Attachment for Others {
 
     async fn remove(&self, node: &Node) -> Result<(), String> {
         let mut link = self.access.open(node).await?;
-        // Amazon may list a queue only some time after its creation. After a run was killed, nobody else knows the queues.
+        // Remove both the queues that the server lists and those that this run remembers. Amazon may list a queue only some time
+        // after its creation. But after a run was killed, the server's list is the only source.
         let listed = queues_of(&mut link, &self.queues.space).await;
         let mut all = listed.map_err(|e| e.to_string())?;
         all.extend(self.queues.urls().values().cloned());

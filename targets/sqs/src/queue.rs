@@ -1,5 +1,5 @@
-//! The workload `queue`. A consumer receives a message, which nobody else then sees for a while, and deletes it. A message that was
-//! not deleted is delivered again.
+//! The queue workload on SQS. A consumer receives a message and then deletes it. In between, the message is hidden from other
+//! consumers, up to the visibility timeout. A message that was not deleted is delivered again.
 
 use std::time::{Duration, Instant};
 
@@ -16,17 +16,18 @@ use crate::{
     errors::{SqsError, before_change, of_change},
 };
 
-/// The time for which a consumer waits for a message that others have received.
+/// The time for which a consumer waits for a message that other consumers have received but not deleted.
 const PATIENCE: Duration = Duration::from_secs(2);
 const PAUSE: Duration = Duration::from_millis(50);
-/// The time limit for receiving a message. After that, the consumer has not deleted anything, so the message, if there was one, is
-/// delivered again. If the run's deadline ended the call instead, this would not be certain.
+/// The time limit for receiving a message. If it expires, the consumer has not deleted anything, so any message is delivered
+/// again, and the call certainly had no effect. If the run's general time limit for calls ended the call instead, its outcome
+/// would be unknown.
 const RECEIVED: Duration = Duration::from_secs(3);
 /// The time limit for deleting a message.
 const DELETED: Duration = Duration::from_secs(1);
 /// The message group of all messages of a FIFO queue. There is no order between different groups.
 const GROUP: &str = "all";
-/// The numbers of messages that are in a queue, by what consumers can do with them.
+/// The attributes of a queue that count its visible, in-flight and delayed messages.
 const COUNTS: [&str; 3] = [
     "ApproximateNumberOfMessages",
     "ApproximateNumberOfMessagesNotVisible",
@@ -34,7 +35,7 @@ const COUNTS: [&str; 3] = [
 ];
 
 /// A client that creates all queues before the first call. A queue that is created while ElasticMQ restores its queues would keep
-/// it from starting.
+/// the server from starting.
 pub(crate) struct Prepared(pub(crate) Via<SqsClient>);
 
 impl Client<ops::Queue> for Prepared {
@@ -56,7 +57,7 @@ impl Speaks<Workload> for Prepared {
 /// A message that was received.
 struct Delivery {
     message: i64,
-    /// The text that is needed to delete the message.
+    /// The receipt handle, which is needed to delete the message.
     receipt: String,
 }
 
@@ -89,7 +90,8 @@ impl Queue for SqsClient {
             Err(SqsError::Unanswered(why))
         });
         match self.clients.acknowledge {
-            // The consumer has handled the message, whether this succeeds or not. At worst, the message is delivered again.
+            // The consumer has handled the message, whether or not the deletion succeeded. At worst, the message is delivered
+            // again.
             Acknowledge::After => {}
             Acknowledge::Before => {
                 deleted.map_err(|e| of_change(&e))?;
@@ -125,7 +127,8 @@ impl SqsClient {
         url.ok_or_else(|| CallError::unsent("no-queue", format!("nobody created {queue}")))
     }
 
-    /// Receives a message; `None` if the queue is empty. Waits for messages that others have received and may not delete.
+    /// Receives a message; `None` if the queue is empty. Waits for messages that other consumers have received and might never
+    /// delete.
     async fn take(&mut self, url: &str) -> Result<Option<Delivery>, CallError> {
         let began = Instant::now();
         while began.elapsed() < PATIENCE {
@@ -143,7 +146,7 @@ impl SqsClient {
     }
 
     async fn receive(&mut self, url: &str) -> Result<Option<Delivery>, CallError> {
-        // Without waiting, Amazon asks only some of its servers (Developer Guide, "Short and long polling").
+        // If `WaitTimeSeconds` is 0, Amazon asks only some of its servers (Developer Guide, "Short and long polling").
         let wait = u32::from(self.clients.queues.estimated);
         let asked = json!({ "QueueUrl": url, "MaxNumberOfMessages": 1, "WaitTimeSeconds": wait });
         let answer = self.ask("ReceiveMessage", &asked).await;
@@ -157,8 +160,9 @@ impl SqsClient {
         })
     }
 
-    /// Returns whether a queue has no messages, not even some that others have received. If the server only estimates this, the
-    /// answer is not used: then it counts that the queue was silent for long enough.
+    /// Returns whether a queue has no messages, including messages that other consumers have received but not deleted. If the
+    /// server only estimates its counts, returns true without asking. The caller then relies on `Queues::are_certain`, which
+    /// checks that no message was sent or received for long enough.
     async fn has_nothing(&mut self, url: &str) -> Result<bool, CallError> {
         if self.clients.queues.estimated {
             return Ok(true);

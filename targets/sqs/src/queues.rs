@@ -1,4 +1,4 @@
-//! The queues of a run, which all of its clients share.
+//! Tracks the SQS queues of a run, for all of its clients: their URLs, and whether a queue that looks empty or missing really is.
 
 use std::{
     collections::BTreeMap,
@@ -35,11 +35,11 @@ pub(crate) struct Queues {
 struct Seen {
     /// The last moment at which something happened that makes queues look empty for a while.
     doubt: Option<Instant>,
-    /// The time since which the server answers, but lacks a queue.
+    /// The time since which the server has been answering that a queue does not exist.
     missing: Option<Instant>,
 }
 
-/// A request that was begun. If it is dropped without an answer, the server may be starting again.
+/// A guard for a request in progress. If it is dropped without an answer, it records that the server may be restarting.
 pub(crate) struct Attempt<'a> {
     queues: &'a Queues,
     answered: bool,
@@ -72,12 +72,13 @@ impl Queues {
         }
     }
 
-    /// Returns the request that creates a queue, unless there is one with the same name and the same attributes.
+    /// Returns the request that creates a queue. The request changes nothing if there is a queue with the same name and the same
+    /// attributes.
     pub(crate) fn creation(&self, queue: &Key) -> Value {
         let mut attributes = json!({ "VisibilityTimeout": self.visibility.to_string() });
         let mut name = format!("{}_{queue}", self.space);
         if self.fifo {
-            // SQS insists on both.
+            // A FIFO queue needs both the suffix and the attribute.
             name.push_str(".fifo");
             attributes["FifoQueue"] = json!("true");
         }
@@ -93,7 +94,7 @@ impl Queues {
         self.seen.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Begins to connect to the server, or to send it a request.
+    /// Returns a guard for an attempt to connect to the server, or to send it a request.
     pub(crate) fn attempt(&self) -> Attempt<'_> {
         Attempt {
             queues: self,
@@ -104,7 +105,7 @@ impl Queues {
     /// Records that the server may have started again.
     pub(crate) fn restarted(&self) {
         if self.urls().is_empty() {
-            // It has nothing to restore.
+            // No queue was created yet, so the server has nothing to restore.
             return;
         }
         *self.seen() = Seen {
@@ -116,7 +117,7 @@ impl Queues {
     /// Records that a message was sent or received.
     pub(crate) fn moved(&self) {
         if self.estimated {
-            // The server may not count it correctly yet.
+            // The server's estimate may not include this change yet.
             self.seen().doubt = Some(Instant::now());
         }
     }
@@ -137,7 +138,7 @@ impl Queues {
     /// Returns whether a queue that looks empty at this moment is empty.
     pub(crate) fn are_certain(&self, now: Instant) -> bool {
         let visible = match self.estimated {
-            // A message that somebody received and did not delete is not seen before.
+            // A message that was received but not deleted stays hidden until the visibility timeout is over.
             true => Duration::from_secs(self.visibility.into()),
             false => Duration::ZERO,
         };
@@ -145,7 +146,7 @@ impl Queues {
         doubt.is_none_or(|at| now.saturating_duration_since(at) > RESTORED + visible)
     }
 
-    /// Returns whether a queue is missing that the server will not restore any more.
+    /// Returns whether a queue has been missing for so long that the server will not restore it any more.
     pub(crate) fn are_gone(&self, now: Instant) -> bool {
         let missing = self.seen().missing;
         missing.is_some_and(|since| now.saturating_duration_since(since) > RESTORED)

@@ -1,7 +1,7 @@
-//! Signs requests by version 4 of AWS signatures (AWS documentation, "Create a signed AWS API request").
+//! Signs requests with AWS Signature Version 4 (AWS documentation, "Create a signed AWS API request").
 //!
-//! SQS needs only the simplest form: each request is a `POST` to `/` without a query. This is less code than the use of the crate
-//! `aws-sigv4`, which would also add a dozen crates to the build.
+//! SQS needs only the simplest form: each request is a `POST` to `/` without a query. Implementing this form takes less code than
+//! using the crate `aws-sigv4`, which would also add a dozen crates to the build.
 
 use std::{collections::BTreeMap, fmt::Write as _};
 
@@ -12,7 +12,7 @@ use sha2::{Digest as _, Sha256};
 
 const ALGORITHM: &str = "AWS4-HMAC-SHA256";
 
-/// The credentials for AWS, and the place where they are used.
+/// The credentials for AWS, and the region and the service for which requests are signed.
 #[derive(Debug, Clone)]
 pub(crate) struct Signer {
     /// The access key ID, which is not secret.

@@ -1,4 +1,4 @@
-//! Runs ElasticMQ on its node. It is a single server: it knows no cluster.
+//! Runs ElasticMQ, a server with the interface of SQS, on its node. ElasticMQ has no cluster mode, so there is only one server.
 
 use std::{
     sync::Arc,
@@ -118,7 +118,7 @@ impl System for Elasticmq {
         self.await_healthy(cluster, STARTED)
     }
 
-    /// Leaves time for a killed server, which starts again.
+    /// Returns the time that a recovery may take. It is long enough for a killed server to start again.
     fn recovers_within(&self) -> Duration {
         Duration::from_secs(60)
     }

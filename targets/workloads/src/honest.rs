@@ -226,7 +226,8 @@ fn rows() {
     });
 }
 
-/// Each job needs 23 reads, so that the last one still runs when the final calls begin. Every third submission is refused.
+/// Tests the job workload. Each job ends only after 23 reads, so that the last job still runs when the final calls begin. Every
+/// third submission is refused.
 #[test]
 fn jobs() {
     let mut jobs = BTreeMap::new();

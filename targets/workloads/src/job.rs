@@ -17,7 +17,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::{Checks, Conditions, Load, Settings, Workload, last, reading::Assumed};
 
-/// The largest number of records in a job. Every read records the whole output.
+/// The largest number of records in a job. It is limited, because every read stores the job's whole output in the history.
 const RECORDS: u32 = 10_000;
 /// The number of reads per second while the end of a run waits for jobs.
 const WAITING: f64 = 2.0;
@@ -120,7 +120,7 @@ struct Progress {
     open: BTreeMap<Process, JobCall>,
 }
 
-/// The progress, which the calls during faults hand over to the final calls.
+/// The progress of the jobs, shared between the generator of the main phase and the generator of the final calls.
 #[derive(Clone, Default)]
 struct Shared(Arc<Mutex<Progress>>);
 

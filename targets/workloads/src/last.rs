@@ -1,4 +1,4 @@
-//! The calls that a workload makes after all faults were healed, to find out what is left.
+//! The calls that a workload makes after all faults were healed, to find out which data the system has kept.
 //!
 //! Each call must succeed once: on any client, or on every client if the workload needs this. Every client must make at least one
 //! call: if a node never catches up with the others, only a client that calls this node notices it. A call that failed is repeated

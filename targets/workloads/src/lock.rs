@@ -42,7 +42,7 @@ pub struct LockSettings {
     pub keys: u32,
     /// Whether a resource refuses a write if it has already seen a newer fencing token.
     pub fenced: bool,
-    /// The pause of the few holders that stop between two writes, in seconds.
+    /// The length of the long pause that a few lock holders make between two writes, in seconds.
     pub pause: u32,
     /// The largest number of times that a lock is taken before another lock replaces it.
     pub writes: u32,

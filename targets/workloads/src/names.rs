@@ -1,5 +1,6 @@
-//! Replaces values that are not integers. Some test tools write names into their registers, lists and queues, but the checkers
-//! can only judge numbers. So each name is replaced by a number, and the verdict says which number stands for which name.
+//! Replaces the values in an imported history that are not integers. Some test tools write names into their registers, lists and
+//! queues, but the checkers can only judge numbers. So each name is replaced by a number, and the verdict says which number
+//! stands for which name.
 
 use std::{collections::HashMap, path::Path};
 
@@ -102,7 +103,7 @@ pub(crate) fn numbered<O: history::Operation>(
 /// The value that stands for "nothing" in registers that can be deleted.
 pub(crate) const DELETED: i64 = i64::MIN;
 
-/// Reads a history again in which registers are deleted. A delete becomes a write of [`DELETED`], which is also the initial
+/// Reads a file again, for histories that delete registers. A delete becomes a write of [`DELETED`], which is also the initial
 /// value of each register. Returns `None` if there are no deletes, or if the file has another error.
 pub(crate) fn without_deletes(path: &Path) -> Option<Imported<Register>> {
     let mut deletes = false;
@@ -113,7 +114,7 @@ pub(crate) fn without_deletes(path: &Path) -> Option<Imported<Register>> {
                 deletes = true;
                 op.f = Some("write".into());
             }
-            // Do not replace the nil of a read that begins: it has no value yet.
+            // Do not replace the nil in the invocation of a read: the read has no value yet.
             if delete || op.kind == Kind::Ok {
                 of_registers(&mut op, &mut |datum| match datum {
                     Datum::Nil => Datum::Int(DELETED),

@@ -396,7 +396,8 @@ pub fn objects<O: Codec>(
     others(text, &Reading { initial, ..*how })
 }
 
-/// Reads a history of transactions on cells. The checker takes the initial values from [`Assumed::told`].
+/// Reads a history of transactions on registers, without guessing their initial values. The checker takes the initial values from
+/// [`Assumed::told`].
 pub fn cells(text: Text<'_>, how: &Reading) -> Result<(Imported<Txn>, Vec<String>), Error> {
     let initial = Some(Initial::Nothing);
     transactions(text, &Reading { initial, ..*how }).map(|(imported, _)| (imported, Vec::new()))
@@ -438,7 +439,7 @@ pub fn snapshots(text: Text<'_>, _: &Reading) -> Result<(Imported<Snapshot>, Vec
     Ok((imported, Vec::new()))
 }
 
-/// The limit of [`sets_of_writes`] for the number of reads multiplied by the number of written values.
+/// The largest history that [`sets_of_writes`] accepts, as the number of reads multiplied by the number of written values.
 const LOOKS: usize = 50_000_000;
 
 /// Reads a history of Jepsen's `causal-reverse` as a history of snapshots. In such a history, a write has the value `1`, or

@@ -122,8 +122,9 @@ impl Workload for Registers {
         reading::registers(text, how)
     }
 
-    /// Turns a compare-and-set into a write of the same new value if the call that wrote its expected value is not in `part`. So
-    /// `part` needs no other call to be a proof. If a write was lost, also adds a second read that does not see this write.
+    /// Turns a compare-and-set into a write of the same new value if the call that wrote its expected value is not in `part`.
+    /// Then `part` proves the violation without any other call. If a write was lost, also adds a second read that does not see
+    /// this write.
     fn alone(
         whole: &History<Register>,
         part: History<Register>,
@@ -203,7 +204,8 @@ impl Workload for Registers {
 }
 
 /// Returns a second read that does not see the last change in `part`, if this change is lost. A change is lost if no call ever
-/// observed it, and no later change replaced it. With only one such read, the proof would only show a stale read.
+/// observed it, and no later change replaced it. With only one read that misses the change, the proof would only show a stale
+/// read.
 fn missed_again(whole: &History<Register>, part: &History<Register>) -> Option<Index> {
     let change = |span: &Span<Register>| match (span.call.op, &span.outcome) {
         (RegisterOp::Read, _) | (_, Outcome::Fail(_)) => None,

@@ -73,7 +73,8 @@ impl Shape {
         for op in ops.take(ENOUGH) {
             let op = match op {
                 Ok(op) => op,
-                // Stop here. The code that reads the whole file later reports the error, or that the last line is incomplete.
+                // Stop here. The code that reads the whole file later reports the error, or reports that the last line is
+                // incomplete.
                 Err(_) if !shape.functions.is_empty() => break,
                 Err(e) => return Err(reading::complaint(path, e)),
             };
@@ -135,7 +136,7 @@ impl Shape {
             values.others |= !is_pair;
             match op.kind {
                 Kind::Ok if &*f == "read" => reads.push(op.value.clone()),
-                // If the op has a key, the value of a read that begins is a pair of this key and nil.
+                // If the op has a key, the value in the invocation of a read is a pair of this key and nil.
                 Kind::Invoke if &*f == "read" => {
                     let last = op.value.as_seq().and_then(|keys| keys.last());
                     self.reads_name_keys |= last.is_some_and(|key| !key.is_nil());

@@ -51,7 +51,8 @@ pub trait Workload: Send + Sync + 'static {
     const SMALLER: &'static [&'static str] = &[];
     /// Whether the final calls must read every key again. If not, it is enough that they read something.
     const READS_BACK: bool = true;
-    /// The periods of work, if the system works in the background. A run with faults passes only if one of them hit such a period.
+    /// A function that finds the periods of background work in a history, if the system does such work. A run with faults passes
+    /// only if a fault hit such a period.
     const AT_WORK: Option<AtWork<Self::Op>> = None;
 
     /// Returns the properties that a system may promise. The first one is the default.
@@ -101,7 +102,8 @@ pub trait Workload: Send + Sync + 'static {
         (part, None)
     }
 
-    /// Returns how long the final calls may wait for work that the system has not finished. Their time limit grows by as much.
+    /// Returns how long the final calls may wait for work that the system has not finished. This duration is added to their time
+    /// limit.
     fn waits_at_the_end(_conditions: &Conditions) -> Duration {
         Duration::ZERO
     }

@@ -46,7 +46,7 @@ fn known(error: &Error) -> Option<&'static Refusal> {
     REFUSALS.iter().find(|known| known.error == *error)
 }
 
-/// Creates an error of a request that changes something.
+/// Converts the error of a request that changes something.
 pub(crate) fn of_change(error: Error) -> CallError {
     let (certainty, class) = match known(&error) {
         Some(known) => (DidNotHappen, known.class),
@@ -59,7 +59,7 @@ pub(crate) fn of_change(error: Error) -> CallError {
     }
 }
 
-/// Creates an error of a request that only reads, or that only prepares a change.
+/// Converts the error of a request that only reads, or that only prepares a change.
 pub(crate) fn of_read(error: Error) -> CallError {
     // After any error that is not a refusal, schism opens a new session.
     let class = known(&error).map_or(NO_CONNECTION, |known| known.class);

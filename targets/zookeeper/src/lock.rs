@@ -54,8 +54,8 @@ impl Lock for ZookeeperClient {
         }
     }
 
-    /// Adds the token to the list of written tokens. If the client's server is behind, it returns an old version of the znode,
-    /// and the write is refused.
+    /// Adds the token to the list of written tokens. If the client's server is behind, the client reads an old version of the
+    /// znode, and its conditional write is refused.
     async fn write(&mut self, lock: &Key, token: i64, fenced: bool) -> Result<bool, CallError> {
         let path = format!("{}/{lock}/tokens", self.space);
         let found = self.written(&path).await?;

@@ -23,7 +23,8 @@ pub(super) fn text(
         .map(|n| format!("{}:{ETCD}", n.address))
         .collect();
     let standbys = replication.standbys(all.len());
-    // This is the smallest `ttl` that Patroni accepts. A primary that sends no sign of life for `ttl` seconds is replaced.
+    // This is the smallest `ttl` that Patroni accepts. A primary that does not renew its leader lock for `ttl` seconds is
+    // replaced.
     let mut common = json!({
         "ttl": 20,
         "loop_wait": 2,

@@ -116,7 +116,8 @@ impl System for Patroni {
         })
     }
 
-    /// Returns the time that a recovery may take. Patroni replaces a primary only after 20 seconds without a sign of life.
+    /// Returns the time that a recovery may take. Patroni replaces a primary only after the primary has not renewed its leader
+    /// lock for 20 seconds.
     fn recovers_within(&self) -> Duration {
         Duration::from_secs(60)
     }

@@ -13,7 +13,7 @@ const INTRODUCING: Duration = Duration::from_secs(10);
 /// The pause between two checks of the nodes.
 const LOOK: Duration = Duration::from_millis(10);
 
-/// A client that hands over messages.
+/// A client that gives messages to a node to broadcast.
 #[derive(Debug)]
 pub(crate) struct Gossip(Client);
 
@@ -46,7 +46,7 @@ impl Set for Gossip {
 }
 
 impl Broadcast for Gossip {
-    /// Lets the router tell every node its neighbours, in the request `topology`. Waits for the answers.
+    /// Makes the router tell every node its neighbours, in the request `topology`. Waits for the answers.
     async fn introduce(&mut self) -> Result<(), CallError> {
         self.0.command("topology").await?;
         let introduced = async {

@@ -15,7 +15,7 @@ pub(crate) struct Consumer {
     client: Client,
     /// The logs that the client reads.
     assigned: Vec<Key>,
-    /// The offset of the next message in each log that the client has read.
+    /// For each log that the client has read from, the offset of the next message.
     next: BTreeMap<Key, i64>,
     /// Whether `next` has changed since the client last committed its offsets.
     read: bool,

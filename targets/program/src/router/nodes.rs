@@ -1,6 +1,6 @@
-//! Starts and ends the programs of the nodes, as a part of the router, which also passes on their messages. After the start of a
-//! program, the router sends it the request `init`. The node is ready once the program has answered. For some workloads, the
-//! router also tells the node its neighbours before it sends other requests.
+//! Starts and ends the programs of the nodes. This is a part of the router, the process that passes on their messages. After the
+//! start of a program, the router sends it the request `init`. The node is ready once the program has answered. For some
+//! workloads, the router also tells the node its neighbours before it sends other requests.
 
 use std::{fs, io, path::Path};
 
@@ -14,7 +14,7 @@ use crate::{
     process::{Process, STDERR, State},
 };
 
-/// If a program ends, the router quotes this number of lines from the end of its standard error.
+/// The number of lines that the router quotes from the end of a program's standard error when the program ends.
 const LAST_WORDS: usize = 5;
 
 /// A node.

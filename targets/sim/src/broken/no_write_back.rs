@@ -1,5 +1,5 @@
-//! Simulated registers on replicas with a bug: a read does not write back the value that it returns. While a write is in
-//! progress, one read may see it, and the next may miss it.
+//! Simulated replicated registers with a bug: a read does not write back the value that it returns. While a write is in progress,
+//! one read may see it, and the next may miss it.
 
 use crate::services::quorum::Rules;
 

@@ -4,7 +4,7 @@ use rand::RngExt;
 
 use crate::{services::set::Rules, system::Rng};
 
-/// The rules of a set that any node may read.
+/// The rules of a set whose reads any node may answer.
 pub(crate) struct ReadsAnywhere;
 
 impl Rules for ReadsAnywhere {

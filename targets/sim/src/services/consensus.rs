@@ -20,8 +20,8 @@ use crate::{
 
 /// The behaviour of a proposer and of the nodes. The default methods are those of honest nodes, which have no bug.
 pub(crate) trait Rules {
-    /// Returns the value that a proposer asks the nodes to accept, given its own value and the one that was accepted before with
-    /// the highest ballot.
+    /// Returns the value that a proposer asks the nodes to accept. `own` is the proposer's value, and `accepted` is the value
+    /// that was accepted before with the highest ballot.
     fn choose(&self, own: i64, accepted: Option<i64>) -> i64 {
         accepted.unwrap_or(own)
     }
@@ -57,7 +57,7 @@ pub(crate) struct Stage {
     value: Option<i64>,
 }
 
-/// For each decision, the nodes as acceptors: what each has promised and accepted.
+/// The acceptors of Paxos: what each node has promised and accepted, for each decision.
 pub(crate) struct Paxos<R> {
     rules: R,
     acceptors: BTreeMap<Key, [Acceptor; NODES]>,

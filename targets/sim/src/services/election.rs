@@ -66,7 +66,7 @@ impl<R> Group<R> {
 }
 
 impl<R: Rules> Group<R> {
-    /// Lets a node stand for election. Only some of the others hear of it.
+    /// Lets a node stand for election. Only some of the other nodes get its request for votes.
     fn stand(&mut self, candidate: usize, rng: &mut Rng) {
         let term = self.nodes[candidate].term + 1;
         let mut votes = 0;

@@ -1,5 +1,5 @@
-//! Simulates sets that only grow. A set in one place is linearizable. If a set has several replicas, an add reaches only one of
-//! them. The replicas are merged later, so it takes some time until the element appears everywhere.
+//! Simulates sets that only grow. A set without replicas is linearizable. If a set has several replicas, an add reaches only one
+//! of them. The replicas are merged later, so it takes some time until the element appears everywhere.
 
 use std::collections::BTreeSet;
 
@@ -14,7 +14,7 @@ use crate::{
     system::{Clients, Progress, Rng},
 };
 
-/// The behaviour of a set in one place. The default methods are those of the honest set, which has no bug.
+/// The behaviour of a set without replicas. The default methods are those of the honest set, which has no bug.
 pub(crate) trait Rules {
     /// Returns how many of the `all` elements a read sees.
     fn visible(&self, all: usize, _: &mut Rng) -> usize {
@@ -35,7 +35,7 @@ pub(crate) struct Honest;
 
 impl Rules for Honest {}
 
-/// A set in one place.
+/// A set without replicas.
 pub(crate) struct OnePlace<R> {
     rules: R,
     elements: Vec<i64>,

@@ -32,7 +32,8 @@ struct Running {
     wrote: Vec<(usize, i64)>,
     /// For each key that was read: the number of commits that the read took into account.
     seen: BTreeMap<usize, usize>,
-    /// For each key: the smallest number of commits that a read must take into account, because of what was seen elsewhere.
+    /// For each key: the smallest number of commits that a read must take into account, because of what the transaction has read
+    /// from other keys.
     least: BTreeMap<usize, usize>,
 }
 

@@ -1,7 +1,7 @@
-//! Simulates a store for transactions. Its shards lock written keys until the commit, and let every transaction read the last
-//! committed value. If a commit becomes visible on all shards at once, the store provides monotonic atomic view (Bailis et al.
-//! 2013, 5.1.2). If it becomes visible shard by shard, the store provides read committed. A transaction that has waited too long
-//! for locks gives up.
+//! Simulates a sharded store for transactions. Its shards lock written keys until the commit, and let every transaction read the
+//! last committed value. If a commit becomes visible on all shards at once, the store provides monotonic atomic view (Bailis et
+//! al. 2013, 5.1.2). If it becomes visible shard by shard, the store provides read committed. A transaction that has waited too
+//! long for locks gives up.
 
 use std::collections::BTreeMap;
 

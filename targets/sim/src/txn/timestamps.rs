@@ -1,8 +1,8 @@
 //! Simulates a store with multiversion timestamp ordering (Reed 1978; Bernstein, Hadzilacos & Goodman 1987, 5.2). Each
 //! transaction gets a timestamp when it begins. It reads versions with lower timestamps. If the transaction that wrote such a
-//! version is still running, the reader waits for its end. It may not write to a key that a transaction with a higher timestamp
-//! has already read. The order of timestamps is a serial order. Whether it also follows real time depends on the clock that
-//! gives the timestamps:
+//! version is still running, the reader waits for its end. A transaction may not write to a key that a transaction with a higher
+//! timestamp has already read. The order of timestamps is a serial order. Whether it also follows real time depends on the clock
+//! that gives the timestamps:
 //!
 //! | clock | level |
 //! |---|---|
@@ -30,7 +30,7 @@ pub(crate) trait Rules {
     }
 }
 
-/// A time and a transaction, which makes the timestamp unique.
+/// A timestamp: a time, and the number of a transaction, which makes the timestamp unique.
 pub(crate) type Stamp = (u64, Ticket);
 
 /// The largest amount by which a wrong clock can be behind.
