@@ -247,7 +247,7 @@ fn where_there_is_no_node_it_says_what_to_do_and_ends_with_4() {
 }
 
 /// Tests an adapter whose node loses its data when it is killed. Then the calls during the kill prove nothing, because data is
-/// lost even if the adapter is honest. The other calls must show its lie.
+/// lost even if the adapter is honest. If the adapter lies, the other calls must show it.
 #[test]
 #[ignore = "long"]
 fn a_lie_about_time_limits_is_caught_where_the_node_forgets_its_data() {

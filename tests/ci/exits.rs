@@ -158,7 +158,7 @@ fn one_interrupt_heals_and_judges_and_a_second_does_without_the_judging() {
     wait_for(&shell, "events.jsonl", "stopping: healing");
     signal(&child, "-INT");
     let said = finish(child).code(130);
-    // The verdict is `unknown` in both cases: if the second signal prevented the judging, and if the judging was already over.
+    // The verdict is `unknown`, whether the second signal prevented the judging or came after it.
     let last: serde_json::Value =
         serde_json::from_str(said.out.lines().last().expect("a line")).expect("JSON");
     assert_eq!(

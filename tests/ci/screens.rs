@@ -52,7 +52,7 @@ type Env<'a> = &'a [(&'a str, &'a str)];
 
 const UTF8: (&str, &str) = ("LC_ALL", "C.UTF-8");
 
-/// Compares the output with a file that a person has reviewed. With `UPDATE_SCREENS=1`, writes the file again instead.
+/// Compares the output with the expected output in a checked-in file. With `UPDATE_SCREENS=1`, writes the file again instead.
 #[track_caller]
 fn as_kept(name: &str, screen: &str) {
     let path = std::path::Path::new(env!("CARGO_MANIFEST_DIR"))

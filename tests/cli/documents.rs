@@ -1,4 +1,5 @@
-//! Tests that the links in the documents lead somewhere, and that the README's table of systems says what the program says.
+//! Tests that the links in the documents lead somewhere, and that the README's table of systems agrees with the output of the
+//! program.
 
 use std::{
     fs,

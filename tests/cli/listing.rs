@@ -141,7 +141,7 @@ cases:
     );
     assert_eq!(row("never"), None);
 
-    // A system without runs on this machine keeps its table, and a page of others is not replaced.
+    // A system without runs on this machine keeps its table, and a file that is not a track record is not overwritten.
     let elsewhere = "\n## other 1.2\n\n| Case |\n|---|\n| theirs |\n";
     shell.write("record.md", &format!("{page}{elsewhere}"));
     shell.schism(&record).code(0);

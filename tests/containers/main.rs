@@ -3,7 +3,7 @@
 //! For Docker containers, the tests start a private Docker engine with its own processes, networks and mounts (`engine.sh`). The
 //! containers consist of files of this machine, so nothing is downloaded. Needs root, Docker, docker-compose, nftables and etcd.
 //!
-//! For Kubernetes pods, a program gives the recorded answers of a cluster (`pods.rs`, `pod_runs.rs`).
+//! For Kubernetes pods, a stand-in for `kubectl` replays the recorded answers of a cluster (`pods.rs`, `pod_runs.rs`).
 //!
 //! The scripts in `live/` test Podman, an engine on an SSH host, and a real Kubernetes cluster. `.ci/containers` runs them.
 

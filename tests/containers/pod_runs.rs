@@ -1,5 +1,5 @@
-//! Tests whole runs whose nodes are Kubernetes pods, with the recorded answers of `pods.rs`. The members of a real etcd cluster
-//! listen at the addresses of the pods.
+//! Tests whole runs whose nodes are Kubernetes pods, with the stand-in for `kubectl` from `pods.rs`. The members of a real etcd
+//! cluster listen at the addresses of the pods.
 
 use std::{
     fs,
@@ -52,7 +52,7 @@ impl Members {
 impl Drop for Members {
     fn drop(&mut self) {
         for member in &mut self.0 {
-            // It may have ended by itself.
+            // Ignore an error: the member may have ended by itself.
             let _ = member.kill();
             let _ = member.wait();
         }
@@ -101,7 +101,7 @@ fn faults_on_pods_are_seen_to_take_effect_and_to_heal() {
             .contains("ready to serve client requests")
     );
 
-    // This network accepts cuts, and passes all packets on.
+    // Simulate a network that accepts the rules of a partition, but still delivers all packets.
     let pods = pods.with("ignores-cuts", "");
     pods.schism(&run).code(0);
     let steps = pods.steps("partition");
@@ -148,8 +148,8 @@ fn cuts_in_pods_are_healed_when_schism_is_killed() {
     healed.says("partition").says("removed schism_");
 }
 
-/// The script with which schism pauses processes from inside a pod. The test runs it on this machine, with a control group that
-/// has the ID of a container in its name.
+/// Tests the script with which schism pauses processes from inside a pod. The test runs it on this machine, with a control group
+/// that has the ID of a container in its name.
 #[test]
 fn all_processes_of_one_container_are_stopped_and_continue() {
     let Some(_alone) = root::or_skip() else {

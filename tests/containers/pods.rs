@@ -16,7 +16,7 @@ const ANSWERS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/containers/kub
 /// A lock for tests that connect to the addresses of the pods.
 pub(crate) static ADDRESSES: Mutex<()> = Mutex::new(());
 
-/// A cluster of recorded answers, and a directory for runs.
+/// A simulated cluster that gives recorded answers, and a directory for runs.
 pub(crate) struct Pods {
     pub(crate) shell: Shell,
 }
@@ -28,7 +28,7 @@ impl Pods {
         Self { shell }
     }
 
-    /// Notes something that changes the answers.
+    /// Writes a state file that changes the answers of the stand-in for `kubectl`.
     pub(crate) fn with(self, file: &str, text: &str) -> Self {
         self.shell.write(&format!("state/{file}"), text);
         self
@@ -47,7 +47,7 @@ impl Pods {
         command
     }
 
-    /// Runs schism. Fails if it made a call without an answer.
+    /// Runs schism. Panics if schism made a call for which the stand-in has no answer.
     #[track_caller]
     pub(crate) fn schism(&self, args: &[&str]) -> Ended {
         let done = ended(self.command(args).output().expect("it starts"));
@@ -56,7 +56,7 @@ impl Pods {
         done
     }
 
-    /// Runs etcd in the pods.
+    /// Runs `schism run etcd` against the pods.
     #[track_caller]
     fn run(&self, args: &[&str]) -> Ended {
         let pods = [
@@ -135,7 +135,7 @@ fn pods_that_are_not_there_are_told() {
         .code(2)
         .says("expected NAMESPACE/SELECTOR, such as default/app=etcd");
     let _alone = ADDRESSES.lock().unwrap_or_else(PoisonError::into_inner);
-    // Nothing listens there now.
+    // While this test holds the lock, nothing listens at the addresses of the pods.
     pods.run(&["--faults", "kill"])
         .code(4)
         .says("the pod etcd-0 cannot be reached from here, at 127.88.0.3:2379");
@@ -155,7 +155,8 @@ fn the_doctor_checks_the_pods_and_their_faults() {
         .says("kubectl may not delete pods");
 }
 
-/// The file `written/listed` is no recorded answer. This test compares it with one that has the same facts.
+/// Tests that the file `written/listed`, which was not recorded from a cluster, has the same facts as the recorded answer in
+/// `recorded/pods.out`.
 #[test]
 fn the_written_list_of_pods_has_the_recorded_facts() {
     let read = |name: &str| fs::read_to_string(format!("{ANSWERS}/{name}")).expect("it exists");

@@ -1,4 +1,4 @@
-//! Tests the settings for an engine on another host. `live/remote.sh` tests whole runs against such an engine.
+//! Tests the settings for a container engine on another host. `live/remote.sh` tests whole runs against such an engine.
 
 use std::net::TcpListener;
 
@@ -15,7 +15,8 @@ fn a_host_needs_containers_and_goes_when_flags_name_other_nodes() {
         .schism(&["run", "alone.yaml"])
         .code(2)
         .says("name the containers of this host");
-    // The number of nodes is checked after the host.
+    // `--lab` overrides the host in the file. The number of nodes is checked after the host, so this error shows that the host
+    // was dropped.
     shell
         .schism(&["run", "alone.yaml", "--lab", "0"])
         .code(2)

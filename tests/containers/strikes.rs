@@ -51,7 +51,7 @@ fn now() -> f64 {
 /// The health of a member over time. Each pair has the time of a request, and whether the member was healthy.
 type Seen = Vec<(f64, bool)>;
 
-/// A value that ends the watching when it is dropped, even if the watched action panics.
+/// A guard that stops the health checks when it is dropped, even if the action during the checks panics.
 struct Watching<'a>(&'a AtomicBool);
 
 impl Drop for Watching<'_> {

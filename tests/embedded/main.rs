@@ -365,8 +365,8 @@ fn what_faults_take_time_for_is_not_taken_for_silence_and_what_is_left_out_is_on
     )
     .expect("it can be written");
     // The first fault kills n1, and the second one changes the clock of n1. Schism cannot check the clock of a killed node, so
-    // healing the second fault takes until schism gives up. This is longer than the time without an ended call after which
-    // schism complains. But the wait for a fault must cause no complaint.
+    // healing the second fault takes until schism gives up. Normally, schism warns if no call has ended for so long. But it must
+    // not warn while it waits for a fault.
     let args = ["run", "schism.yaml", "--mode", "quorum", "--time", "11s"];
     let ran = shell.schism(&args);
     let orders = std::fs::read_to_string(shell.path().join("runs/latest/orders.jsonl"));

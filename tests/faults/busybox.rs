@@ -1,4 +1,5 @@
-//! Tests the scripts of daemons with the shell and the tools of BusyBox. `tests/hosts/run` tests all faults on such nodes.
+//! Tests the scripts that control daemons on nodes, with the shell and the tools of BusyBox. `tests/hosts/run` tests all faults
+//! on such nodes.
 
 use std::{fs, os::unix::fs::PermissionsExt as _, process::Command as Process};
 
@@ -6,7 +7,8 @@ use control::{Command, Daemon};
 
 use crate::support::{Ended, Shell, ended, have};
 
-/// Debian's BusyBox lacks these tools. The scripts stand in for them, and take only the options that BusyBox takes.
+/// The tools that Debian's BusyBox lacks, each with a script that stands in for it. The scripts take only the options that
+/// BusyBox takes.
 const STAND_INS: [(&str, &str); 2] = [
     (
         "flock",

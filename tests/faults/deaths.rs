@@ -63,8 +63,8 @@ fn kill(mut child: Child) {
     child.wait().expect("it ends");
 }
 
-/// Returns a state without the line for schism's own folder. The folder may remain on a node, but no file in it, so the lines
-/// for files stay.
+/// Returns a state without the line for schism's own folder. The folder may remain on a node, but it must be empty. So the lines
+/// for the files in it are kept.
 fn without_folder(state: &str) -> String {
     state
         .lines()

@@ -1,4 +1,4 @@
-//! Tests that `schism doctor` and `schism run` agree on what a lab needs.
+//! Tests that `schism doctor` and `schism run` agree on what a lab (a cluster that schism creates on this machine) needs.
 
 use std::process::Command;
 

@@ -103,7 +103,8 @@ fn a_first_node_in_rust_answers() {
         .says("PASS");
 }
 
-/// Copies may differ for a long time. The live check must not take a read of such a copy for a violation.
+/// Tests a counter whose replicas differ for a long time. The check during the run must not report a read of a lagging replica as
+/// a violation.
 #[test]
 #[ignore = "long"]
 fn a_counter_that_is_merged_late_raises_no_alarm() {

@@ -1,4 +1,4 @@
-//! Runs the program as its users do. Each test binary uses only a part of this module.
+//! Helpers for integration tests, which run schism as its users do. Each test binary uses only a part of this module.
 #![allow(dead_code, unreachable_pub, reason = "shared by several test binaries")]
 
 use std::{
@@ -86,8 +86,8 @@ impl Shell {
         ended(self.command(args).output().expect("the program starts"))
     }
 
-    /// Runs the program until it ends with a verdict. A run that ends `unknown` is made again, at most twice: a machine that is
-    /// busy with other tests can be too slow for the calls or the faults of one run. Every other end is final.
+    /// Runs the program until it ends with a verdict. A run that ends `unknown` is repeated, at most twice: a machine that is
+    /// busy with other tests can be too slow for the calls or the faults of one run. Any other result is returned at once.
     pub fn judged(&self, args: &[&str]) -> Ended {
         let mut last = self.schism(args);
         for _ in 0..2 {

@@ -65,8 +65,8 @@ impl Page {
         text(&self.html[begin..begin + end])
     }
 
-    /// Checks what every page must have: a verdict, a story, the degree of certainty, and the next command. No part may be
-    /// empty, no value may be missing, and the page must not promise anything about a database.
+    /// Checks what every page must have: a verdict, an account of what happened, the degree of certainty, and the next command.
+    /// No part may be empty, no value may be missing, and the page must not promise anything about a database.
     #[track_caller]
     pub fn is_whole(&self, verdict: &str) -> &Self {
         assert!(

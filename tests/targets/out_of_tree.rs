@@ -23,7 +23,8 @@ fn resolve(shell: &Shell) {
     fs::write(copy.join("Cargo.toml"), manifest.replace("../..", &here)).expect("writable");
     fs::copy(workspace.join("Cargo.lock"), copy.join("Cargo.lock")).expect("writable");
     let output = Command::new(env!("CARGO"))
-        // Unlike `cargo metadata`, this needs only the packages for this platform. No others were ever downloaded.
+        // Unlike `cargo metadata`, `cargo tree` needs only the packages for this platform. Those for other platforms were never
+        // downloaded.
         .args(["tree", "--offline"])
         .current_dir(&copy)
         .output();
