@@ -18,8 +18,8 @@ use crate::{
 
 macro_rules! faults {
     ($($(#[$doc:meta])* $name:ident = $word:literal),+ $(,)?) => {
-        /// The kinds of faults. New ones must be added at the end, because the choices of a seed depend on the positions of the
-        /// others.
+        /// The kinds of faults. New ones must be added at the end, because the random choices for a given seed depend on each
+        /// kind's position in this list.
         #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
         #[serde(rename_all = "kebab-case")]
         pub enum Kind {

@@ -49,7 +49,7 @@ pub enum Order {
         /// The other faults that were in force.
         among: Among,
     },
-    /// Watch for an event for a moment. If it does not happen, the order fails and can be repeated.
+    /// Wait briefly for an event. If it does not happen, the order fails and can be repeated.
     Watch {
         /// The number of the fault that will follow.
         fault: FaultId,

@@ -59,12 +59,12 @@ pub struct Action {
     pub probe: Probe,
 }
 
-/// A question, and the answers that show whether a fault is in force or gone.
+/// A check of a fault's effect, with the answers that are expected while the fault is in force and after it is gone.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Probe {
-    /// The subject of the question.
+    /// What the probe checks.
     pub role: Role,
-    /// The way of asking.
+    /// How the probe is run.
     pub ask: Ask,
     /// The answer while the fault is in force.
     pub during: Expect,
@@ -98,7 +98,7 @@ pub enum Role {
     Effect,
 }
 
-/// The way of asking a probe.
+/// The way in which a probe is run.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Ask {
@@ -136,8 +136,8 @@ pub enum Expect {
     Positive,
     /// The answer is a line that begins with a whole number in this range, including both ends: `51 ms`.
     Between(i64, i64),
-    /// Any answer. Such a probe proves nothing itself. It is only asked while another probe still waits for a number above zero,
-    /// because the packets of this probe may be what is counted.
+    /// Any answer. Such a probe proves nothing itself. It only runs while another probe still waits for a number above zero,
+    /// because that probe may be counting the packets that this one sends.
     Anything,
 }
 

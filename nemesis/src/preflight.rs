@@ -220,7 +220,7 @@ impl Case<'_> {
         }
     }
 
-    /// Refuses processes that cannot be controlled, and targets that do not exist.
+    /// Refuses the fault if the system's processes cannot be controlled, or if a target does not exist.
     pub fn processes(&mut self, at: &[Aim]) {
         match self.system.processes() {
             None => self.refuse(
@@ -244,7 +244,7 @@ impl Case<'_> {
         self.aims(at);
     }
 
-    /// Refuses processes that cannot be distinguished from others on their node.
+    /// Refuses the fault if a node has no pid file that identifies the system's process.
     pub fn pid_files(&mut self) {
         let nodes = self.cluster.nodes();
         let missing = |processes: &dyn control::Processes| {
@@ -261,7 +261,7 @@ impl Case<'_> {
         }
     }
 
-    /// Refuses a system that does not say where its data is.
+    /// Refuses the fault if the system does not say where its data is.
     pub fn data_files(&mut self) {
         if self.system.data_files().is_none() {
             self.refuse(
@@ -448,7 +448,7 @@ impl Case<'_> {
         }
     }
 
-    /// Checks that each node reaches its neighbour now. Otherwise, a failed probe would later prove nothing.
+    /// Checks that each node reaches its neighbour now. Otherwise, a probe that fails later would prove nothing.
     fn probes(&mut self, net: &dyn Net) {
         let nodes = self.cluster.nodes();
         let size = nodes.len();

@@ -3,18 +3,19 @@
 /// The reason why a node cannot run this program.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum Unfit {
-    /// The node has another kind of processor. The names are those of `uname -m`.
+    /// The node has a different CPU architecture. The names are those of `uname -m`.
     Architecture { ours: String, theirs: String },
-    /// The node lacks the libraries that this program is linked with. The text is what the node said.
+    /// The node lacks the libraries that this program is linked with. The text is the node's error message.
     Libraries(String),
     /// The program could not be copied or started. The text says why.
     Other(String),
 }
 
 impl Unfit {
-    /// Returns the reason why a copy of the program, which is certainly there, did not start. `said` is the node's complaint.
+    /// Returns the reason why a copy of the program did not start, although the file is known to exist. `said` is the node's
+    /// error message.
     pub(crate) fn of_start(said: &str) -> Self {
-        // The kernel reports a missing loader as a missing program. The other words are those of the loaders of glibc and musl.
+        // The kernel reports a missing loader as a missing program. The other strings come from the loaders of glibc and musl.
         const OF_LOADERS: [&str; 3] = ["No such file", "not found", "shared librar"];
         let first = said.lines().next().unwrap_or_default();
         match OF_LOADERS.iter().any(|words| first.contains(words)) {

@@ -149,7 +149,7 @@ fn find_or_copy(
     runs(remote, &path).map(|()| path)
 }
 
-/// Refuses a node that names another kind of processor than this machine has.
+/// Refuses a node that reports a different CPU architecture than this machine.
 fn same_architecture(remote: &dyn Remote) -> Result<(), Unfit> {
     let ask = Command::new(["uname", "-m"])
         .idempotent()

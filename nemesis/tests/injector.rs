@@ -430,7 +430,7 @@ fn the_lease_is_renewed_while_we_live() {
     assert!(verified(&b.injector.carry_out(&inject(0, "kill@n1"))));
     let beat = timer_dir(&run).join("beat");
     let first = std::fs::read_to_string(&beat).unwrap();
-    // Six seconds of uptime are three leases.
+    // Wait for six seconds of uptime, which is three lease periods.
     let later = first.trim().parse::<u64>().unwrap() + 6;
     eventually("beats go on", || {
         std::fs::read_to_string(&beat)

@@ -482,7 +482,7 @@ fn well_marked(kind: Kind, fault: u32, other: u32, actions: &[Action], setting: 
         }
         let nothing_to_undo = action.undo.argv == ["true"];
         let own_state = action.probe.role == Role::State;
-        // A clock exists only once and keeps its last setting, so its fault must have it alone.
+        // A clock exists only once and keeps its last setting, so a clock fault needs no mark: it has exclusive use of the clock.
         let own_clock = kind == Kind::WrongClock;
         assert!(
             !apply.is_empty() || nothing_to_undo || own_state || own_clock,

@@ -15,7 +15,7 @@ pub struct Span<O: Operation> {
     pub outcome: Outcome<O::Return>,
     /// The process that made the call.
     pub process: Process,
-    /// The node that was asked, if it is known.
+    /// The node that the call was sent to, if it is known.
     pub node: Option<NodeId>,
     /// The position of the invocation in the record.
     pub invoked: Index,
@@ -155,7 +155,7 @@ impl<O: Operation> History<O> {
         &self.nodes
     }
 
-    /// Returns the name of the node that a span asked; `?` if it is not known.
+    /// Returns the name of the node that a call was sent to; `?` if it is not known.
     pub fn node_name(&self, span: &Span<O>) -> &str {
         span.node.map_or("?", |id| self.nodes.name(id))
     }

@@ -192,7 +192,7 @@ struct Line<'a> {
 #[derive(Deserialize)]
 struct Text<'a>(#[serde(borrow)] Cow<'a, str>);
 
-/// Reads a journal to its end, on all processors.
+/// Reads a journal to its end, in parallel on all CPU cores.
 pub fn read<O: Codec>(input: impl BufRead) -> Result<Journal<O>, JournalError> {
     let mut reader = Reader::<O>::default();
     let (rest, lines) = blocks::read(&mut reader, input)?;
@@ -328,7 +328,8 @@ impl<O: Codec> Reader<O> {
     fn returned(&self, process: Process, value: Option<&RawValue>) -> Result<Moment<O>, String> {
         Ok(Moment::Complete(match self.pairing.open(process) {
             Some(call) => Outcome::Ok(O::decode_return(call, value)?),
-            // The process has no open call, so the value has no meaning. Any outcome will do, since the event is rejected later.
+            // The process has no open call, so the value cannot be decoded. Any outcome will do, since the event is rejected
+            // later.
             None => Outcome::Fail(Reason::new("orphan")),
         }))
     }

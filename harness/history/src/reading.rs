@@ -1,4 +1,5 @@
-//! Measurements of wrong clocks. Each has the offset of a clock and its uncertainty.
+//! Extracts measurements of the nodes' clocks from the recorded events of clock faults. Each measurement has the offset of a
+//! clock from the true time, and the uncertainty of this offset.
 
 use serde::{Deserialize, Serialize};
 
@@ -26,8 +27,8 @@ pub struct ClockReading {
 }
 
 impl ClockReading {
-    /// Reads the measurements of clocks from the text `detail` of a fault event. A probe of clocks writes one for each node into
-    /// this text, such as `n1: 51 ms, give or take 0.1 µs`. If a measurement does not state its uncertainty, half a millisecond
+    /// Reads the measurements of clocks from the field `detail` of a fault event. The clock probe writes one measurement for each
+    /// node there, such as `n1: 51 ms, give or take 0.1 µs`. If a measurement does not state its uncertainty, half a millisecond
     /// is assumed, since the offset was rounded to whole milliseconds.
     pub fn of(event: &FaultEvent) -> Vec<Self> {
         if event.kind != CLOCK {

@@ -45,9 +45,9 @@ pub enum TxnOp {
 
 /// The results of a transaction's reads, in the order of the reads.
 ///
-/// The results are a part of an array, which several transactions may share. In the array, each result begins with a number that
-/// says what the read found. It is the number of elements if the read found a list. Otherwise it is one of two negative numbers:
-/// one for nothing, and one for a value in a register. The elements or the value follow.
+/// The results are a part of an array, which several transactions may share. In the array, each result begins with a tag that
+/// says what the read found. For a list, the tag is its length. Otherwise the tag is negative: -1 for nothing, and -2 for a value
+/// in a register. The elements or the value follow.
 #[derive(Clone, Default)]
 pub struct TxnReturn {
     /// The shared array; `None` if the transaction read nothing.
@@ -56,9 +56,9 @@ pub struct TxnReturn {
     size: u32,
 }
 
-/// The number in the array for a read that found nothing: an absent register, or a list without elements.
+/// The tag of a read that found nothing: an absent register, or a list without elements.
 const NOTHING: i64 = -1;
-/// The number in the array for a read that found a value in a register.
+/// The tag of a read that found a value in a register.
 const VALUE: i64 = -2;
 
 /// The result of one read.

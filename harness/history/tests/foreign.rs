@@ -263,8 +263,8 @@ fn plume_says_of_each_access_where_it_is_and_awdit_draws_lines() {
 }
 
 proptest! {
-    /// Lines of the usual form are parsed by separate code, and some transactions are converted directly, without ops. All ways
-    /// must have the same result.
+    /// The reader has two fast paths: one parses lines of the usual form, and one builds transactions without creating ops first.
+    /// They must give the same result as the general path.
     #[test]
     fn every_way_through_plume_text_leads_to_the_same(
         accesses in proptest::collection::vec(

@@ -1,6 +1,6 @@
-//! The configuration of a lab, which is a cluster of namespaces on this machine: the number of nodes, the place of their data,
-//! and whether the lab ends with the program that created it. The configuration is validated here once, and all other code
-//! trusts it.
+//! The configuration of a lab, which is a cluster of namespaces on this machine: the number of nodes, where their data is stored,
+//! and whether the lab ends with the program that created it. The configuration is validated here once, and all other code trusts
+//! it.
 
 use std::{
     net::Ipv4Addr,

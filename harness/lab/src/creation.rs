@@ -25,12 +25,12 @@ use crate::{
     sshd, supervisor,
 };
 
-/// The longest time until the supervisor reports its start.
+/// The timeout for the supervisor to report that it has started.
 const BEGIN: Duration = Duration::from_secs(10);
-/// The longest time until all nodes are ready. The nodes boot at the same time, so this is the time limit of a single node, and
-/// ten seconds for the supervisor itself.
+/// The timeout for all nodes to become ready. The nodes boot in parallel, so this is the timeout of a single node plus ten
+/// seconds for the supervisor itself.
 const READY: Duration = BOOT.saturating_add(Duration::from_secs(10));
-/// The type of overlayfs in statfs(2).
+/// The magic number of overlayfs in statfs(2).
 const OVERLAYFS: i64 = 0x794c_7630;
 
 /// The values that make up the handle of a new lab ([`Lab`](crate::Lab)).

@@ -31,7 +31,7 @@ pub enum LabError {
     AlreadyUp {
         /// The name of the lab.
         name: String,
-        /// The process number of its supervisor.
+        /// The PID of its supervisor.
         pid: u32,
     },
     /// No lab with this name is up.

@@ -27,7 +27,8 @@ use crate::{
 
 /// How long to wait for a lab to end after its supervisor was killed. All processes of the lab end with the supervisor.
 pub(crate) const GONE: Duration = Duration::from_secs(10);
-/// The longest time for a request. The slowest request boots a node, perhaps after waiting for a crash of the same node.
+/// The timeout of a request to the supervisor. The slowest request boots a node, perhaps after waiting for a crash of the same
+/// node.
 const REQUEST: Duration = BOOT
     .saturating_add(CRASH)
     .saturating_add(Duration::from_secs(5));
@@ -51,7 +52,7 @@ pub struct NodeStatus {
     pub state: NodeState,
 }
 
-/// The data for logging in to a node from inside the control network.
+/// The SSH settings for logging in to a node from inside the control network.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct SshAccess {
     /// The node, with its address.
@@ -167,7 +168,7 @@ impl Lab {
         &self.charter.notes
     }
 
-    /// Returns the process number of the supervisor. The whole lab ends with this process.
+    /// Returns the PID of the supervisor. The whole lab ends with this process.
     pub fn supervisor_pid(&self) -> u32 {
         self.supervisor.pid
     }
@@ -182,7 +183,7 @@ impl Lab {
         CONTROL
     }
 
-    /// Returns the data for logging in to each node.
+    /// Returns the SSH settings of each node.
     pub fn ssh(&self) -> Result<Vec<SshAccess>, LabError> {
         let host_key = sshd::public_key(&self.dir.host_key())?;
         let access = |node| SshAccess {
@@ -272,8 +273,8 @@ impl Lab {
         }
         let path = format!("/proc/{}/ns/net", self.supervisor.pid);
         let namespace = File::open(&path).map_err(LabError::io("opening", path))?;
-        // Check this only now that the namespace is open. If the supervisor had ended before, the kernel could have given its
-        // process number to another process, and the namespace could be that of the other process.
+        // Check that the supervisor is alive only after opening its namespace. If it had ended earlier, its PID could have been
+        // reused, and the namespace could belong to another process.
         if !self.supervisor.is_alive() {
             return Err(LabError::NotUp {
                 name: self.config().name.clone(),

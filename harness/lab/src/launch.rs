@@ -1,4 +1,4 @@
-//! Starts a process as the first one in new namespaces.
+//! Starts a process in new Linux namespaces, as their first process (PID 1).
 //!
 //! A process cannot enter a new PID namespace itself: only its children start there. So every first process is started by
 //! another process, the launcher. Both processes run this program in the same hidden mode, which is a subcommand that users

@@ -34,7 +34,7 @@ use crate::{
 pub(crate) const BOOT: Duration = Duration::from_secs(20);
 /// The longest time until the processes of a killed node are gone.
 pub(crate) const CRASH: Duration = Duration::from_secs(10);
-/// The longest time for an sshd to send its greeting. After that, the state of the node is [`NodeState::Mute`].
+/// The timeout for an sshd to send its banner. After that, the state of the node is [`NodeState::Mute`].
 const GREETING: Duration = Duration::from_secs(1);
 
 /// A node that may or may not run.
@@ -124,7 +124,7 @@ impl Machine {
         }
     }
 
-    /// Returns whether the first process runs. If not, forgets its number.
+    /// Returns whether the first process runs. If not, clears its PID in `slot`.
     fn is_running(&self, slot: &mut Option<Pid>) -> bool {
         let Some(first) = *slot else {
             return false;
@@ -217,7 +217,7 @@ fn kill_and_reap(first: Pid) -> io::Result<()> {
     Ok(())
 }
 
-/// Returns whether a node's sshd sends its greeting before a deadline. The caller must be in the control network.
+/// Returns whether a node's sshd sends its banner before a deadline. The caller must be in the control network.
 fn greets(number: u8, deadline: Instant) -> bool {
     let address = SocketAddr::from((address(number), sshd::PORT));
     loop {
@@ -225,7 +225,7 @@ fn greets(number: u8, deadline: Instant) -> bool {
         if left.is_zero() {
             return false;
         }
-        // Use short attempts: TCP would repeat a lost first packet only after a second.
+        // Retry with a short timeout: TCP would retransmit a lost SYN only after a second.
         let patience = left.min(Duration::from_millis(50));
         if let Ok(mut stream) = TcpStream::connect_timeout(&address, patience) {
             let mut greeting = [0; 4];

@@ -1,6 +1,6 @@
 //! The network of a lab, which is a cluster of namespaces on this machine. It consists of one bridge in the namespace of the
-//! lab's supervisor, and one pair of linked interfaces for each node. Pure functions here write the commands, and a single `ip
-//! -batch` runs them. Every system with a network has `ip`.
+//! lab's supervisor, and one veth pair for each node. Pure functions here write the commands, and a single `ip -batch` runs them.
+//! Every system with a network has `ip`.
 
 use std::{
     io::Write,
@@ -15,8 +15,8 @@ use crate::{
 };
 
 /// Returns the commands that create the bridge, in the supervisor's namespace. The bridge forwards packets immediately: it has no
-/// spanning tree and no listening phase. Its hardware address is fixed. Otherwise it would be the lowest address of its ports,
-/// and change when nodes start and stop.
+/// spanning tree and no listening phase. Its MAC address is fixed. Otherwise it would be the lowest address of its ports, and
+/// change when nodes start and stop.
 pub(crate) fn bridge() -> String {
     format!(
         "link set lo up\n\
@@ -28,8 +28,8 @@ pub(crate) fn bridge() -> String {
 }
 
 /// Returns the commands that create a node's interface, inside the node's namespace. The other end of the link must be in the
-/// supervisor's namespace. `netns 1` means the namespace of process 1, and this is the supervisor, because the caller is still
-/// in the supervisor's PID namespace.
+/// supervisor's namespace. `netns 1` means the namespace of PID 1. PID 1 is the supervisor, because the caller is still in the
+/// supervisor's PID namespace.
 pub(crate) fn interface(number: u8) -> String {
     format!(
         "link set lo up\n\
@@ -45,9 +45,9 @@ pub(crate) fn interface(number: u8) -> String {
 
 /// Returns the commands that connect the other end of a node's link to the bridge, in the supervisor's namespace.
 ///
-/// These commands also tell the bridge the hardware address of the node, and those of [`interface`] tell the node the address of
-/// the bridge. Otherwise, each side would ask for the other's address by ARP. The request would be lost during the few
-/// milliseconds in which a port starts, and ARP repeats it only after a whole second.
+/// These commands also tell the bridge the MAC address of the node, and those of [`interface`] tell the node the address of the
+/// bridge. Otherwise, each side would ask for the other's address by ARP. The request would be lost during the few milliseconds
+/// in which a port starts, and ARP retries only after a whole second.
 pub(crate) fn plug(number: u8) -> String {
     let address = address(number);
     format!(
@@ -57,7 +57,7 @@ pub(crate) fn plug(number: u8) -> String {
     )
 }
 
-/// Returns the hardware address for an IP address. The address is in the locally administered range. It is the same at every
+/// Returns the MAC address for an IP address. The MAC address is in the locally administered range. It is the same at every
 /// start, because the neighbours of a restarted node still remember its old address.
 fn hardware(address: Ipv4Addr) -> String {
     let [a, b, c, d] = address.octets();

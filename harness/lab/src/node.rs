@@ -1,6 +1,6 @@
 //! The processes of one node of a lab, which is a cluster of namespaces on this machine. A launcher creates the namespaces and
-//! the network interface, and starts the first process in them. This first process creates the node's files, and gives up the
-//! rights that would reach the host. After that, it keeps an sshd running and reaps orphans, as every process 1 must.
+//! the network interface, and starts the first process in them. This first process creates the node's files, and drops the
+//! capabilities that could affect the host. After that, it keeps an sshd running and reaps orphans, as every process 1 must.
 
 use std::{
     ffi::OsString,
@@ -40,7 +40,7 @@ const SHORT_LIFE: Duration = Duration::from_millis(100);
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub(crate) enum Said {
-    /// The message of the launcher: the process number that the node's first process has in the supervisor's PID namespace.
+    /// The message of the launcher: the PID that the node's first process has in the supervisor's PID namespace.
     First(u32),
     /// The message of the first process: the files exist and an sshd was started.
     Ready,
@@ -147,7 +147,7 @@ impl Sshd {
             .stdin(Stdio::null())
             .stdout(Stdio::null())
             .process_group(0);
-        // Keep only the number of the child: the loop in `run` reaps all children by their numbers.
+        // Keep only the PID of the child: the loop in `run` reaps all children by PID.
         let child = command.spawn().map_err(LabError::io("starting", program))?;
         Ok(Self {
             pid: Pid::from_child(&child),

@@ -74,7 +74,7 @@ pub fn preflight() -> Vec<Missing> {
 }
 
 impl Missing {
-    /// Describes a missing program, which this package of Debian has.
+    /// Describes a missing program. `package` is the Debian package that provides it.
     pub fn program(program: &str, package: &str, why: &'static str) -> Self {
         Self {
             what: program.into(),

@@ -1,7 +1,7 @@
-//! The rights that root does not get in a node of a lab, because the node is only a set of namespaces, and these rights would
-//! reach the host. Namespaces do not separate the clock, modules, devices, the kernel's log and audit. So a program in a node
-//! that had these rights could, for example, set the clock of the host. Everything that tests of databases need stays: network
-//! rules, mounts, tracing, niceness.
+//! Drops the Linux capabilities with which root in a lab node could affect the host, and raises the limit on open files. A lab
+//! node is only a set of namespaces, and namespaces do not isolate the clock, modules, devices, the kernel's log or audit. With
+//! these capabilities, a program in a node could, for example, set the clock of the host. Root keeps everything that database
+//! tests need: network rules, mounts, tracing, niceness.
 
 use rustix::{
     io,
@@ -32,7 +32,7 @@ pub(crate) fn raise_limits() -> io::Result<()> {
             .map(|current| current.max(maximum.map_or(OPEN_FILES, |most| most.min(OPEN_FILES))));
         setrlimit(Resource::Nofile, Rlimit { current, maximum })
     };
-    // Only CAP_SYS_RESOURCE can raise the maximum, and many containers lack it.
+    // Only CAP_SYS_RESOURCE can raise the hard limit, and many containers lack it.
     raise(now.maximum.map(|most| most.max(OPEN_FILES))).or_else(|_| raise(now.maximum))
 }
 

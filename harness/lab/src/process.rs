@@ -1,4 +1,4 @@
-//! The identity of a process. Process numbers are reused, so a process must never be killed by its number alone.
+//! Identifies a process by its PID and its start time. PIDs are reused, so a process must never be killed by its PID alone.
 
 use std::{
     fs, io,
@@ -14,7 +14,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::protocol::wait_readable;
 
-/// A process, identified by its number and its start time, in the kernel's ticks since boot.
+/// A process, identified by its PID and its start time, in the kernel's ticks since boot.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Identity {
     pub(crate) pid: u32,
@@ -22,8 +22,8 @@ pub(crate) struct Identity {
 }
 
 impl Identity {
-    /// Returns the identity of this process, with the number that it has in the mounted `/proc`. For the first process of a new
-    /// PID namespace, this is its number on the host, until the process mounts its own `/proc`.
+    /// Returns the identity of this process, with the PID that it has in the mounted `/proc`. For the first process of a new PID
+    /// namespace, this is its PID on the host, until the process mounts its own `/proc`.
     pub(crate) fn of_this_process() -> io::Result<Self> {
         let pid = fs::read_link("/proc/self")?;
         let pid = pid
@@ -54,26 +54,26 @@ impl Identity {
         }
     }
 
-    /// Returns a descriptor that always refers to this process. It becomes readable when the process ends.
+    /// Returns a pidfd, a descriptor that always refers to this process. It becomes readable when the process ends.
     fn open(&self) -> io::Result<Option<OwnedFd>> {
         let fd = match pidfd_open(pid(self.pid)?, PidfdFlags::empty()) {
             Ok(fd) => fd,
             Err(Errno::SRCH) => return Ok(None),
             Err(errno) => return Err(errno.into()),
         };
-        // The kernel may have given the number to another process before the descriptor was opened. From now on, the descriptor
+        // The kernel may have given the PID to another process before the descriptor was opened. From now on, the descriptor
         // always refers to the same process. So check now whether this is the right one.
         Ok(self.is_alive().then_some(fd))
     }
 }
 
-/// Converts a process number to the type of the system calls.
+/// Converts a PID to the type that system calls take.
 pub(crate) fn pid(number: u32) -> io::Result<Pid> {
     let raw = i32::try_from(number).ok().and_then(Pid::from_raw);
     raw.ok_or_else(|| Errno::INVAL.into())
 }
 
-/// Returns the state and the start time of a process; `None` if no process has this number.
+/// Returns the state and the start time of a process; `None` if no process has this PID.
 fn stat(pid: u32) -> io::Result<Option<(char, u64)>> {
     match fs::read_to_string(format!("/proc/{pid}/stat")) {
         Ok(text) => parse_stat(&text)

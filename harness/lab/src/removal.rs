@@ -82,8 +82,8 @@ impl RunDir {
         }
     }
 
-    /// Removes all remains of a dead lab, and nothing else: a directory without a charter (the file with the lab's
-    /// configuration) must be empty, and nothing may be mounted below the directory. The charter is removed last, so that an
+    /// Removes all remains of a dead lab, and nothing else. Fails if something is mounted below the directory, or if the
+    /// directory has files but no charter (the file with the lab's configuration). The charter is removed last, so that an
     /// interrupted removal can be repeated. The caller must hold the lock.
     pub(crate) fn remove(&self) -> Result<(), LabError> {
         let dir = self.path();

@@ -1,6 +1,6 @@
-//! Creates the files of a node of a lab, which is a cluster of namespaces on this machine. The node's root is an overlay over
-//! the root of the host. So all installed programs are there, and only the node sees its own changes. The node also gets its own
-//! `/proc`, `/sys` and `/dev`, empty directories in place of those with people's files, and the few files that tell the node its
+//! Creates the files of a node of a lab, which is a cluster of namespaces on this machine. The node's root is an overlay over the
+//! root of the host. So all installed programs are there, and only the node sees its own changes. The node also gets its own
+//! `/proc`, `/sys` and `/dev`, empty directories in place of those with users' files, and the few files that tell the node its
 //! identity.
 
 use std::{
@@ -24,7 +24,7 @@ use crate::{
     sshd::{self, Kit},
 };
 
-/// The directories that start empty, whatever the host has there: temporary files, and files of people.
+/// The directories that start empty, whatever the host has there: temporary files, and users' files.
 const PRIVATE: [(&str, u32); 8] = [
     ("tmp", 0o1777),
     ("var/tmp", 0o1777),
@@ -71,12 +71,12 @@ pub(crate) fn assemble(
     }
 
     std::env::set_current_dir(&root).map_err(LabError::io("entering", &root))?;
-    // Now the old root is mounted on top of the new one (pivot_root(2), "pivot_root(".", ".")"), so unmount it.
+    // `pivot_root(".", ".")` leaves the old root mounted on top of the new one (see pivot_root(2)), so unmount it afterwards.
     pivot_root(".", ".").map_err(LabError::io("turning to", &root))?;
     unmount(".", UnmountFlags::DETACH).map_err(LabError::io("leaving the root behind", &root))?;
     std::env::set_current_dir("/").map_err(LabError::io("entering", "/"))?;
 
-    // It is only safe now to write files: before, a symbolic link could have led to a file of the host.
+    // Write files only after changing the root: before that, a symbolic link could have led to a file of the host.
     if first_boot {
         identity(config, name)?;
     }

@@ -37,7 +37,7 @@ use crate::{
 pub(crate) const MODE: &str = "lab-supervisor";
 /// The longest time for a client of the socket to send its request.
 const REQUEST: Duration = Duration::from_secs(5);
-/// The longest time until a node that restarts itself is noticed.
+/// The interval at which the supervisor checks whether a node has restarted itself.
 const ATTENTION: Duration = Duration::from_millis(100);
 
 /// Runs the hidden mode `node lab-supervisor`; `args` are the arguments after these words. Only the program itself starts this
@@ -76,7 +76,7 @@ fn start(dir: &Path) -> Result<(), LabError> {
 
 fn supervise(dir: RunDir) -> Result<(), LabError> {
     let charter = dir.charter()?;
-    // This must happen before mounting our own `/proc`: only the host's `/proc` has our number on the host.
+    // This must happen before mounting our own `/proc`: only the host's `/proc` shows the PID that we have on the host.
     let identity = Identity::of_this_process().map_err(LabError::io("reading", "/proc/self"))?;
     dir.sign(&identity)?;
     report(&Report::Started);

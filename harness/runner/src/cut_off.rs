@@ -1,6 +1,6 @@
-//! Records which nodes are cut off: most other nodes cannot reach them. A client that calls such a node may wait for an answer
-//! that never comes, and makes no other call in the meantime. Calls to these nodes therefore have a shorter deadline, so that
-//! the nodes still receive many calls.
+//! Records which nodes are cut off, which means that most other nodes cannot reach them. A client that calls such a node may wait
+//! for an answer that never comes, and makes no other call in the meantime. Calls to these nodes therefore have a shorter
+//! deadline, so that the nodes still receive many calls.
 
 use std::{sync::Arc, time::Duration};
 

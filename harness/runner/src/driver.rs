@@ -30,8 +30,8 @@ use crate::{
     worker::{Backoff, CLIENT_STUCK, Done, Job, LONGEST_BACKOFF, Worker},
 };
 
-/// The interval at which the driver checks what no event announces: whether the phase has lasted too long, whether calls no
-/// longer end, and whether a sink has failed.
+/// The interval at which the driver polls for conditions that do not wake it: whether the phase has lasted too long, whether
+/// calls no longer end, and whether a sink has failed.
 const BEAT: Duration = Duration::from_millis(200);
 /// If the sinks are too slow, the driver waits. After this time, it checks again whether they have caught up.
 const HOLD: Duration = Duration::from_millis(1);

@@ -11,10 +11,10 @@
 //! # Connections
 //!
 //! Each process has a client of its own. The worker opens the client before it records the start of the first call, because
-//! connecting is not part of the call. If the client cannot be opened, the call ends as `fail` after this one attempt. The
-//! worker then pauses before the next attempt, longer after each failure, but at most for a second. So, while a node is down,
-//! the worker does not try to reach it without a pause. A client that answers `fail(no-connection)` is treated like one that
-//! could not be opened, because many clients connect only when they get their first call.
+//! connecting is not part of the call. If the client cannot be opened, the call ends as `fail` after this one attempt. The worker
+//! then backs off: it pauses longer after each failure, up to a second. So it does not retry in a tight loop while a node is
+//! down. A client that answers `fail(no-connection)` is treated like one that could not be opened, because many clients connect
+//! only when they get their first call.
 
 use std::{
     any::Any,
@@ -223,7 +223,7 @@ impl<O: Operation, T: Target<O>> Worker<O, T> {
 async fn caught<F: Future>(future: F) -> Result<F::Output, String> {
     let mut future = pin!(future);
     poll_fn(|cx| {
-        // Broken state is safe here: a future that panicked is dropped and never polled again.
+        // `AssertUnwindSafe` holds: a future that panicked is dropped and never polled again, so its state does not matter.
         match catch_unwind(AssertUnwindSafe(|| future.as_mut().poll(cx))) {
             Ok(poll) => poll.map(Ok),
             Err(panic) => std::task::Poll::Ready(Err(words(&*panic))),

@@ -1,4 +1,4 @@
-//! Reads the lines that another process adds to a file. Each call reads at most [`PIECE`] bytes.
+//! Reads the lines that another process appends to a file, like `tail -f`. Each call reads at most [`PIECE`] bytes.
 
 use std::{
     fs::File,

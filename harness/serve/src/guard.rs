@@ -12,10 +12,10 @@
 //! - The page could show a page of this server in a frame, and trick the user into clicking there. So no page of this
 //!   server can be shown in a frame.
 //!
-//! A browser sends the token once, as `?token=` in the address. The server stores it in a cookie that no script can
-//! read, and redirects to the address without the token. So the token does not stay in the address bar and the history.
-//! The cookie is `SameSite=Lax`, so that links from other sites, for example in a chat, work. Browsers send a cookie to
-//! all ports of a machine. The cookie's name therefore contains the port, so that two servers on one machine do not
+//! A browser sends the token once, as `?token=` in the URL. The server stores it in a cookie that no script can read,
+//! and redirects to the URL without the token. So the token does not stay in the address bar and the history. The
+//! cookie is `SameSite=Lax`, so that links from other sites, for example in a chat, work. Browsers send a cookie to all
+//! ports of a machine. The cookie's name therefore contains the port, so that two servers on one machine do not
 //! overwrite each other's cookies.
 
 use std::{net::IpAddr, sync::Arc};
@@ -50,8 +50,8 @@ const ALWAYS: [(&str, &str); 7] = [
 enum Decision {
     Answer,
     Refuse(StatusCode, &'static str),
-    /// The address contained the right token. The server stores the token in a cookie, and redirects to the same
-    /// address without it, which this variant contains.
+    /// The URL contained the right token. The server stores the token in a cookie and redirects. The string is the
+    /// target of the redirect: the same URL without the token.
     Welcome(String),
 }
 
@@ -182,7 +182,7 @@ fn is_link_to_page(uri: &Uri, headers: &HeaderMap) -> bool {
         && !costs
 }
 
-/// Splits an address into the token and the rest. The rest always leads to this server, whatever the path looks like.
+/// Splits a URL into the token and the rest. The rest always leads to this server, whatever the path looks like.
 fn take_token(uri: &Uri) -> Option<(&str, String)> {
     let query = uri.query()?;
     let given = query.split('&').find_map(|p| p.strip_prefix("token="))?;
@@ -190,7 +190,7 @@ fn take_token(uri: &Uri) -> Option<(&str, String)> {
         .split('&')
         .filter(|p| !p.starts_with("token="))
         .collect();
-    // An address that begins with two slashes, or with a slash and a backslash, would lead to another host.
+    // A URL that begins with two slashes, or with a slash and a backslash, would lead to another host.
     let path = uri.path().trim_start_matches(['/', '\\']);
     let mut to = format!("/{path}");
     if !others.is_empty() {

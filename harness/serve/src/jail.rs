@@ -4,12 +4,12 @@
 //!
 //! - The path of a request is decoded once, and must then consist of plain names ([`parse`]). A plain name is not
 //!   empty, hidden or `..`, and contains no separator, NUL or other control character.
-//! - The path must name something in a run, or one of a few files next to the runs ([`Jail::file`]). So whoever serves
-//!   a home folder by mistake shows only runs.
-//! - The kernel opens what follows the run's id in the path, and stays inside the folder of the run (`openat2` with
-//!   `RESOLVE_BENEATH`). It does not follow a link that leads out of the run, even if somebody changes the folder at
-//!   the same time. If the kernel has no `openat2`, or a sandbox forbids it, the folders of the path are opened one by
-//!   one, and no link is followed at all.
+//! - The path must name something in a run, or one of a few files next to the runs ([`Jail::file`]). So even if a user
+//!   serves a home folder by mistake, only the runs in it are exposed.
+//! - The kernel resolves the rest of the path, after the run's id, without leaving the folder of the run (`openat2`
+//!   with `RESOLVE_BENEATH`). It does not follow a link that leads out of the run, even if somebody changes the folder
+//!   at the same time. If the kernel has no `openat2`, or a sandbox forbids it, the folders of the path are opened one
+//!   by one, and no link is followed at all.
 
 use std::{
     fs::File,

@@ -1,4 +1,4 @@
-//! Runs the server: listens on its address, answers requests, and stops when it is told to.
+//! Runs the server: listens on its address, answers requests, and shuts down when interrupted.
 
 use std::{future::IntoFuture, net::SocketAddr, pin::pin, time::Duration};
 
@@ -10,7 +10,7 @@ use crate::{
     wire::{self, Wire},
 };
 
-/// How long open requests may continue after the server is told to stop.
+/// How long open requests may continue after the shutdown has begun.
 const LAST_WORDS: Duration = Duration::from_secs(3);
 
 /// A server that listens. It answers requests once [`serve`](Self::serve) is called.

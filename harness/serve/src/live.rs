@@ -1,8 +1,8 @@
 //! Shows a run in progress, as server-sent events (WHATWG HTML, "Server-sent events").
 //!
 //! Each client has a task of its own. Twice a second, the task reads the lines that were added to the run's files. It
-//! sends them in pieces, and sends a piece only after the client has taken the previous one. So a slow client delays
-//! only itself. A client that takes nothing for [`PATIENCE`] is disconnected. The run is not affected by the clients
+//! sends them in pieces, and sends a piece only after the client has read the previous one. So a slow client delays
+//! only itself. A client that reads nothing for [`PATIENCE`] is disconnected. The run is not affected by the clients
 //! that watch it.
 //!
 //! ```text
@@ -44,9 +44,9 @@ use crate::{
 
 /// How often the files are read.
 const LOOK: Duration = Duration::from_millis(500);
-/// How often something is sent on an idle connection, so that the connection stays open.
+/// How often a keep-alive is sent on an idle connection, so that the connection stays open.
 const BEAT: Duration = Duration::from_secs(10);
-/// How long a client may take nothing before it is disconnected.
+/// How long a client may read nothing before it is disconnected.
 const PATIENCE: Duration = Duration::from_secs(30);
 /// How many earlier bytes of the log a new client gets.
 const LATELY: u64 = 16 * 1024;
@@ -170,7 +170,8 @@ impl Place {
 struct Watch {
     server: Arc<Server>,
     run: RunEntry,
-    /// All events update the picture. Those before `events_from` were already sent, or are too old to send.
+    /// The reader of `events.jsonl`. Every event updates the picture, but events before the offset `events_from` are
+    /// not sent: the client already has them, or they are too old.
     events: Tail,
     events_from: u64,
     log: Tail,

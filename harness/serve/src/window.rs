@@ -254,7 +254,7 @@ impl Lines {
             };
             match time {
                 Some(time) if time < from => before = start.max(before + 1),
-                // An unreadable line has no time, so the search continues before it.
+                // An unreadable line has no time, so the search continues in the first half.
                 _ => beyond = middle,
             }
         }

@@ -1,7 +1,7 @@
-//! Limits the number of connections, and closes those that take no data.
+//! The TCP listener of the web server. It limits the number of connections, and closes idle ones.
 //!
 //! A connection is closed if nothing could be sent on it for a minute. The client may be asleep, or it sends its
-//! request very slowly, or not at all. A stream of a run in progress sends a sign of life every few seconds, so it is
+//! request very slowly, or not at all. A stream of a run in progress sends a keep-alive every few seconds, so it is
 //! closed only if the client stops reading.
 
 use std::{
@@ -22,7 +22,7 @@ use tokio::{
 
 use crate::{Address, Error};
 
-/// The greatest number of connections. Further ones wait in the kernel.
+/// The greatest number of connections. Further ones wait in the kernel's listen backlog.
 const CONNECTIONS: usize = 256;
 /// How long a connection may stay open while nothing is sent to the client.
 const PATIENCE: Duration = Duration::from_secs(60);
@@ -82,7 +82,8 @@ impl axum::serve::Listener for Wire {
             let place = place.expect("it is never closed");
             match self.listener.accept().await {
                 Ok((stream, peer)) => return (Line::new(stream, place, PATIENCE), peer),
-                // The process may have no free file descriptors; this passes when other connections end.
+                // The process may have no free file descriptors. Retry, because descriptors become free when other
+                // connections end.
                 Err(_) => sleep(Duration::from_millis(200)).await,
             }
         }

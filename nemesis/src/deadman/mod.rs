@@ -1,6 +1,6 @@
 //! The dead-man's timer: a shell loop on each node that undoes all faults there if schism dies.
 //!
-//! Before a fault is applied, the loop gets its undo, which is the command that removes the fault. From then on, a thread of
+//! Before a fault is applied, the loop receives the command that removes the fault, called its undo. From then on, a thread of
 //! schism renews the node's lease, four times in each lease period, whatever else happens. The renewals stop if schism was
 //! killed, its machine lost power, or the network failed. Then the lease expires, and the loop runs the undos, newest first, and
 //! removes itself. The loop consists of a few dozen lines of POSIX shell, so it works on every node. It belongs to no login
@@ -231,7 +231,7 @@ impl Timers {
                 .collect();
             drop(state);
             for root in roots {
-                // A lost renewal does no harm, because the lease is four times as long as the pause.
+                // A lost renewal does no harm, because the lease is four times as long as the interval between renewals.
                 let _ = self.cluster.remote(node).exec(
                     &beat(&self.name(node), root).deadline(pause.max(Duration::from_secs(1))),
                 );

@@ -12,7 +12,7 @@ use crate::{
     plan::{Leaders, Skip, View},
 };
 
-/// Writes the methods `aim` and `places` of a fault that keeps its possible targets in the field `at`.
+/// Generates the methods `aim` and `places` of a fault that keeps its possible targets in the field `at`.
 macro_rules! aims {
     () => {
         fn aim(&mut self, at: &str) -> bool {
@@ -26,12 +26,12 @@ macro_rules! aims {
 }
 pub(super) use aims;
 
-/// Returns the possible places as text for people.
+/// Returns the possible targets as text for people.
 pub(super) fn places<P: Place>(at: &[P]) -> String {
     at.iter().map(Place::write).collect::<Vec<_>>().join(" or ")
 }
 
-/// Chooses one of the possible places, or one of the defaults if there are none. Every plan makes this random choice first. So a
+/// Chooses one of the possible targets, or one of the defaults if there are none. Every plan makes this random choice first. So a
 /// caller can make the same choice before the fault is planned, to find out whether the plan will need the leader.
 pub(super) fn draw<P: Place>(at: &[P], defaults: &[P], rng: &mut Pcg64) -> P {
     let at = if at.is_empty() { defaults } else { at };

@@ -52,7 +52,7 @@ pub struct Corrupt {
         skip_serializing_if = "Vec::is_empty"
     )]
     pub how: Vec<Damage>,
-    /// The ending of file names. Only files whose names have this ending are damaged. By default, all files can be damaged.
+    /// A suffix of file names. Only files with this suffix are damaged. By default, all files can be damaged.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub ending: String,
     /// The size of a chunk in bytes, a multiple of 4096. The default is 16384.
@@ -160,8 +160,7 @@ impl Corrupt {
             .iter()
             .position(|n| n == node)
             .unwrap_or_default();
-        // The end of a file belongs to no node's share of the chunks. Instead, `plan` makes sure that not all nodes lose the
-        // end.
+        // Truncation ignores the nodes' shares of the chunks. Instead, `plan` makes sure that it does not affect all nodes.
         let (index, of) = match how {
             Damage::Truncate => (0, 1),
             _ => (index, view.nodes.len()),

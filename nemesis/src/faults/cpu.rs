@@ -1,5 +1,5 @@
-//! Makes nodes short of processor time, with one busy thread for each processor. To other nodes, the delays look like a slow
-//! network; to the node itself, like jumps of time.
+//! Starves nodes of CPU time, with one busy thread for each CPU. To other nodes, the delays look like a slow network; to the node
+//! itself, like jumps of time.
 
 use serde::{Deserialize, Serialize};
 use serde_json::json;

@@ -33,7 +33,7 @@ pub(super) fn needs(view: &View<'_>, nodes: &[&Node]) -> Vec<String> {
 ///
 /// In three cases, such an attempt does not prove a cut:
 /// - Across a one-way cut, it fails in both directions, since either the packets or the answers are lost.
-/// - If senders are told about the cut, the refusal counts as an answer.
+/// - If the cut rejects packets instead of dropping them, the refusal counts as an answer.
 /// - For protocols other than TCP, the receiver need not answer.
 ///
 /// The attempt then only sends packets, and the proof is the number of packets that the receiver has dropped.
@@ -150,8 +150,8 @@ pub(super) fn probes(
         }
     }
     if !view.own_links {
-        // If senders are told about the cut, a refused connection proves nothing: it may be refused by the packet filter, or by a
-        // node that can still be reached. The proof is then the number of packets that the node has dropped.
+        // If the cut rejects packets, a refused connection proves nothing: it may be refused by the packet filter, or by a node
+        // that can still be reached. The proof is then the number of packets that the node has dropped.
         let during = if manner.reject {
             Expect::Anything
         } else {

@@ -57,9 +57,9 @@ pub struct Disk {
     /// The delay of a slow disk. The default is 100 ms.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub delay: Option<Time>,
-    /// Whether the next sync writes the changes whose sync has failed. By default, later syncs succeed without writing these
-    /// changes. But if `how` is not set, the changes are always written, because an etcd that has lost acknowledged data does
-    /// not start again.
+    /// Whether changes are kept after their fsync has failed, so that the next fsync writes them. By default, later fsyncs
+    /// succeed without writing these changes. But if `how` is not set, the changes are always written, because an etcd that has
+    /// lost acknowledged data does not start again.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub keep_unsynced: bool,
 }

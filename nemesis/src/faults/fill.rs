@@ -19,7 +19,8 @@ use crate::{
 
 const CHECK: &str = concat!(include_str!("fill/room.sh"), include_str!("fill/check.sh"));
 const APPLY: &str = concat!(include_str!("fill/room.sh"), include_str!("fill/apply.sh"));
-/// Removes the file that fills the disk. Arguments: `MARK DATA…`, a part of the file's name and the data directories.
+/// Removes the file that fills the disk. Arguments: `MARK DATA…`. `MARK` is part of the file's name, and `DATA…` are the data
+/// directories.
 const UNDO: &str = r#"
 mark=$1
 shift

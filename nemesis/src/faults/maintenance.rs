@@ -1,4 +1,4 @@
-//! Regular maintenance by operators, while the system is healthy: the history is compacted, or the database is rewritten.
+//! Runs routine maintenance on a healthy system, as an operator would: compacts the system's history, or rewrites its database.
 //! Meanwhile, the node may be slow or not answer, and clients may ask for history that was just removed.
 
 use control::Command;
@@ -50,7 +50,7 @@ pub struct Maintenance {
         skip_serializing_if = "Vec::is_empty"
     )]
     pub at: Vec<Aim>,
-    /// The possible maintenance tasks; each injection chooses one. Empty means any that the target knows.
+    /// The possible maintenance tasks; each injection chooses one. Empty means any that the system supports.
     #[serde(
         default,
         deserialize_with = "one_or_many",

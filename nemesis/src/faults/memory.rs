@@ -1,5 +1,5 @@
-//! Makes nodes short of memory. A process takes and uses so much memory that the kernel must shrink its caches and swap out idle
-//! processes. The process never takes more memory than is free. If memory runs out, the kernel kills this process first.
+//! Puts nodes under memory pressure. A process allocates and uses so much memory that the kernel must shrink its caches and swap
+//! out idle processes. The process never takes more memory than is free. If memory runs out, the kernel kills this process first.
 
 use serde::{Deserialize, Serialize};
 use serde_json::json;

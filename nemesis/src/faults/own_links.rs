@@ -1,6 +1,6 @@
 //! Delays or loses messages inside a system that controls the links between its nodes itself, for example because its network is
-//! simulated. The receiver of each link is told which messages to delay or lose, and the system itself measures the round trips.
-//! Such a system only supports delay, jitter and loss.
+//! simulated. A command sets the delay or loss at the receiver of each link, and the system itself measures the round trips. Such
+//! a system only supports delay, jitter and loss.
 
 use control::{Measure, Node, Slow};
 

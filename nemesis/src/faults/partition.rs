@@ -1,9 +1,9 @@
-//! Cuts links between nodes, so that packets do not arrive. Senders are not told: connections stay open and time out. With `how:
-//! reject`, connections are reset instead. With `ports`, only packets from or to these ports are affected. With `flap`, the
+//! Cuts links between nodes, so that packets do not arrive. Senders get no error: connections stay open and time out. With
+//! `how: reject`, connections are reset instead. With `ports`, only packets from or to these ports are affected. With `flap`, the
 //! links fail and return repeatedly.
 //!
-//! Every node drops the packets from the nodes that it must not hear. So a two-way cut consists of two one-way cuts, each at its
-//! receiver. With `clients`, the isolated nodes also drop the packets of schism's clients. Rings and bridges isolate no node.
+//! Every node drops the packets from the nodes that it is cut off from. So a two-way cut consists of two one-way cuts, each at
+//! its receiver. With `clients`, the isolated nodes also drop the packets of schism's clients. Rings and bridges isolate no node.
 //! With these shapes, clients still reach every node, and the plan has a note that says so.
 
 use std::time::Duration;
@@ -53,7 +53,7 @@ pub struct Partition {
     pub flap: Option<Time>,
 }
 
-/// The fate of packets at a cut.
+/// The way in which a cut stops packets.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum How {

@@ -53,7 +53,7 @@ rm -f "$dir/$1"
 rmdir "$dir" 2>/dev/null
 exit 0
 "#;
-/// The file with a number that changes at every boot of a kernel.
+/// The file with an ID that changes at every boot of a kernel.
 const BOOT_ID: &str = "/proc/sys/kernel/random/boot_id";
 /// The longest time until a node has booted.
 const BOOT: Duration = Duration::from_secs(120);

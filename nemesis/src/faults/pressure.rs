@@ -21,7 +21,7 @@ const DIRECTORY: &str = "/run/schism/pressure";
 /// The time after which the fault ends in any case, in seconds.
 const SECONDS: u64 = 900;
 
-/// Checks the common requirements.
+/// Checks what all these faults need: existing targets, root, and this program on the nodes.
 pub(super) fn check(case: &mut Case<'_>, at: &[Aim]) {
     case.aims(at);
     case.root();

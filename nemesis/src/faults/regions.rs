@@ -2,8 +2,8 @@
 //!
 //! `cloud` has typical times between the data centres of a large provider, rounded to five milliseconds. Real times vary by a
 //! tenth from month to month. `fibre` is computed from the length of cables, in which signals have two thirds of the speed of
-//! light. A cable is half as long again as the great circle, because cables follow coasts and rights of way (Bozkurt et al.,
-//! *Why Is the Internet So Slow?!*, PAM 2017).
+//! light. A cable is taken to be 1.5 times as long as the great circle, because cables follow coasts and rights of way (Bozkurt
+//! et al., *Why Is the Internet So Slow?!*, PAM 2017).
 
 use std::time::Duration;
 

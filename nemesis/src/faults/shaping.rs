@@ -156,7 +156,7 @@ impl RoundTrip {
             if share <= 0.0 {
                 continue;
             }
-            // Send enough packets for about thirty of them to be affected, within a second at most.
+            // Send enough packets that about thirty are affected, and send them all within one second.
             let count = (30.0 / share).clamp(60.0, 1000.0) as u16;
             let percent = share * 100.0;
             // Expect fewer reordered packets: a packet can only overtake if there is another one before it.

@@ -1,5 +1,5 @@
-//! Turns an order to inject a fault into a plan, which has the commands for each node. For this, it finds the leader if the
-//! fault needs it, and leaves out nodes whose process is already affected by another fault.
+//! Turns an order to inject a fault into a plan, which has the commands for each node. Planning finds the leader if the fault
+//! needs it, and leaves out nodes whose process is already affected by another fault.
 
 use std::{
     sync::Arc,
@@ -15,8 +15,8 @@ use crate::{
 };
 
 impl Injector {
-    /// Plans a fault, and adds it to the list of faults in force. Nothing can happen between the two, so the plan of the next
-    /// fault always takes this fault into account. Returns the plan, and the other faults that the plan takes into account.
+    /// Plans a fault, and adds it to the list of faults in force. Both steps happen under one lock, so the plan of the next fault
+    /// always takes this fault into account. Returns the plan, and the other faults that the plan takes into account.
     ///
     /// If `before` has the other faults of an earlier run, the fault is planned as if these were in force.
     pub(super) fn decide(

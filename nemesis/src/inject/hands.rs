@@ -11,7 +11,7 @@ use crate::plan::{Action, Ask, Probe};
 
 /// The pause before an undo is tried again.
 const AGAIN: Duration = Duration::from_millis(250);
-/// The time that an undo gets at least, even if it starts just before the time for healing is up.
+/// The minimum timeout of an undo, even if it starts just before the deadline for healing.
 const LEAST: Duration = Duration::from_millis(500);
 
 /// The result of a probe.
@@ -38,7 +38,7 @@ pub(super) fn apply(cluster: &Cluster, actions: &[Action]) -> Vec<String> {
     .collect()
 }
 
-/// Undoes one action, and repeats this until it succeeds or the time is up. Always tries at least once.
+/// Undoes one action, and retries until it succeeds or the deadline passes. Always tries at least once.
 pub(super) fn undo(cluster: &Cluster, action: &Action, until: Instant) -> Result<(), String> {
     let remote = cluster.remote(&action.node);
     loop {
@@ -79,7 +79,7 @@ fn bounded(command: &Command, within: Duration) -> Command {
     command.clone().deadline(deadline)
 }
 
-/// Handles all items at the same time. The results are in the order of the items.
+/// Calls `work` for all items in parallel, each on its own thread. The results are in the order of the items.
 pub(super) fn at_once<I: Sync, T: Send>(items: &[I], work: impl Fn(&I) -> T + Sync) -> Vec<T> {
     std::thread::scope(|scope| {
         let work = &work;

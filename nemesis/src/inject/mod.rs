@@ -328,7 +328,7 @@ impl Injector {
         match self.registry.take(fault, until) {
             Ok(None) => Outcome::Ok(Carried::Healed { verified: true }),
             Ok(Some(plan)) => {
-                // At the end of a run, healing is more urgent than finding out whether the fault lasted.
+                // At the end of a run, healing is more urgent than checking whether the fault is still in force.
                 let said = if self.registry.closed() {
                     Vec::new()
                 } else {

@@ -30,7 +30,7 @@ pub(super) struct Seen {
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 enum Judged {
-    /// The probe was not asked yet.
+    /// The probe has not run yet.
     Open,
     Met,
     Unmet(String),
@@ -107,8 +107,8 @@ pub(super) fn verify(
     }
 }
 
-/// Checks once more whether the fault is still in force, before it is undone. Returns a description of each node where it is
-/// not. Asks only once, so that the undo is not delayed.
+/// Checks once more whether the fault is still in force, before it is undone. Returns a description of each node where it is not.
+/// Probes only once, so that the undo is not delayed.
 pub(super) fn last_look(cluster: &Cluster, plan: &Plan) -> Vec<String> {
     hands::at_once(&plan.actions, |action| {
         let answer = hands::ask(cluster, &action.probe, Duration::from_secs(2));

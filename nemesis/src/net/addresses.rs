@@ -1,5 +1,5 @@
-//! Translates names to addresses. Packet filters need addresses, but users write names, and a name may have another address on a
-//! node than on this machine (a Debian host knows itself as 127.0.1.1). So names are looked up on this machine and on every
+//! Resolves host names to IP addresses. Packet filters need addresses, but users write names, and a name may have another address
+//! on a node than on this machine (a Debian host knows itself as 127.0.1.1). So names are looked up on this machine and on every
 //! node. Loopback addresses are ignored, and all others count.
 
 use std::{
@@ -20,7 +20,7 @@ impl Addresses {
         Self(addresses)
     }
 
-    /// Looks up the names of the nodes and the clients. Names that nobody knows get no addresses.
+    /// Looks up the names of the nodes and the clients. Names that cannot be resolved anywhere get no addresses.
     pub fn resolve(cluster: &Cluster) -> Self {
         let mut found: BTreeMap<String, BTreeSet<IpAddr>> = BTreeMap::new();
         let mut names = Vec::new();

@@ -1,5 +1,5 @@
-//! Finds out which packet filter each node has. It is not enough that the filter's program is installed: it must also work for
-//! root, which it does not in a container without `CAP_NET_ADMIN`.
+//! Finds out which packet filter each node has. The filter's program must be installed, and must also work for root. In a
+//! container without `CAP_NET_ADMIN`, it does not work.
 
 use std::{collections::BTreeMap, fmt, time::Duration};
 

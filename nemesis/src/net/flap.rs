@@ -20,7 +20,7 @@ while :; do
     sleep "$1"
 done"#;
 
-/// Sets `pid` if the loop of the pid file `$1` is alive. Ignores another process that has received the same number.
+/// Sets `pid` if the loop of the pid file `$1` is alive. Ignores another process that has received the same PID.
 const ALIVE: &str = r#"
 alive() {
     read -r pid start 2>/dev/null <"$1" || return 1

@@ -38,8 +38,9 @@ pub struct PacketFilter {
 /// The prefix of the names of schism's tables and chains, such as `schism_f3` for the fault `f3`.
 const PREFIX: &str = "schism_";
 
-/// Defines `tracks`, which succeeds if the kernel tracks connections. The kernel always does if ports of containers are
-/// published. If it does not, the rules that need the tracking are left out, because they would switch it on.
+/// Defines the shell function `tracks`, which succeeds if the kernel's connection tracking (conntrack) is active. It is always
+/// active if ports of containers are published. If it is inactive, the rules that need it are left out, because they would switch
+/// it on.
 const TRACKS: &str = r#"
 tracks() { [ "$(cat /proc/sys/net/netfilter/nf_conntrack_count 2>/dev/null || echo 0)" -gt 0 ]; }
 "#;

@@ -2,9 +2,9 @@
 //! real or in virtual time.
 //!
 //! A schedule consists of tracks (`track`). By default, each kind of fault has its own track, `every X for Y`. The track injects
-//! a fault and heals it after the time `for`. It injects the next one when the time `every` has passed since the last injection
-//! began, and never has two at once. Users can request other arrangements in `schedule:` ([`ScheduleSpec`]): one fault at a time,
-//! mixes, sequences, scripts and triggers. Quiet times apply to all of them (`quiet`).
+//! a fault and heals it after the time `for`. It injects the next fault when the time `every` has passed since the last injection
+//! began. It never has two faults in force at once. Users can request other arrangements in `schedule:` ([`ScheduleSpec`]): one
+//! fault at a time, mixes, sequences, scripts and triggers. Quiet times apply to all of them (`quiet`).
 //!
 //! If a node is slow, faults come later, but the same faults are chosen. Faults that are in force at the end of the run are
 //! healed then. A fault is not started if it could not be in force for at least its shortest `for`. Only faults with an exact
@@ -145,7 +145,7 @@ impl Schedule {
         };
         let happened = match outcome {
             Outcome::Ok(Carried::Leads(leaders)) => {
-                // The first leader does not count as a change.
+                // The first leader that is seen does not count as a change.
                 let before = std::mem::replace(&mut track.leaders, leaders.clone());
                 let told = format!(
                     "the leader was {}, and is {}",
@@ -267,9 +267,10 @@ impl Generator<Nemesis> for Schedule {
                     began,
                     follow: draw.follow,
                 },
-                // After a skipped fault, wait as long as it would have been in force. So a track whose faults are all skipped
-                // does not repeat them without a pause. If other faults were in the way, the next attempt comes when they are
-                // gone, and does not collide with them every time.
+                // After a skipped fault, wait as long as it would have been in force (if the track has an `every`, at least a
+                // quarter of that time and at most all of it). So a track whose faults are all skipped does not repeat them
+                // without a pause. If other faults were in the way, the next attempt comes when they are gone, and does not
+                // collide with them every time.
                 Outcome::Fail(_) => match draw.follow {
                     Follow::Healed(rest) => State::Resting {
                         until: after(after(began, draw.lasting).max(now), rest),

@@ -435,8 +435,7 @@ fn bad_line(part: &'static str, at: usize, why: &str) -> BadSchedule {
     }
 }
 
-/// Reads a single fault. It is either a word, such as `kill@leader`, or a map with one entry, such as `{ kill: { at: leader }
-/// }`.
+/// Reads a single fault. It is either a word, such as `kill@leader`, or a map with one entry, such as `{ kill: { at: leader } }`.
 fn read_one<'de, D: Deserializer<'de>>(from: D) -> Result<Option<FaultSpec>, D::Error> {
     let Faults(mut tracks) = Faults::deserialize(from)?;
     match (tracks.pop(), tracks.is_empty()) {

@@ -1,5 +1,5 @@
-//! A track: a line of faults that come one after the other, never two at once. [`Source`] determines the faults, and [`State`] is
-//! the progress of the current one.
+//! A track: a series of faults that come one after the other, never two at once. [`Source`] determines the faults, and [`State`]
+//! is the progress of the current one.
 //!
 //! All random values of the *n*-th fault, including its seed, depend only on the track's seed and *n*.
 
@@ -20,7 +20,7 @@ pub(super) struct Track {
     pub(super) begun: u64,
     /// The number of the next fault, if it already has one.
     pub(super) number: Option<FaultId>,
-    /// The leaders at the last look, if the track waits for a change.
+    /// The leaders that the last watch saw, if the track waits for a change.
     pub(super) leaders: Vec<String>,
     pub(super) state: State,
 }

@@ -1,5 +1,6 @@
-//! Reads a journal on all processors. A journal is schism's record of a run, with one event per line. This module stops at the
-//! first line that it cannot read, which may be incomplete. The sequential reader then handles that line and the rest.
+//! Parses a journal in parallel, in blocks of lines. A journal is schism's record of a run, with one event per line. This module
+//! stops at the first line that it cannot read, which may be incomplete. The sequential reader then handles that line and the
+//! rest.
 
 use std::{collections::BTreeMap, io::BufRead, sync::Arc};
 
@@ -104,8 +105,8 @@ impl<O: Codec> Lines<O> {
         taken
     }
 
-    /// Reads an event in its usual form. Returns `None` if the event has another form. Then nothing has changed, and the caller
-    /// parses the line with [`event`](Self::event).
+    /// Reads an `invoke` or `ok` event in its usual form. This is the fast path. Returns `None` for any other line, and leaves
+    /// `open` unchanged. The caller then parses the line with [`event`](Self::event).
     fn usual(
         &self,
         scan: &mut Scan<'_>,

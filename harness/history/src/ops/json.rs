@@ -39,7 +39,7 @@ pub(super) fn key(name: &str) -> Key {
         .map_or_else(|_| Key::Text(name.into()), Key::Int)
 }
 
-/// Converts a key in the same way as [`key`], so that keys from objects and from other places are equal.
+/// Converts a key in the same way as [`key`], so that it equals the same key read from a field name: `"1"` becomes `1`.
 pub(super) fn as_in_objects(found: Key) -> Key {
     match found {
         Key::Text(name) => key(&name),

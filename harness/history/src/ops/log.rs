@@ -244,7 +244,7 @@ fn name(steps: &[LogStep]) -> &'static str {
     }
 }
 
-/// Converts keys to the form that they have in the answers of polls. There they are names in a JSON object.
+/// Normalizes keys, so that they equal the keys in the results of polls, which are read from the field names of a JSON object.
 fn list(keys: Vec<Key>) -> Vec<Key> {
     keys.into_iter().map(as_in_objects).collect()
 }

@@ -1,4 +1,4 @@
-//! Sets that are asked about one element at a time: add, remove and contains, each answered by yes or no.
+//! Sets whose operations take one element: add, remove and contains. Each operation returns a boolean.
 
 use serde_json::value::RawValue;
 

@@ -20,8 +20,8 @@ pub(crate) const MESSAGE: usize = 1024;
 pub(crate) struct Parser {
     pub(crate) name: &'static str,
     pub(crate) seeds: fn() -> Vec<&'static [u8]>,
-    /// Parses a text and returns the length of the error message. Returns 0 if there is no error, and 1 if the message is
-    /// shortened before people see it.
+    /// Parses a text and returns the length of the error message. Returns 0 if there is no error. Returns 1 if the length does
+    /// not matter, because the message is truncated before users see it.
     pub(crate) parse: fn(&[u8], &mut Chance) -> usize,
 }
 
@@ -196,7 +196,7 @@ fn faults(text: &[u8]) -> usize {
     }
 }
 
-/// Makes events of registers from bytes, and pairs them to a history. Each event takes four bytes: how much the index and the
+/// Decodes bytes into register events, and builds a history from them. Each event takes four bytes: how much the index and the
 /// time grow, the process, and the kind of event.
 fn paired(bytes: &[u8]) -> usize {
     let (mut index, mut time) = (0u32, 0u64);

@@ -141,7 +141,7 @@ fn nothing_that_its_creator_had_open_lives_on_in_a_lab() {
     if !possible() {
         return;
     }
-    // The shell has a pipe open as descriptor 7. The pipe must end with the command, not with the lab.
+    // The shell has a pipe open as descriptor 7. The lab must not inherit it: the pipe must close when the command exits.
     let config = config("inherit", 1);
     let script = "exec 7>&1; exec \"$0\" up \"$1\" 1 > /dev/null";
     let output = Command::new("timeout")

@@ -58,7 +58,7 @@ fn a_crashed_node_comes_back_with_its_disk_and_without_its_memory() {
             run(&lab, "n2", "cat /proc/[0-9]*/comm | grep -c ^sleep || true"),
             "0"
         );
-        // The neighbours still know the hardware address that n2 had before the crash, so n2 must have the same address now.
+        // The neighbours still know the MAC address that n2 had before the crash, so n2 must have the same address now.
         run(&lab, "n1", "exec 3<>/dev/tcp/n2/22");
         lab.down().unwrap();
     }

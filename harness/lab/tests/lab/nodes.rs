@@ -64,7 +64,7 @@ fn what_one_node_writes_nobody_else_sees() {
         run(&lab, "n2", &format!("test ! -e {file}"));
         assert!(!Path::new(&file).exists(), "{file}");
     }
-    // A node also does not see people's files on the host, or the data of labs.
+    // A node also does not see users' files on the host, or the data of labs.
     let secret = tempfile::Builder::new()
         .prefix("schism-secret")
         .tempfile_in("/tmp")

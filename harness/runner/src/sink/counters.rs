@@ -83,16 +83,16 @@ pub struct Snapshot {
     pub errors: BTreeMap<String, ErrorCount>,
     /// The number of open calls.
     pub open: usize,
-    /// The latency that half of the ok calls did not exceed.
+    /// The median latency of the ok calls.
     pub p50: Option<Duration>,
-    /// The latency that 99 percent of the ok calls did not exceed.
+    /// The 99th percentile of the latency of the ok calls.
     pub p99: Option<Duration>,
     /// The driver's last message.
     pub notice: Option<(Nanos, Notice)>,
 }
 
 impl Snapshot {
-    /// Returns the number of calls that ended per second, over the last `window` whole seconds.
+    /// Returns the number of completed calls per second, averaged over the last `window` whole seconds.
     pub fn rate(&self, window: u64) -> f64 {
         let now = self.at.0 / 1_000_000_000;
         let window = window.min(now);

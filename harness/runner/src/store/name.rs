@@ -28,7 +28,7 @@ pub fn safe_name(text: &str) -> String {
 pub fn run_suffix(started: DateTime<Utc>, entropy: u64) -> String {
     // The digits are in the order of their character codes, since names are sorted in that order.
     const DIGITS: &[u8; 32] = b"23456789abcdefghijkmnpqrstuvwxyz";
-    // In a leap second, `chrono` counts on to more than a thousand milliseconds.
+    // In a leap second, `chrono` reports 1000 milliseconds or more.
     let fraction = u64::from(started.timestamp_subsec_millis().min(999));
     let number = fraction << 15 | entropy & 0x7fff;
     (0..5)

@@ -6,7 +6,7 @@ use chrono::{DateTime, Utc};
 use history::Nanos;
 use serde::{Deserialize, Serialize};
 
-/// A process of the operating system. The start time distinguishes it from a later process with the same number.
+/// A process of the operating system. The start time distinguishes it from a later process with the same PID.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Owner {
     /// The process id.
@@ -49,11 +49,11 @@ pub struct Progress {
     pub info: u64,
     /// Calls that are still open.
     pub open: usize,
-    /// The recent number of calls that ended per second.
+    /// The recent throughput, in completed calls per second.
     pub rate: f64,
-    /// The latency that half of the ok calls did not exceed.
+    /// The median latency of the ok calls.
     pub p50: Option<Nanos>,
-    /// The latency that 99 percent of the ok calls did not exceed.
+    /// The 99th percentile of the latency of the ok calls.
     pub p99: Option<Nanos>,
     /// The time since the phase began.
     pub since: Nanos,

@@ -1,5 +1,5 @@
-//! Tests that the events are recorded in an order in which they can have happened, and that no recorded call is shorter than it
-//! was for its client: it starts no later, and ends no earlier.
+//! Tests that the events are recorded in an order in which they could have happened. Also tests that the recorded interval of
+//! each call contains the interval that its client saw: it starts no later, and ends no earlier.
 
 use std::{collections::BTreeMap, time::Duration};
 

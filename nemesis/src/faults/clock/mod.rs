@@ -1,8 +1,8 @@
 //! Wrong clocks: ahead, behind, jumping, or running at another speed. They cause failures in leases that trust the time, in
 //! last-write-wins, and in identifiers and certificates that contain a time.
 //!
-//! If the system has its own clocks that can be changed ([`Clocks`]), the system is told to change them. Otherwise this program,
-//! running on the node, changes the clocks of the processes themselves, also after restarts (`schism node clock`). The machine's
+//! If the system has its own clocks that can be changed ([`Clocks`]), the fault uses the system's commands to set them. Otherwise
+//! `schism node clock` runs on the node and changes the clocks of the system's processes, even after they restart. The machine's
 //! own clock is only changed on request, and only if each node is a whole machine ([`machine`]). If running processes cannot be
 //! changed, they are started with a library that shows them another time ([`library`]). Each affected node gets a different
 //! error, because clocks with the same error would agree with each other.
@@ -97,7 +97,7 @@ const PERIOD: TimeRange = TimeRange {
 };
 const PERIODS: RangeInclusive<Duration> = Duration::from_millis(1)..=Duration::from_secs(2);
 const DRIFT: u32 = 200_000;
-/// The smallest drift, in parts per million. It gains a hundredth of a second in each second, which is soon visible.
+/// The smallest drift, in parts per million. Such a clock gains a hundredth of a second in each second, which is soon visible.
 const LEAST_DRIFT: u32 = 10_000;
 const DRIFTS: RangeInclusive<u32> = LEAST_DRIFT..=500_000;
 /// The largest difference between the requested and the measured error, in milliseconds: `EXACT` allows for the precision of the
@@ -220,7 +220,7 @@ impl Fault for WrongClock {
 }
 
 impl WrongClock {
-    /// Returns whether the clocks can only jump. This is true for all clocks except those of processes.
+    /// Returns whether the clocks can only jump. This is true for the machine's clock and for the system's own clocks.
     fn only_jump(&self, system: &dyn System) -> bool {
         self.machine || system.clocks().is_some()
     }

@@ -8,8 +8,8 @@ use control::Command;
 use super::{super::PREFIX, Layer, Means, Treated};
 
 /// Defines `off`, which removes our chain `$chain` of `$table` for IPv4 and IPv6, and then ends the process of `$pid_file`. The
-/// chain goes first: without it, packets do not enter the queue of the process, and pass normally. The pid file has the process
-/// number and the start time, like those of `control::Daemon`.
+/// chain goes first: without it, packets do not enter the queue of the process, and pass normally. The pid file has the PID and
+/// the start time, like those of `control::Daemon`.
 const OFF: &str = r#"
 off() {
     for t in iptables ip6tables; do

@@ -1,4 +1,5 @@
-//! Finds out which means each node has to shape packets, and measures the round-trip times between the nodes.
+//! Finds out how each node can shape packets (with tc netem or with schism's own delayer), and measures the round-trip times
+//! between the nodes.
 
 use std::{collections::BTreeMap, time::Duration};
 

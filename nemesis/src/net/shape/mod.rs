@@ -1,8 +1,8 @@
 //! Shapes packets: delay, loss and other effects on chosen links, separately for each direction.
 //!
 //! A link is shaped at one of its ends. If the kernels of all nodes have tc netem, netem shapes the packets at the sender.
-//! Otherwise, schism's own delayer does it at the receiver. Which of them the nodes have is found out once, and the normal
-//! round-trip time between every two nodes is measured at the same time. Later measurements are compared with these times.
+//! Otherwise, schism's own delayer does it at the receiver. Schism detects once which of the two the nodes have, and also
+//! measures the normal round-trip time between every two nodes. Later measurements are compared with these times.
 
 mod delayer;
 mod detect;
@@ -26,8 +26,8 @@ pub enum Means {
     Delayer,
 }
 
-/// The two faults that shape packets. If schism's delayer shapes them, the effects of both faults add up. But of two faults on
-/// the same layer, only one affects each packet.
+/// The layer on which a fault shapes packets. With schism's delayer, the effects of different layers add up. If two faults are on
+/// the same layer, only one of them affects each packet.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Layer {
     /// Delayed, lost or changed packets (`packets`).

@@ -3,8 +3,9 @@
 //! class. All other packets pass directly. (Other tools use a `prio` qdisc, which has only sixteen bands and also changes the
 //! order of all other packets.)
 //!
-//! This is only done if the old traffic control can be restored: the device must have the kernel's default (its root qdisc has
-//! the handle 0), or a single qdisc without classes, which can be created again from what `tc` shows. Anything else is refused.
+//! A device is only changed if its old qdisc can be restored. The old qdisc must be either the kernel's default (a root qdisc
+//! with the handle 0), or a single qdisc without classes, which can be recreated from the output of `tc`. Anything else is
+//! refused.
 
 use control::Command;
 
