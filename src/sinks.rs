@@ -35,8 +35,8 @@ impl<O: Operation> Sink<O> for Notices {
     }
 }
 
-/// Records the orders to the nemesis, which injects the faults, and its answers. The schedule of faults depends only on these
-/// answers and the seed.
+/// Records the orders to the nemesis (the part that injects the faults) and the answers of the nemesis. The schedule of faults
+/// depends only on these answers and the seed.
 pub(crate) struct Orders {
     dir: RunDir,
 }

@@ -68,7 +68,7 @@ impl Space {
         self.service_at(|_| true)
     }
 
-    /// Returns one system for each server, which knows only that server.
+    /// Returns one system for each server. Each of these systems knows only its own server.
     pub(crate) fn each(&self) -> Result<Vec<Arc<dyn System>>, Failure> {
         let alone = |which: usize| {
             let service = self.service_at(|place| place == which)?;

@@ -15,7 +15,7 @@ pub(crate) struct Host {
     pub(crate) port: Option<u16>,
     /// The login name.
     pub(crate) user: Option<String>,
-    /// The files with private keys, as they are written there.
+    /// The paths of the private keys, with tokens such as `%h` already replaced.
     pub(crate) keys: Vec<PathBuf>,
     /// True if only these keys may be tried, and not all keys of the agent first.
     pub(crate) only_keys: bool,

@@ -56,8 +56,8 @@ fn known(place: &Path) -> Known {
     serde_json::from_str(&text).unwrap_or_default()
 }
 
-/// Reads the files of an adapter's program, as far as its command names them. For each file that is too large or
-/// unreadable, it returns the reason.
+/// Reads the files that the command line of an adapter's program names. For each file that is too large or unreadable, it returns
+/// the reason.
 pub(crate) fn programs(file: &AdapterFile) -> Vec<(PathBuf, Result<Vec<u8>, String>)> {
     let Means::Stdio(words) = &file.means else {
         return Vec::new();

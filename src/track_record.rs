@@ -47,8 +47,8 @@ impl TrackRecord {
         (page.is_empty() || page.starts_with(TITLE)).then(|| Self(tables.collect()))
     }
 
-    /// Puts a row into the table under this heading. It replaces the row with the same case, workload and faults, unless
-    /// none of its own runs had a verdict.
+    /// Puts a row into the table under this heading. The new row replaces an old row with the same case, workload and faults, but
+    /// only if at least one run of the new row had a verdict.
     pub(crate) fn put(&mut self, heading: String, row: &str) {
         let table = self.0.entry(heading).or_insert_with(|| COLUMNS.to_owned());
         let mut lines: Vec<&str> = table.trim_end().lines().collect();

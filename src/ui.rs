@@ -331,8 +331,8 @@ impl Ui {
             planned: nanos(state.planned),
         };
         if let Some(run) = self.run() {
-            // Keep the lock while writing, so that an old phase never overwrites a newer one. A failure to write is ignored, as
-            // above.
+            // Keep the lock while writing, so that an old phase never overwrites a newer one. A failure to write is ignored: if
+            // the disk is full, writing the history reports that.
             let _ = run.set_progress(&state.phase, chrono::Utc::now(), progress);
         }
     }

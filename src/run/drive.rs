@@ -249,7 +249,7 @@ async fn drive(
         .map_err(|e| Failure::usage(e.to_string()))?;
     let patience = Limits {
         op_deadline: PATIENCE_WITH_FAULTS,
-        // A node may take a long time to restart. This is normal, so only a stall of the clients is reported early.
+        // A node may take a long time to restart. This is normal, so the nemesis gets a longer stall timeout than the clients.
         stall: PATIENCE_WITH_FAULTS,
         ..Limits::default()
     };

@@ -105,7 +105,7 @@ pub(crate) fn execute(order: Order, terminal: &Terminal) -> Result<Done, Failure
                     ..Known::default()
                 };
                 match intended.open(&known, terminal, &ui) {
-                    // If this cannot be written, only the display of how far the run came is wrong.
+                    // A failure to write is ignored: the state file only shows which phase the run reached.
                     Ok((dir, _)) => drop(dir.set_state(&ui.current_phase(), chrono::Utc::now())),
                     Err(e) => ui.warn(&e.to_string()),
                 }
@@ -199,7 +199,7 @@ fn deploy(
     dir.write_json(ACCESS, &access)?;
     complaints.keep_in(dir.path().join(start::COMPLAINTS));
     if let Some(file) = &adapter {
-        // A missing copy of the adapter does not stop the run.
+        // The run continues even if a file of the adapter cannot be copied to the run's directory.
         for missing in adapter_copy::adapter(&dir, Path::new(&config.target.adapter), file) {
             ui.aside(&missing);
         }

@@ -1,4 +1,4 @@
-//! The request for a run, and the information about the run that its directory has from the start.
+//! Defines the request for a run, and creates the run's directory with everything that is known before the run starts.
 
 use std::time::Duration;
 

@@ -199,7 +199,7 @@ fn product(entry: &Entry, config: &Config, ui: &Ui) -> Result<Reached, Failure> 
     })
 }
 
-/// Prepares a known system on servers that are already running. They are only called; nothing else is done to them.
+/// Prepares a known system on servers that are already running. Schism only sends calls to them, and injects no faults.
 fn served(config: &Config, ui: &Ui) -> Result<Reached, Failure> {
     let space = Space::new(&config.target);
     let service = space.service()?;
@@ -282,8 +282,9 @@ fn contained(entry: &Entry, config: &Config, ui: &Ui) -> Result<Reached, Failure
         None => {
             let mut target = config.target.clone();
             target.at = at.into_iter().map(At::from).collect();
-            // Connections to containers on this machine do not leave it, so by default they are not encrypted. Those to pods
-            // and to other hosts are not either, but if there is a password, the user had to choose.
+            // By default, connections to containers are not encrypted, because they usually stay on this machine. The same
+            // default applies to pods and other hosts. But if a password would be sent there, `guard_password` has already
+            // required the user to choose.
             if target.login.ca.is_none() {
                 target.login.tls.get_or_insert(TlsChoice::Off);
             }
@@ -292,7 +293,8 @@ fn contained(entry: &Entry, config: &Config, ui: &Ui) -> Result<Reached, Failure
             let service = space.service()?;
             let around = found.around(service.system(), space.each()?);
             if let Some(pods) = &found.pods {
-                // Clients of pods use addresses that end with this process. The record of the run's data needs those of the pods.
+                // Clients reach pods at temporary addresses that exist only while this process runs. The record of the run's data
+                // outlives the process, so it gets the pods' own addresses.
                 let own = pods.addresses().into_iter().map(|at| Address {
                     host: at.ip().to_string(),
                     port: at.port(),
@@ -360,7 +362,7 @@ fn launched(config: &Config, ui: &Ui) -> Result<Reached, Failure> {
     })
 }
 
-/// Prepares the user's own database on servers that are already running. It is only called; nothing else is done to it.
+/// Prepares the user's own database on servers that are already running. Schism only sends calls to it, and injects no faults.
 fn attached(config: &Config, ui: &Ui) -> Result<Reached, Failure> {
     let file = adapter_file(config)?;
     let said = config.target.at.iter();

@@ -90,7 +90,7 @@ pub(super) fn impossible(
     }
     config.faults = prepared.faults;
     let tracks = &config.faults.0;
-    // With `--faults all`, twenty faults at the same time would only show that they are too many. So they come one after the
+    // With `--faults all`, twenty faults at the same time would only overwhelm the system. So they are injected one after the
     // other, unless the configuration says otherwise.
     let all = !tracks.is_empty() && tracks.iter().all(|track| track.optional);
     if all && config.schedule.arrangement == Arrangement::Overlapping {

@@ -227,7 +227,7 @@ pub(crate) fn workloads() -> &'static [Subject] {
     })
 }
 
-/// Returns all levels of a subject. They are static, because errors about configurations refer to them.
+/// Returns all levels of a subject. The list is `'static`, because configuration errors keep a reference to it.
 pub(crate) fn expectations(subject: &Subject) -> &'static [&'static str] {
     static ALL: OnceLock<Vec<(&'static str, Vec<&'static str>)>> = OnceLock::new();
     let all = ALL.get_or_init(|| {

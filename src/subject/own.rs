@@ -201,7 +201,7 @@ impl Object for Own {
             None => json!({ "begin": {} }),
         };
         let mut program = program();
-        // The first question is about no state yet. Null stands for it, with the index 0.
+        // There is no state before the first question. Use null, with the index 0, as a placeholder.
         program.number(Value::Null);
         let states = program.states(0, &begin, begin.to_string());
         if states.is_empty() {

@@ -189,8 +189,8 @@ impl Plain {
     }
 }
 
-/// Returns the error for a function that no workload uses. Either the file lacks other functions that its workload needs, or
-/// another workload got them.
+/// Returns the error for a function that no workload uses. The function's workload needs further functions, and these are either
+/// missing from the file or assigned to another workload.
 fn unused(f: &str, served: &[&Spoken]) -> String {
     let mut with = spoken::all().iter().filter(|w| w.functions.contains(&f));
     let taken = with.clone().find(|w| {

@@ -12,7 +12,7 @@ use serde::{Deserialize, de};
 pub enum Symptom {
     /// An answer with this HTTP status.
     Status(u16),
-    /// A hundred statuses: `5xx` is `Class(5)`.
+    /// A class of HTTP statuses: `5xx` is `Class(5)`.
     Class(u16),
     /// There was no connection, so nothing was sent.
     Refused,

@@ -1,4 +1,4 @@
-//! Texts with places for values, such as `/kv/{key}`.
+//! Parses and fills in templates: texts with placeholders, such as `/kv/{key}`. The code calls a placeholder a *place*.
 
 use std::fmt::{self, Write as _};
 
@@ -12,10 +12,10 @@ const ESCAPED: &AsciiSet = &NON_ALPHANUMERIC
     .remove(b'_')
     .remove(b'~');
 
-/// The values for the places of a template, by name.
+/// The values for the placeholders of a template, by name.
 pub(crate) type Places<'a> = [(&'a str, Value)];
 
-/// A text with places.
+/// A text with placeholders.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Template(Vec<Piece>);
 
@@ -26,8 +26,8 @@ enum Piece {
 }
 
 impl Template {
-    /// Reads a text whose places may have the names in `known`. Braces without a name in them are ordinary text, as in JSON. An
-    /// unknown name is an error.
+    /// Parses a text whose placeholders may have the names in `known`. Braces without a name in them are ordinary text, as in
+    /// JSON. An unknown name is an error.
     pub(crate) fn parse(text: &str, known: &[&str]) -> Result<Self, String> {
         let mut pieces = Vec::new();
         let mut plain = String::new();
@@ -66,7 +66,7 @@ impl Template {
         Ok(Self(pieces))
     }
 
-    /// Returns whether the template has this place.
+    /// Returns whether the template has this placeholder.
     pub(crate) fn has(&self, name: &str) -> bool {
         self.0
             .iter()
@@ -87,7 +87,7 @@ impl Template {
         })
     }
 
-    /// Fills in the values and returns JSON. If the whole text is one place, its value keeps its type.
+    /// Fills in the values and returns JSON. If the whole text is one placeholder, its value keeps its type.
     pub(crate) fn value(&self, places: &Places<'_>) -> Value {
         match &self.0[..] {
             [Piece::Place(name)] => of(places, name).clone(),

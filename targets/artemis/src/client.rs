@@ -70,7 +70,7 @@ impl Session for ArtemisClient {
     }
 }
 
-/// Returns what an address must be: a queue, in which each message is for one consumer.
+/// Returns the AMQP capability that marks an address as a queue, in which each message goes to one consumer.
 fn queue() -> Array<Symbol> {
     Array::from(vec![Symbol::from("queue")])
 }
@@ -86,7 +86,7 @@ impl ArtemisClient {
         if self.opened.elapsed() < LIFE {
             return Ok(());
         }
-        // The broker answers this once it knows which messages were accepted.
+        // Close the consumers first. The broker confirms each close only after it knows which messages were accepted.
         for receiver in std::mem::take(&mut self.receivers).into_values() {
             receiver.close().await.map_err(|e| lost(&e))?;
         }
@@ -139,7 +139,7 @@ impl ArtemisClient {
         self.receivers.insert(key.clone(), receiver);
     }
 
-    /// Returns the conversation with the management of the broker.
+    /// Returns the channel for management requests to the broker. Opens it on first use.
     pub(crate) async fn management(&mut self) -> Result<&mut Management, String> {
         if self.management.is_none() {
             self.management = Some(Management::open(&mut self.link).await?);

@@ -4,8 +4,9 @@ use control::Node;
 
 use crate::{Options, PORT};
 
-/// The port at which brokers serve each other. An acceptor of their own lets them talk even if all threads of the other one wait for
-/// the journal. A broker writes nothing to its journal while it ends the copy for a new backup.
+/// The port at which brokers serve each other. With a separate acceptor, brokers can talk even if all threads of the acceptor for
+/// clients wait for the journal. This can happen because a broker writes nothing to its journal while it finishes copying its
+/// data to a new backup.
 const BROKERS: u16 = 61617;
 
 /// The settings that all brokers share. The journal needs no library for asynchronous input and output. A message is delivered again
@@ -37,7 +38,7 @@ const CONNECTIONS: &str = "\
         <message-load-balancing>OFF</message-load-balancing>
 ";
 
-/// The task of a broker.
+/// The role of a broker.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Role {
     /// The broker is the only one.

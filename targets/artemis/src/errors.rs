@@ -1,4 +1,4 @@
-//! Errors, and what they say about the message that they concern.
+//! Decides whether a message may be in the queue although sending it ended with an error.
 
 use Certainty::{DidNotHappen, MayHaveHappened};
 use Why::{Refused, Unanswered, Unsent};
@@ -22,8 +22,8 @@ pub enum Why {
 /// An error, and its meaning for the message that it concerns.
 pub type Row = kit::ErrorRow<Why>;
 
-/// The errors of a message. After any other answer, the message may be in the queue. An example is the condition `failed`, which
-/// Artemis gives for errors that may come while it stores the message.
+/// The known errors of sending a message. After any other error, the message may be in the queue. An example of such an error is
+/// the condition `failed`, which Artemis gives for errors that may come while it stores the message.
 pub const ROWS: &[Row] = &[
     Row::new(
         Unsent,
@@ -51,7 +51,7 @@ pub const ROWS: &[Row] = &[
     ),
 ];
 
-/// Creates the error of a message that ended in this way.
+/// Creates the error for a message that was not accepted for this reason.
 pub(crate) fn of_message(why: &Why, text: String) -> CallError {
     let known = ROWS.iter().find(|row| row.why == *why);
     let (certainty, class) = known.map_or((MayHaveHappened, "rejected"), |row| {

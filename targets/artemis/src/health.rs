@@ -32,7 +32,7 @@ pub(crate) enum Health {
     Ill {
         /// What is missing.
         why: String,
-        /// The broker that somebody has to restart if this lasts.
+        /// The restart that is needed if this state lasts.
         cure: Option<Cure>,
     },
 }
@@ -42,7 +42,7 @@ pub(crate) enum Health {
 pub(crate) struct Cure {
     /// The position of the broker.
     pub(crate) broker: usize,
-    /// Whether the broker has forgotten its ID. It then gets the ID back, and loses its messages.
+    /// Whether the broker has forgotten its ID. If so, the restart restores the ID and deletes the broker's messages.
     pub(crate) forgot: bool,
     /// The time after which it is restarted.
     after: Duration,
@@ -98,14 +98,14 @@ fn judge_each(answers: &[(Node, Result<Active, String>)]) -> Health {
     }
 }
 
-/// Brokers that may need a cure.
+/// A timer for how long the brokers have needed the same restart.
 #[derive(Debug, Default)]
 pub(crate) struct Patient {
     since: Option<(Cure, Instant)>,
 }
 
 impl Patient {
-    /// Returns the cure if it has been necessary for long enough.
+    /// Returns the restart if it has been necessary for long enough.
     pub(crate) fn cure(&mut self, health: &Health, now: Instant) -> Option<Cure> {
         let Health::Ill {
             cure: Some(cure), ..

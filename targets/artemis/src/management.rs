@@ -12,8 +12,8 @@ const ADDRESS: &str = "activemq.management";
 /// The name under which a broker manages itself.
 pub(crate) const BROKER: &str = "broker";
 
-/// A conversation with the management of a broker. Only one question may be open at a time. If a question is given up, the whole
-/// conversation has to end, because the next answer may belong to that question.
+/// A channel for management requests to a broker. Only one request may be pending at a time. If the caller abandons a request, it
+/// must drop the channel, because the next answer may belong to that request.
 pub(crate) struct Management {
     questions: Sender,
     answers: Receiver,
@@ -22,7 +22,7 @@ pub(crate) struct Management {
 }
 
 impl Management {
-    /// Opens a conversation.
+    /// Opens a channel.
     pub(crate) async fn open(link: &mut Link) -> Result<Self, String> {
         let temporary = Source::builder().dynamic(true).build();
         let answers = Receiver::builder().name("answers").source(temporary);
@@ -42,7 +42,7 @@ impl Management {
         self.ask(of, "_AMQ_Attribute", name, "").await
     }
 
-    /// Lets a resource do something. The arguments are a JSON array.
+    /// Invokes an operation on a resource. The arguments are a JSON array.
     pub(crate) async fn call(
         &mut self,
         on: &str,
@@ -52,7 +52,7 @@ impl Management {
         self.ask(on, "_AMQ_OperationName", name, args).await
     }
 
-    /// Returns the answer, which is a JSON array without its brackets.
+    /// Sends a request and returns the answer, which is a JSON array without its brackets.
     async fn ask(
         &mut self,
         of: &str,

@@ -16,7 +16,8 @@ pub(crate) struct Others {
     pub(crate) space: String,
 }
 
-/// Returns the names in a JSON array that begin with this text. Names of queues of a run have no character that would be escaped.
+/// Returns the names in a JSON array that begin with this text. The names of a run's queues contain no character that JSON
+/// escapes.
 fn names<'a>(listed: &'a str, beginning: &str) -> impl Iterator<Item = &'a str> {
     listed
         .split('"')

@@ -17,15 +17,15 @@ use crate::{
 
 /// The time for which a consumer waits before it asks whether the queue is empty.
 const SILENCE: Duration = Duration::from_millis(100);
-/// The time for which a consumer waits for messages that others have received and may not accept.
+/// The time for which a consumer waits for messages that other consumers have received but might never accept.
 const PATIENCE: Duration = Duration::from_secs(2);
 /// The time limit for receiving a message. After that, the consumer has not accepted anything, so the message, if there was one,
 /// returns to the queue. If the run's deadline ended the call instead, this would not be certain.
 const RECEIVED: Duration = Duration::from_secs(3);
 /// The time limit for accepting a message.
 const ACCEPTED: Duration = Duration::from_secs(1);
-/// The code of the answer to a question about a queue that does not exist. By default, Artemis removes a queue that it created by
-/// itself once the queue has neither messages nor consumers.
+/// The error code for a management request about a queue that does not exist. By default, Artemis removes a queue that it created
+/// by itself once the queue has neither messages nor consumers.
 const NO_QUEUE: &str = "AMQ229067";
 
 impl Queue for ArtemisClient {
@@ -62,7 +62,8 @@ impl Queue for ArtemisClient {
 type Taken = (Receiver, Delivery<AmqpValue<i64>>);
 
 impl ArtemisClient {
-    /// Receives a message; `None` if the queue is empty. Waits for messages that others have received and may not accept.
+    /// Receives a message; `None` if the queue is empty. Waits for messages that other consumers have received but might never
+    /// accept.
     async fn take(&mut self, queue: &Key) -> Result<Option<Taken>, CallError> {
         self.renew().await?;
         let began = Instant::now();

@@ -1,4 +1,5 @@
-//! Runs Artemis on its nodes: one broker, or a replicated pair with others that vote.
+//! Runs Artemis on its nodes: one broker, or a replicated pair. Any further brokers only vote on which broker of the pair may
+//! serve.
 
 use std::{
     sync::Arc,
@@ -48,11 +49,11 @@ grep -q '<backup>' etc/broker.xml || exec "$@"
 while "$@"; do sleep 0.5; done
 "#;
 
-/// Keeps the ID of a new primary, which the backup uses, too.
+/// Saves a copy of a new primary's ID. The backup uses the same ID.
 const KEEP_ID: &str = r#"cp "$1/data/server.lock" "$1/id""#;
 
-/// Removes the data of a primary, except for its ID. It then looks for its backup, and copies the messages from there. Artemis itself
-/// forgets the ID if it is killed at this time (https://github.com/apache/artemis/pull/3555).
+/// Removes the data of a primary, except for its ID. The primary then looks for its backup, and copies the messages from there.
+/// Artemis loses the ID if it is killed during such a copy (https://github.com/apache/artemis/pull/3555).
 const ONLY_ID: &str = r#"rm -rf "$1/data/"* && cp "$1/id" "$1/data/server.lock""#;
 
 /// Artemis brokers, one on each node.
@@ -123,7 +124,7 @@ impl Artemis {
         remote.run(&Processes::start(self, node)).map(drop)
     }
 
-    /// Waits until the brokers are whole. Restarts a broker that does not recover by itself.
+    /// Waits until the brokers are healthy. Restarts a broker that does not recover by itself.
     fn wait(
         &self,
         cluster: &Cluster,

@@ -25,19 +25,19 @@ pub(crate) fn text(options: &Options, password: &Password, files: &str) -> Strin
         "dht-enabled": false,
         "lpd-enabled": false,
         "port-forwarding-enabled": false,
-        // Each daemon has the addresses of all others. Without this exchange of addresses, two nodes that have the same whole file
-        // need no connection.
+        // Peer exchange (PEX) is not needed, because each daemon has the addresses of all others. With PEX off, two nodes that
+        // both have the complete file need no connection.
         "pex-enabled": false,
         "utp-enabled": false,
         "encryption": 0,
         "peer-limit-global": 10_000,
-        // No file waits for another one, and none is shared only for some time.
+        // Turn off the queues and the seeding limits, so that all torrents are active all the time.
         "download-queue-enabled": false,
         "seed-queue-enabled": false,
         "ratio-limit-enabled": false,
         "idle-seeding-limit-enabled": false,
-        // A daemon that has to call a script when a file is complete first writes down that it has the file. There is no script.
-        // (Transmission, torrent.c, tr_torrentRecheckCompleteness)
+        // If this hook is enabled, a daemon saves its state as soon as a file is complete, before it would call the script
+        // (Transmission, torrent.c, tr_torrentRecheckCompleteness). Only the saving is wanted, so no script is set.
         "script-torrent-done-enabled": options.save == Save::AtOnce,
         "script-torrent-done-filename": "",
         "message-level": 2,

@@ -14,9 +14,9 @@ use crate::{PORT, configuration::USER, errors::RpcError, file::File};
 const CONNECT: Duration = Duration::from_secs(2);
 /// The time limit for a whole answer. A paused daemon only answers when it continues.
 const ANSWER: Duration = Duration::from_secs(10);
-/// The pause between two questions whether a file is complete.
+/// The interval for polling whether a file is complete.
 const LOOK: Duration = Duration::from_millis(50);
-/// The header with the name that a daemon gives itself when it starts. A request must repeat this name.
+/// The header with the session ID that a daemon chooses when it starts. Each request must repeat this ID.
 const DAEMON: &str = "x-transmission-session-id";
 /// The numbers of states in Transmission's `tr_torrent_activity`.
 const STOPPED: i64 = 0;
@@ -61,7 +61,7 @@ impl Torrent {
         self.status == STOPPED
     }
 
-    /// Returns whether something is missing that no connected peer has.
+    /// Returns whether the node lacks a part of the file that no connected peer has.
     pub(crate) fn is_starved(&self) -> bool {
         self.status == DOWNLOADS && self.desired_available < self.left_until_done
     }
@@ -97,7 +97,7 @@ impl Access {
 }
 
 impl Link {
-    /// Returns the name of the daemon that answered last. A daemon that starts again has another name.
+    /// Returns the session ID of the daemon that answered last. The ID changes when the daemon restarts.
     pub(crate) fn daemon(&self) -> &HeaderValue {
         &self.daemon
     }
@@ -144,7 +144,7 @@ impl Link {
     pub(crate) async fn add(&mut self, file: &File) -> Result<(), RpcError> {
         let added = self.ask("torrent-add", json!({ "metainfo": file.torrent }));
         match added.await {
-            // Some versions say this with an error, and others without.
+            // The daemon already has the torrent. Some versions report this as an error, and others as a success.
             Err(RpcError::Refused(why)) if why == "duplicate torrent" => Ok(()),
             added => added.map(drop),
         }

@@ -1,4 +1,4 @@
-//! Compares the content of files with what was published. This does not rely on Transmission, which compares hashes, too.
+//! Compares the content of downloaded files with what was published. The check is independent of Transmission's own hash check.
 
 use std::{collections::BTreeSet, sync::Arc};
 
@@ -13,13 +13,13 @@ use crate::{
 /// The files of a node whose content is right.
 #[derive(Debug, Default)]
 pub(crate) struct Right {
-    /// The daemon that had the files. After it has started again, the files may be others.
+    /// The session ID of the daemon that had the files. After a restart of the daemon, the files may have changed.
     daemon: Option<HeaderValue>,
     names: BTreeSet<String>,
 }
 
 impl Right {
-    /// Returns the names that were found with this daemon.
+    /// Returns the names of the files that were verified since this daemon started.
     fn of(&mut self, daemon: &HeaderValue) -> &mut BTreeSet<String> {
         if self.daemon.as_ref() != Some(daemon) {
             self.daemon = Some(daemon.clone());

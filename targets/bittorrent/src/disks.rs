@@ -1,4 +1,4 @@
-//! The files on the disks of the nodes, as a user sees them who is logged in there.
+//! Writes and hashes files directly on the disks of the nodes, without going through Transmission.
 
 use std::{
     collections::BTreeMap,
@@ -51,7 +51,7 @@ impl Disks {
             .collect())
     }
 
-    /// Does something on a node, on a thread for blocking work.
+    /// Runs an action for a node on a thread that may block.
     async fn on<T: Send + 'static>(
         &self,
         node: &Node,

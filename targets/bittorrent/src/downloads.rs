@@ -1,4 +1,5 @@
-//! Does what a user of a node does so that the node gets all published files.
+//! Makes a node download all published files. Like a user of Transmission, it adds new torrents, starts stopped ones, and adds a
+//! torrent again if it finds no peers.
 
 use std::{
     collections::BTreeMap,
@@ -23,7 +24,7 @@ const PAUSE: Duration = Duration::from_millis(600);
 /// it tries the same peer again (peer-mgr.c, getReconnectIntervalSecs). It only forgets the failure if the torrent is added anew.
 const PATIENCE: Duration = Duration::from_secs(8);
 
-/// The memory of what was done for the downloads of a node.
+/// The state of the downloads of a node.
 #[derive(Debug, Default)]
 struct Downloads {
     /// The time at which each torrent was last added, by its hash.
@@ -35,8 +36,9 @@ struct Downloads {
 pub(crate) enum Source {
     /// From other nodes.
     Others,
-    /// From nowhere: the node published the file itself, and no other node has all of it. If the daemon has forgotten the file,
-    /// it would find it on its disk if the torrent was added anew. But people do not know that they should do this.
+    /// From nowhere: the node published the file itself, and no other node has all of it. If the daemon has forgotten that it has
+    /// the file, removing and adding the torrent would make it find the file on its disk. But a real user would not know this, so
+    /// schism does not do it.
     Nobody,
 }
 
@@ -66,7 +68,7 @@ pub(crate) async fn tend(swarm: Weak<Swarm>, node: Node) {
 }
 
 impl Downloads {
-    /// Does what has to be done for a node at this moment.
+    /// Checks the torrents of a node once, and starts, adds or re-adds torrents as needed.
     async fn go_on(&mut self, swarm: &Swarm, node: &Node, link: &mut Link) -> Result<(), RpcError> {
         let torrents = link.torrents().await?;
         let whole = torrents.iter().filter(|(_, torrent)| torrent.is_whole());

@@ -1,4 +1,4 @@
-//! Errors, and what they say about the call that they ended.
+//! Decides whether a call that ended with an error may have taken effect.
 
 use std::fmt;
 
@@ -13,7 +13,7 @@ pub(crate) enum RpcError {
     Unconnected(String),
     /// The request was sent, perhaps only in part, but there was no complete answer.
     Unanswered(String),
-    /// The answer has this HTTP status, and is not one to a request.
+    /// The answer has this HTTP status, and is not a valid RPC response.
     Strange { status: u16, body: String },
     /// The daemon refused the request, and this is its reason.
     Refused(String),

@@ -6,11 +6,11 @@ use serde::{Deserialize, Serialize};
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Options {
-    /// When a daemon writes down which files it has.
+    /// When a daemon saves to disk which files it has.
     pub save: Save,
 }
 
-/// When a daemon writes down which files it has.
+/// When a daemon saves to disk which files it has.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Save {

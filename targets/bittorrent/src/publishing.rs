@@ -1,5 +1,5 @@
-//! Publishes messages on a node. Messages that arrive while the node waits for its turn come into the same file, because a daemon
-//! is not made for hundreds of new torrents a minute.
+//! Publishes messages on a node, as files with torrents. A daemon is not made for hundreds of new torrents a minute, so the node
+//! pauses between two files. All messages that arrive during a pause go into the same file.
 
 use std::{sync::Arc, time::Instant};
 
@@ -15,7 +15,7 @@ use crate::{
     swarm::{Swarm, lock},
 };
 
-/// The result of a publication, for everybody who gave a message for it.
+/// The result of publishing a file. All callers whose messages are in the file share it.
 type Published = Shared<BoxFuture<'static, Result<(), CallError>>>;
 
 /// The place where a node collects the messages for its next file.
@@ -74,7 +74,7 @@ fn broken(error: &tokio::task::JoinError) -> CallError {
     }
 }
 
-/// Waits for the turn of a node, and publishes a file with all messages that have arrived by then.
+/// Waits until the time `turn`, and publishes a file with all messages that have arrived by then.
 async fn issue(swarm: Arc<Swarm>, node: Node, turn: Instant) -> Result<(), CallError> {
     tokio::time::sleep_until(turn.into()).await;
     let next = lock(&swarm.member(&node).desk).next.take();

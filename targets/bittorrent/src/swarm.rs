@@ -1,5 +1,5 @@
-//! What all clients of a run know together: the published files, and what was done on each node. A web site with torrents does
-//! this for people.
+//! The state that all clients of a run share: the published files, and what was done on each node. It takes the place of the web
+//! site on which real users find torrents.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -20,8 +20,8 @@ use crate::{
     publishing::Desk,
 };
 
-/// The pause between two files of a node, for each node of the swarm. All nodes have to add each new torrent, and they can only do
-/// so one after another.
+/// The pause between two files that a node publishes is this time, multiplied by the number of nodes. All nodes have to add each
+/// new torrent, and they can only do so one after another.
 const PAUSE: Duration = Duration::from_millis(700);
 /// The longest pause between two files of a node.
 const LONGEST: Duration = Duration::from_secs(3);
@@ -42,7 +42,7 @@ pub(crate) struct Swarm {
 pub(crate) struct Member {
     pub(crate) desk: Mutex<Desk>,
     pub(crate) right: Mutex<Right>,
-    /// The hashes of the torrents whose files the node had whole when it was last asked.
+    /// The hashes of the torrents whose files were complete on the node when it was last asked.
     whole: Mutex<BTreeSet<String>>,
     /// The task that lets the node download all files.
     tending: Mutex<Option<AbortHandle>>,
@@ -78,12 +78,12 @@ impl Swarm {
         lock(&self.files).push(file);
     }
 
-    /// Adds something that people should know after the run.
+    /// Adds a remark that the user sees after the run.
     pub(crate) fn remark(&self, remark: String) {
         lock(&self.remarks).insert(remark);
     }
 
-    /// Returns everything that people should know after the run.
+    /// Returns all remarks for the user.
     pub(crate) fn remarks(&self) -> Vec<String> {
         lock(&self.remarks).iter().cloned().collect()
     }
@@ -99,7 +99,7 @@ impl Swarm {
         lock(&self.files).clone()
     }
 
-    /// Notes the hashes of the torrents whose files a node has whole.
+    /// Notes the hashes of the torrents whose files are complete on a node.
     pub(crate) fn note(&self, node: &Node, whole: BTreeSet<String>) {
         *lock(&self.member(node).whole) = whole;
     }
@@ -124,7 +124,7 @@ impl Swarm {
         }
     }
 
-    /// Returns the files that the node at this connection has whole.
+    /// Returns the files that are complete on the node at this connection.
     pub(crate) async fn whole(&self, link: &mut Link) -> Result<Vec<Arc<File>>, RpcError> {
         let torrents = link.torrents().await?;
         let is_whole = |file: &Arc<File>| torrents.get(&file.hash).is_some_and(Torrent::is_whole);

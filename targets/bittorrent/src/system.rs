@@ -42,7 +42,7 @@ done
 printf 'd8:intervali1800e5:peersl%see' "$list" >"$home/web/peers"
 "#;
 
-/// Runs the daemon. It asks its own web server for its peers, so no tracker can fail alone.
+/// Runs the daemon. It gets the list of its peers from its own web server, so there is no separate tracker that could fail.
 const RUN: &str = r#"
 PATH=$PATH:/usr/local/sbin:/usr/sbin:/sbin
 umask 077 && mkdir -p "$2" && cp "$1/settings.json" "$1/data/settings.json" || exit 1
@@ -148,8 +148,8 @@ impl System for Transmission {
         self.await_healthy(cluster, STARTED)
     }
 
-    /// Returns the time that a recovery may take. Transmission decides every ten seconds what it wants from whom, and whom it
-    /// gives something. A file may have to go through several nodes.
+    /// Returns the time that a recovery may take. Transmission decides only every ten seconds which peers it downloads from and
+    /// uploads to. A file may have to go through several nodes.
     fn recovers_within(&self) -> Duration {
         Duration::from_secs(120)
     }

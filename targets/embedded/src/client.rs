@@ -118,7 +118,7 @@ impl Client {
         let request = self.http.put(self.at(key)).json(&body);
         self.call(request, Op::Write(value)).await.map(drop)
     }
-    /// Returns the leader in the eyes of the node, and its term. Only a store with gossip can do this.
+    /// Returns the leader according to the node, and its term. Only a store with gossip can do this.
     pub(crate) async fn leader(&self) -> Result<ElectionReturn, ClientError> {
         self.json(self.http.get(format!("{}/leader", self.base)))
             .await

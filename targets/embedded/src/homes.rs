@@ -1,5 +1,5 @@
-//! The nodes that a key belongs to. Every node calculates them from the same hashes, so no node needs a list of the keys (D.
-//! Thaler and C. Ravishankar, "Using name-based mappings to increase hit rates", 1998).
+//! Finds the *homes* of a key: the nodes that should store it. Every node calculates them from the same hashes, so no node needs
+//! a list of the keys (D. Thaler and C. Ravishankar, "Using name-based mappings to increase hit rates", 1998).
 
 use std::{
     cmp::Reverse,
@@ -10,7 +10,7 @@ use std::{
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Place {
     pub(crate) node: usize,
-    /// The home of the key that does not answer, if this node replaces one.
+    /// The unreachable home that this node replaces, if any.
     pub(crate) instead_of: Option<usize>,
 }
 

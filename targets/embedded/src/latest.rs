@@ -1,12 +1,12 @@
-//! The data of one node in the modes `quorum` and `multi-primary`, together with the ways in which it reaches other nodes. The
-//! values can be of any type that knows how to [`Merge`].
+//! The data of one node in the modes `quorum` and `multi-primary`, and the replication of this data to other nodes. The values
+//! can be of any type that knows how to [`Merge`].
 //!
 //! A node sends each write to the others. A replica that missed a write receives it later by anti-entropy. Four times a second,
 //! each node compares a digest of its data with the digest of one other node. If the digests differ, the two nodes exchange
 //! their entries.
 //!
-//! A write can also go to a node that replaces a home of the key. This node keeps a hint. Once the home answers again, the node
-//! hands the entry over.
+//! The nodes that should store a key are its *homes*. If a home does not answer, a write can go to a substitute, which keeps a
+//! hint. Once the home answers again, the substitute hands the entry over (hinted handoff).
 
 use std::{
     collections::BTreeMap,
@@ -91,7 +91,7 @@ impl<V: Merge> Latest<V> {
     ) -> io::Result<()> {
         self.lock().merge(news)
     }
-    /// Changes the value of a key on this node at one moment, and returns the new value. `change` gets the old one.
+    /// Changes the value of a key on this node atomically, and returns the new value. `change` gets the old one.
     pub(crate) fn change(&self, key: &str, change: impl FnOnce(Option<&V>) -> V) -> io::Result<V> {
         let mut replica = self.lock();
         let value = change(replica.get(key));

@@ -58,8 +58,8 @@ pub enum Mode {
         #[serde(default)]
         reshard: Reshard,
     },
-    /// Nodes learn of each other, of failures and of messages by gossip. Each takes the smallest node that is alive in its eyes
-    /// for the leader.
+    /// Nodes learn of each other, of failures and of messages by gossip. Each node chooses as its leader the first node that it
+    /// believes to be alive.
     Gossip,
 }
 
@@ -125,7 +125,7 @@ impl Mode {
         }
     }
 
-    /// Returns whether calls only get what the mode promises after all nodes have found each other and exchanged their writes.
+    /// Returns whether the mode keeps its promises only after all nodes have found each other and exchanged their writes.
     pub(crate) fn needs_agreement(self) -> bool {
         match self {
             // A read may miss a write that its nodes do not have yet. While a node seems to be down, others replace it.

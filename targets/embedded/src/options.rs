@@ -50,7 +50,8 @@ pub enum Quorums {
     /// All nodes are replicas. If too few of them answer, calls are refused.
     #[default]
     Strict,
-    /// Each key has three homes. If a home does not answer, another node replaces it, and hands over the writes later.
+    /// Each key has three replicas, its *homes*. If a home does not answer, another node replaces it, and hands over the writes
+    /// later.
     Sloppy,
 }
 

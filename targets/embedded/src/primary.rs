@@ -44,8 +44,8 @@ const PATIENCE: Duration = Duration::from_millis(1500);
 const MESSAGE: Duration = Duration::from_millis(400);
 /// The pause before a node repeats a request that was not answered.
 const AGAIN: Duration = Duration::from_millis(100);
-/// The number of unanswered requests in a row that have no consequence. After one more, the next node takes over from the
-/// primary. The node after that one waits for two more, and so on.
+/// The number of unanswered requests in a row that every replica tolerates. The first node after the primary takes over after
+/// `TRIES + 1` such requests, the second node after `TRIES + 2`, and so on.
 const TRIES: usize = 2;
 /// The pause of an asynchronous replica between two requests for new entries.
 const LAG: Duration = Duration::from_millis(100);

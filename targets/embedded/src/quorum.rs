@@ -1,7 +1,8 @@
-//! The store without a leader. The node that receives a call coordinates it. To write a value, the coordinator stores it, sends it
-//! to all other nodes, and answers once `w` replicas have it. To read a value, the coordinator asks all nodes, waits for the
-//! answers of `r` replicas, itself included, and returns what they know together. Before that, it sends this to those of the `r`
-//! replicas that knew less. Source: G. DeCandia et al., "Dynamo: Amazon's highly available key-value store", SOSP 2007.
+//! The store without a leader. The node that receives a call coordinates it. To write a value, the coordinator stores it, sends
+//! it to all other nodes, and answers once `w` replicas have it. To read a value, the coordinator asks all nodes, waits for the
+//! answers of `r` replicas, itself included, and merges their values. Before it returns the result, it sends the result to those
+//! of the `r` replicas that were behind (read repair). Source: G. DeCandia et al., "Dynamo: Amazon's highly available key-value
+//! store", SOSP 2007.
 //!
 //! With `r + w > n` and correct clocks, no read is stale as long as there are no faults. With `r = w = 1`, or with wrong clocks,
 //! reads can be stale.
@@ -9,9 +10,9 @@
 //! [`Conflicts`](crate::Conflicts) decides what becomes of two writes at the same time. Either each value has the time of its
 //! coordinator's wall clock, and the latest one wins ([`Stamped`]), or the store keeps both ([`Siblings`]).
 //!
-//! With *sloppy* quorums ([`Quorums`](crate::Quorums), section 4.6 of the paper), each key has three homes, and the coordinator
-//! only asks these. If a home does not answer, another node replaces it, and hands over the writes when the home is back. So both
-//! sides of a partition accept writes, and reads can be stale although `r + w > n`.
+//! With *sloppy* quorums ([`Quorums`](crate::Quorums), section 4.6 of the paper), each key has three replicas, its *homes*, and
+//! the coordinator only asks these. If a home does not answer, another node replaces it, and hands over the writes when the home
+//! is back. So both sides of a partition accept writes, and reads can be stale although `r + w > n`.
 
 use std::{io, path::Path, sync::Arc};
 
@@ -170,7 +171,7 @@ impl<V: Merge> Quorum<V> {
         if let Err(e) = self.latest.merge([(&key.to_owned(), &together)]) {
             return Err(Answer::Unavailable(e.to_string()));
         }
-        // Update the replicas that knew less. Otherwise a later read could miss the value that this read returns.
+        // Update the replicas that are behind (read repair). Otherwise a later read could miss the value that this read returns.
         let behind = answers.into_iter().filter(|(place, found)| {
             place.node != self.latest.peers.me && found.as_ref() != Some(&together)
         });

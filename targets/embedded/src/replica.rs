@@ -24,7 +24,7 @@ pub(crate) trait Merge:
 /// The keys and their values.
 pub(crate) type Entries<V> = BTreeMap<String, V>;
 
-/// A note that a home of a key did not get an entry: the position of the home, and the key.
+/// A note that a home of a key (a node that should store the key) did not get an entry: the position of the home, and the key.
 pub(crate) type Hint = (usize, String);
 
 /// The entries of one node.

@@ -33,7 +33,7 @@ pub(crate) struct Siblings(BTreeMap<usize, Written>);
 /// The writes of a key that one node received, in their order.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 struct Written {
-    /// The number of the first writes that later writes have replaced.
+    /// How many writes, counted from the first one, have been replaced by later writes.
     replaced: u64,
     /// The values of all writes after these.
     values: Vec<Value>,

@@ -1,4 +1,4 @@
-//! Values of which the last write wins.
+//! Values with timestamps, for resolving conflicts by the rule "last write wins".
 
 use serde::{Deserialize, Serialize};
 

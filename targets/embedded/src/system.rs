@@ -135,7 +135,7 @@ impl Embedded {
     fn tell_about_all(&self, request: &str) -> Result<(), Error> {
         self.tell(&self.nodes[0].name, request)
     }
-    /// Asks each node a question. The result has no answer of a node that is down or cannot answer.
+    /// Asks each node a question. The answer is `None` for a node that is down or cannot answer.
     fn ask_each<T: DeserializeOwned + Send + 'static>(
         &self,
         question: &'static str,
@@ -256,7 +256,7 @@ impl System for Embedded {
                 loop {
                     let read = tokio::time::timeout(within, client.read("health")).await;
                     let reason = match read {
-                        // A mode without registers says so.
+                        // A node in a mode without registers answers `Unsupported`, which also shows that it serves.
                         Ok(Ok(_) | Err(ClientError::Unsupported)) => return Ok(()),
                         Ok(Err(e)) => e.to_string(),
                         Err(_) => "no answer".to_owned(),

@@ -114,7 +114,7 @@ impl Embedded {
     }
 }
 
-/// Adjusts what a store with consensus promises to how it reads.
+/// Adjusts the promises of a store with consensus to the way in which it answers reads.
 fn reading(service: Service, reads: Reads) -> Service {
     match reads {
         Reads::Log => service,
@@ -157,7 +157,8 @@ impl EmbeddedTarget {
             Delivery::AtLeastOnce => service
                 .serves::<Queues, _, _>(self.opens::<Acknowledging>())
                 .promising::<Queues>("at-least-once"),
-            // The workload has no word for this promise, so a run expects what users would: that no message is lost.
+            // The workload has no consistency level for at-most-once delivery, so a run expects what users would: that no message
+            // is lost.
             Delivery::AtMostOnce => {
                 let (target, group) = (self.clone(), Group::default());
                 let opens = move |node| {

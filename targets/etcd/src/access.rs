@@ -10,7 +10,7 @@ use crate::{CLIENT_PORT, errors::GatewayError, gateway::Gateway, system::leads_i
 /// The information that clients need to reach the members. All clients share it.
 #[derive(Debug, Clone)]
 pub(crate) struct Access {
-    /// The members whose client port is given here. All other members serve clients at [`CLIENT_PORT`].
+    /// The members that have a client port of their own. All other members serve clients at [`CLIENT_PORT`].
     servers: Arc<[Server]>,
     /// The prefix of the keys of all workloads.
     pub(crate) space: Arc<str>,

@@ -1,6 +1,6 @@
 //! The lock workload on etcd. A lock is a key with a lease. The client that creates the key has the lock, and the revision that
 //! created the key is the fencing token. A client that makes no calls for longer than [`LEASE`](crate::LEASE) loses its locks
-//! and is not told.
+//! without being notified.
 //!
 //! The resource that a lock protects is another key, which holds a list of tokens. The resource does not know about leases. If a
 //! client continues after its lock has passed to another client, only tokens can protect the resource: a token that is smaller

@@ -1,4 +1,4 @@
-//! The interfaces of the nodes, and the accounts from which they pay.
+//! Holds what clients need for each node: its JSON-RPC endpoint, and the account from which payments through it are made.
 
 use std::{
     collections::BTreeMap,
@@ -9,7 +9,7 @@ use kit::{Node, Server};
 
 use crate::{accounts::Identity, rpc::Rpc};
 
-/// The interface of each node, and the account from which it pays.
+/// The JSON-RPC endpoint of each node, and the account from which it pays.
 #[derive(Debug)]
 pub(crate) struct Access {
     nodes: BTreeMap<String, Rpc>,
@@ -34,7 +34,7 @@ impl Access {
         *payers = identities.iter().map(payer).collect();
     }
 
-    /// Returns the interface of a node.
+    /// Returns the JSON-RPC endpoint of a node.
     pub(crate) fn rpc(&self, node: &Node) -> Result<&Rpc, String> {
         self.nodes
             .get(&node.name)

@@ -1,4 +1,5 @@
-//! Creates the accounts of a run. Each node has one with which it seals its blocks. By default, it also pays from this account.
+//! Creates the accounts of a run. Each node has an account with which it seals (signs) its blocks. By default, the node also pays
+//! from this account.
 
 use std::{
     fs::File,
@@ -10,7 +11,7 @@ use control::{Command, Node, Password};
 
 use crate::program::Program;
 
-/// The longest time that this may take. It needs three seconds, but much more on a busy machine.
+/// The time limit for creating the accounts of a node. This takes three seconds, but much more on a busy machine.
 const CREATED: Duration = Duration::from_secs(120);
 
 /// Creates the accounts of a node in the directory `$2`, and the key by which other nodes know it. The script reads the key of the

@@ -111,26 +111,27 @@ impl Chain {
         parent.is_some_and(|parent| parent.hash == block.parent_hash)
     }
 
-    /// Puts these blocks, of which the newest comes first, in the place of all blocks that have their numbers or higher ones.
+    /// Replaces the end of the chain with these blocks, which are ordered from newest to oldest. Drops every old block whose
+    /// number is at least that of the oldest new block.
     fn replace(&mut self, newer: Vec<Arc<Block>>) {
         let common = newer.last().map_or(0, |oldest| oldest.number);
         self.blocks.truncate(common);
         self.blocks.extend(newer.into_iter().rev());
     }
 
-    /// Returns the blocks that at least so many others follow.
+    /// Returns the confirmed blocks: those that are followed by at least `confirmations` blocks.
     pub(crate) fn confirmed(&self, confirmations: usize) -> &[Arc<Block>] {
         let count = self.blocks.len().saturating_sub(confirmations);
         &self.blocks[..count]
     }
 
-    /// Returns the payments in all blocks that at least so many others follow.
+    /// Returns the payments in all blocks that are followed by at least `confirmations` blocks.
     pub(crate) fn payments(&self, confirmations: usize) -> impl Iterator<Item = &Payment> {
         let blocks = self.confirmed(confirmations).iter().rev();
         blocks.flat_map(|block| &block.payments)
     }
 
-    /// Returns whether the payment with this hash is in a block that at least so many others follow.
+    /// Returns whether the payment with this hash is in a block that is followed by at least `confirmations` blocks.
     pub(crate) fn has(&self, payment: &str, confirmations: usize) -> bool {
         let mut payments = self.payments(confirmations);
         payments.any(|other| other.hash == payment)

@@ -15,10 +15,10 @@ use crate::{
 
 /// The pause before a client looks again for its payment. There is a block every second.
 const PAUSE: Duration = Duration::from_millis(100);
-/// The limit of the work for a payment, in gas. 21000 are for the payment itself, and at most 16 for each byte of data (Ethereum
-/// Yellow Paper, appendix G).
+/// The gas limit of a payment. The payment itself costs 21000 gas, and each byte of data at most 16 (Ethereum Yellow Paper,
+/// appendix G).
 const GAS: &str = "0x7530";
-/// What a payer offers for each unit of gas. It is the same for all payments, so no payment can replace another one in a pool.
+/// The gas price. It is the same for all payments, so no payment can replace another one in a pool.
 const PRICE: &str = "0x77359400";
 
 /// The settings with which clients are opened.
@@ -65,9 +65,10 @@ impl Session for EthereumClient {
 }
 
 impl EthereumClient {
-    /// Pays an amount to an account, with some data as hexadecimal digits after `0x`. Returns once the payment counts.
+    /// Pays an amount to an account, with some data as hexadecimal digits after `0x`. Returns once the payment has enough
+    /// confirmations.
     pub(crate) async fn pay(&mut self, to: &str, amount: i64, data: &str) -> Result<(), CallError> {
-        // The node gives the payment its nonce: the first number that no other payment of the account has there.
+        // The node gives the payment its nonce: the lowest number that no other payment of the account has on this node.
         let payment = json!([{
             "from": self.payer, "to": to, "value": format!("{amount:#x}"), "input": data,
             "gas": GAS, "maxFeePerGas": PRICE, "maxPriorityFeePerGas": PRICE,
@@ -90,7 +91,7 @@ impl EthereumClient {
         }
     }
 
-    /// Returns whether the node has a payment neither in its chain nor in its pool of payments for the next blocks.
+    /// Returns whether a payment is missing both from the node's chain and from its pool of pending payments.
     async fn has_forgotten(&self, payment: &str) -> bool {
         let asked = self.node.ask("eth_getTransactionByHash", json!([payment]));
         matches!(asked.await, Ok(Value::Null))

@@ -9,9 +9,9 @@ use crate::{accounts::Identity, rpc::host};
 
 /// The port at which nodes talk to each other.
 const PEERS: u16 = 30303;
-/// The number that tells this chain from others.
+/// The chain ID, which distinguishes this chain from others.
 pub(crate) const CHAIN: u32 = 4242;
-/// The seconds between two blocks. Clique knows nothing shorter.
+/// The seconds between two blocks. Clique, the consensus protocol, supports no shorter period.
 const PERIOD: u32 = 1;
 /// The money that every account has at first: more than a run can spend.
 const RICH: &str = "0xffffffffffffffffffff";

@@ -1,5 +1,5 @@
-//! The counter workload on Ethereum. Each counter is an account, and its value is the balance after the last block that enough
-//! others follow.
+//! The counter workload on Ethereum. Each counter is an account, and its value is the account's balance at the last block with
+//! enough confirmations.
 
 use kit::{CallError, Counter, Key};
 use serde_json::json;

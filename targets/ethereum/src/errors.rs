@@ -1,4 +1,4 @@
-//! Errors, and what they say about the payment that they ended.
+//! Decides whether a payment may have been made although its request ended with an error.
 
 use Certainty::{DidNotHappen, MayHaveHappened};
 use Why::{Refused, Strange, Unanswered, Unconnected};

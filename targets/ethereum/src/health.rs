@@ -34,8 +34,9 @@ pub(crate) async fn look(node: &Rpc, mark: Option<usize>) -> Result<View, RpcErr
     })
 }
 
-/// Watches the chains of all nodes grow. They agree if they have the same block where the longest chain ended at first, and enough
-/// blocks after it. Until then, payments that a node has removed from its chain are in the chain again, and count.
+/// Watches the chains of all nodes grow. The first check marks the number of the last block of the longest chain. The nodes agree
+/// once they all have the same block at this number, and enough blocks after it. By then, payments that a node had removed from
+/// its chain are in the chain again, and are confirmed.
 #[derive(Debug)]
 pub(crate) struct Growth {
     /// The number of the block that the nodes must have in common.
@@ -45,7 +46,7 @@ pub(crate) struct Growth {
 }
 
 impl Growth {
-    /// Begins to watch. Payments count when so many blocks follow them.
+    /// Begins to watch. A payment is confirmed when `confirmations` blocks follow its block.
     pub(crate) fn new(confirmations: usize) -> Self {
         Self {
             mark: None,

@@ -1,5 +1,6 @@
-//! Finds out how many blocks the nodes have replaced. If a node learns of a chain that outweighs its own, it drops its last
-//! blocks, and takes those of the other chain. A payment in the dropped blocks had fewer confirmations than there were such blocks.
+//! Finds out how many blocks the nodes have replaced in chain reorganizations (reorgs). If a node learns of a chain that
+//! outweighs its own, it drops its last blocks, and takes those of the other chain. If a node drops n blocks, each payment in
+//! them had fewer than n confirmations.
 
 use std::sync::{Mutex, PoisonError};
 
@@ -7,24 +8,24 @@ use control::{Cluster, Command, Node, RemoteExt as _};
 
 use crate::Gcmode;
 
-/// Prints how many blocks a node has dropped, each time that it did so. geth writes this to its log (core/blockchain.go, reorg).
+/// Prints the number of dropped blocks for each reorg of a node. geth writes this to its log (core/blockchain.go, reorg).
 const DROPPED: &str = r#"sed -n 's/.*hain reorg detected.* drop=\([0-9]*\).*/\1/p' "$1""#;
 
-/// How many blocks the nodes have dropped since clients came.
+/// How many blocks the nodes have dropped since the first client started.
 #[derive(Debug, Default)]
 pub(crate) struct Replaced(Mutex<Vec<Drops>>);
 
-/// How many blocks one node has dropped, each time that it did so.
+/// The number of dropped blocks for each reorg of one node.
 #[derive(Debug, Default)]
 struct Drops {
     all: Vec<usize>,
-    /// How many of them come from the time before the first client.
+    /// The number of reorgs before the first client started.
     early: usize,
 }
 
 impl Replaced {
-    /// Reads the logs of the nodes. The first time must be before clients pay. If a node cannot be reached, keeps what it said
-    /// before.
+    /// Reads the logs of the nodes. The first call must come before clients pay. If a node cannot be reached, its earlier numbers
+    /// are kept.
     pub(crate) fn read(&self, cluster: &Cluster, nodes: &[Node], log: &str) {
         let ask = Command::script(DROPPED, [log]).root().idempotent();
         let said = cluster.on_each(nodes, |_, remote| remote.run(&ask));

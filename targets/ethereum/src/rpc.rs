@@ -50,7 +50,7 @@ impl RpcError {
     }
 }
 
-/// The interface of one node.
+/// A JSON-RPC client of one node.
 #[derive(Debug, Clone)]
 pub(crate) struct Rpc {
     http: Client,
@@ -107,7 +107,7 @@ pub(crate) fn quantity(text: &str) -> Option<u128> {
     u128::from_str_radix(text.strip_prefix("0x")?, 16).ok()
 }
 
-/// Returns the address of a node as URLs have it.
+/// Returns the address of a node for use in a URL. An IPv6 address gets brackets.
 pub(crate) fn host(node: &Node) -> String {
     match node.address.contains(':') {
         true => format!("[{}]", node.address),

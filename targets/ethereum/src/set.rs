@@ -1,5 +1,5 @@
-//! The set workload on Ethereum. An element is the data of a payment, and the set is the chain. Only payments that count are in
-//! the set: those that enough blocks follow.
+//! The set workload on Ethereum. An element is the data of a payment, and the set is the chain. Only confirmed payments are in
+//! the set: those whose block is followed by enough other blocks.
 
 use kit::{CallError, Key, Set};
 

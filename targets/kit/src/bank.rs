@@ -56,7 +56,7 @@ impl<S: Bank> Client<ops::Bank> for Via<S> {
 }
 
 impl<S: Bank> Speaks<Banks> for Via<S> {
-    /// A replica without the accounts would look as if it had lost all the money.
+    /// True, because a replica that does not have the accounts yet would look as if it had lost all the money.
     const AWAITS_REPLICAS: bool = true;
 
     async fn lags(&mut self, settings: &BankSettings) -> bool {

@@ -31,8 +31,8 @@ pub trait Job: Session {
         job: &Key,
         records: u32,
     ) -> impl Future<Output = Result<(), Self::Error>> + Send;
-    /// Returns the state of a job, and each record as often as the job counted it. Read the state first: otherwise a job that
-    /// succeeds in between seems to have lost records.
+    /// Returns the state of a job, and each record as often as the job counted it. An implementation must read the state before
+    /// the records: otherwise a job that succeeds in between seems to have lost records.
     fn output(
         &mut self,
         job: &Key,

@@ -18,8 +18,8 @@ for libs in "$1/libs" "$1/lib" "$1/jars" "$1/share/hadoop/common" "$1/share/hado
 done
 "#;
 
-/// Prints the version of the system `$2`. The version is in the name of a jar in the directory `$1`, after one of the other
-/// arguments. Fails if there is no such jar.
+/// Prints the version of the system `$2`. Takes the version from a jar called `NAME-VERSION.jar` in the directory `$1`, where
+/// NAME is one of the remaining arguments. Fails if there is no such jar.
 const VERSION: &str = r#"
 from=$1 system=$2
 shift 2
@@ -48,7 +48,7 @@ pub struct Jars {
     pub kept: &'static str,
     /// The version of the server.
     pub version: &'static str,
-    /// The names of the jars, without the version, that only this system has. A server needs one of them.
+    /// The names (without versions) of jars that only this system has. At least one of these jars must be present.
     pub named: &'static [&'static str],
     /// The text of a `pom.xml` for Maven. The dependencies of this project are the jars of the server.
     pub project: &'static str,

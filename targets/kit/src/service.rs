@@ -43,7 +43,8 @@ type Prepare<W> = dyn Fn(Node, <W as Workload>::Settings) -> BoxFuture<'static, 
 
 type CatchUp<W> = dyn Fn(Node, <W as Workload>::Settings) -> BoxFuture<'static, ()> + Send + Sync;
 
-/// The longest wait for replicas before the first call. What a node lacks after that is left to the checkers.
+/// The longest wait for replicas before the first call. If a node still lacks data after that, the run starts anyway, and the
+/// checkers judge the results.
 const CATCHING_UP: Duration = Duration::from_secs(10);
 
 /// The clients for one workload, and the function that prepares the system for them.

@@ -44,7 +44,7 @@ pub trait Speaks<W: Workload>: Client<W::Op> {
         async { Ok(Lacks::default()) }
     }
 
-    /// Returns whether this client's node answers without the objects that [`prepare`](Self::prepare) has created.
+    /// Returns whether this client's node answers, but does not yet show the objects that [`prepare`](Self::prepare) has created.
     fn lags(&mut self, _settings: &W::Settings) -> impl Future<Output = bool> + Send {
         async { false }
     }

@@ -62,7 +62,7 @@ impl Session for MariadbClient {
 }
 
 impl MariadbClient {
-    /// Fills in SQL: `~` becomes the database.
+    /// Replaces `~` in an SQL statement with the name of the database.
     fn sql(&self, text: &str) -> String {
         text.replace('~', &self.space)
     }

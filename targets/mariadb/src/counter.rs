@@ -1,4 +1,4 @@
-//! Counters: one row for each counter.
+//! The counter workload on MariaDB, with one row for each counter.
 
 use kit::{CallError, Counter, Key};
 

@@ -1,4 +1,5 @@
-//! Groups that may have only one row. They reveal write skew, where two transactions both find no row and then both insert one.
+//! The workload on MariaDB in which clients insert a row only if its group is empty. It reveals write skew, where two
+//! transactions both find no row and then both insert one.
 
 use kit::{CallError, Groups, Key};
 

@@ -32,8 +32,8 @@ impl Attachment for Others {
     }
 
     fn stays(error: &str) -> bool {
-        // These errors do not pass by themselves: ER_DBACCESS_DENIED_ERROR, ER_ACCESS_DENIED_ERROR,
-        // ER_ACCESS_DENIED_NO_PASSWORD_ERROR, and errors of TLS.
+        // These errors are permanent: ER_DBACCESS_DENIED_ERROR, ER_ACCESS_DENIED_ERROR, ER_ACCESS_DENIED_NO_PASSWORD_ERROR, and
+        // errors of TLS.
         let told = ["[1044]", "[1045]", "[1698]", "certificate", "TLS"];
         told.iter().any(|sign| error.contains(sign))
     }

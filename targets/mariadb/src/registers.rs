@@ -1,4 +1,4 @@
-//! Registers: one row for each register.
+//! The register workload on MariaDB, with one row for each register.
 
 use kit::{CallError, Key, Registers};
 

@@ -1,7 +1,7 @@
 //! Decides how to repair a Galera cluster that does not recover by itself, as an operator would.
 //!
-//! After partitions and kills at the same time, no part of a cluster may know whether it may continue. Then the node with the
-//! newest commit has to continue, and the others follow it.
+//! After partitions and kills at the same time, it can happen that no part of the cluster knows whether it is allowed to commit.
+//! Then the node with the newest commit has to continue on its own (`pc.bootstrap`), and the others join it.
 
 use std::time::{Duration, Instant};
 
@@ -40,7 +40,7 @@ enum State {
     Left,
 }
 
-/// A cluster that is not healthy, and the time since when.
+/// A timer for how long a cluster has needed a repair.
 #[derive(Debug, Default)]
 pub(crate) struct Patient {
     ill_since: Option<Instant>,
@@ -91,7 +91,7 @@ fn repair<E>(answers: Vec<(Node, Result<State, E>)>) -> Option<(Repair, Duration
         return (!left.is_empty()).then_some((Repair::Restart(left), PATIENCE));
     }
     // One node of three or more may be silent, because a node that starts answers only once another one has given it data.
-    // Nothing is lost without it: the last nodes that committed were at least two, and had the same commits.
+    // Nothing is lost without it: at least two nodes took part in the last commit, and they had the same commits.
     let enough = answers.len() == nodes || nodes > 2 && answers.len() == nodes - 1;
     let waiting = answers.iter().filter_map(|(node, state)| match state {
         State::Waits(commit) => Some((*commit, node)),

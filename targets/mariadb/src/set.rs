@@ -1,4 +1,4 @@
-//! Sets: one row for each element.
+//! The set workload on MariaDB, with one row for each element.
 
 use kit::{CallError, Key, Set};
 

@@ -1,4 +1,4 @@
-//! Snapshots: several registers that are read at one moment, in one statement.
+//! The snapshot workload on MariaDB. A client reads several registers at one moment, in one statement.
 
 use std::collections::BTreeMap;
 

@@ -77,8 +77,8 @@ fi
 exec mariadbd "$@"
 "#;
 
-/// Prints the number of a stopped node's last commit, or -1 if the node was interrupted while it copied data. The node forgets with
-/// whom it was connected.
+/// Prints the number of a stopped node's last commit, or -1 if the node was interrupted while it copied data. Also deletes the
+/// node's saved view of the cluster (`gvwstate.dat`).
 const LAST_COMMIT: &str = r#"
 rm -f "$data/gvwstate.dat" "$home/found-again"
 grep -q '^uuid: *00000000-0000-0000-0000-000000000000' "$data/grastate.dat" && { echo -1; exit; }
@@ -280,7 +280,7 @@ impl System for Mariadb {
         nodes.try_for_each(|(at, node)| self.join(cluster, node, &self.nodes[..=at]))
     }
 
-    /// Leaves time for a node that lost its data: it copies the data of another node.
+    /// Returns the time that a recovery may take. A node that lost its data first has to copy the data of another node.
     fn recovers_within(&self) -> Duration {
         Duration::from_secs(if self.is_cluster() { 90 } else { 20 })
     }

@@ -1,4 +1,5 @@
-//! Transactions on lists and on registers. A list is a text of numbers, as in Jepsen's tests.
+//! The transaction workloads on MariaDB, on lists and on registers. A list is stored as a string of numbers, as in Jepsen's
+//! tests.
 
 use history::{Seen, TxnOp, TxnReturn, TxnStep};
 use kit::{CallError, Transactions};

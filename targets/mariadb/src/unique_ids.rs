@@ -1,4 +1,4 @@
-//! Unique ids from a counter of the server.
+//! The workload for unique ids on MariaDB. The ids come from an `AUTO_INCREMENT` column.
 
 use kit::{CallError, Key, UniqueIds};
 

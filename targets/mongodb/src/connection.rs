@@ -17,7 +17,7 @@ use crate::{Options, ReadConcern, ReadPreference, WriteConcern, errors::words};
 const CONNECT: Duration = Duration::from_secs(2);
 /// The time for which a call waits for a primary. After that, the call fails without being sent.
 const SELECTION: Duration = Duration::from_secs(2);
-/// The interval at which the driver asks a server for news if the server sends none.
+/// The heartbeat interval: the driver asks a server for its state this often, unless the server reports a change earlier.
 const LOOK: Duration = Duration::from_secs(2);
 
 /// The addresses of the servers, and the credentials for them.

@@ -34,7 +34,7 @@ pub(super) const NAMES: [&str; 12] = [
 const TRIES: usize = 3;
 /// The time within which an adapter must reach its node again after a failure of the connection.
 const RECONNECTS: Duration = Duration::from_secs(10);
-/// The number of calls per second that an adapter should reach. Fewer calls find few violations.
+/// The number of calls per second that an adapter should reach. A slower adapter finds few violations.
 const FLOOR: u64 = 20;
 
 /// The result of one check.

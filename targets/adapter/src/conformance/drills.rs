@@ -16,13 +16,13 @@ use super::{
     proxy::{End, Mode},
 };
 
-/// How many different pieces of the node's data are lost, each in a drill of its own: the first, the second or the third piece.
-/// If the database driver begins with a handshake, the first pieces belong to the handshake, and the answer to the call comes
-/// later.
+/// The number of positions at which the node's data is lost. One drill loses the first piece, another the second, and another the
+/// third. A piece is the data that the relay gets from one read of its socket. If the database driver begins with a handshake,
+/// the first pieces belong to the handshake, and the answer to the call comes later.
 const PIECES: u32 = 3;
 /// The number of drills that run at the same time. Each has its own adapter, which may be a program.
 const AT_ONCE: usize = 4;
-/// How often a drill is tried until it gives a result.
+/// The maximum number of attempts to get a result from a drill.
 const TRIES: usize = 3;
 /// The number of clients that write while a node is killed.
 const WRITERS: usize = 8;

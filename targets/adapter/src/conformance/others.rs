@@ -27,8 +27,8 @@ pub(super) const NAMES: [&str; 6] = [
 const CHANGES: i64 = 5;
 /// The number of IDs that are generated.
 const IDS: usize = 100;
-/// How often a call is tried that should show the effect of a change. The call may fail for a moment, while the node still
-/// cleans up after a lost connection.
+/// The maximum number of attempts for a call that should show the effect of a change. The call may fail for a moment, while the
+/// node still cleans up after a lost connection.
 const TRIES: usize = 50;
 
 /// Makes all checks.

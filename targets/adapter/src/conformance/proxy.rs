@@ -39,7 +39,7 @@ pub(super) enum Mode {
     /// Connections are ended, and no new ones are accepted.
     Down,
     /// All requests arrive. On each connection, the first `after` pieces of the node's answers arrive too, and the next piece is
-    /// lost.
+    /// lost. A piece is the data that the relay gets from one read of its socket.
     LoseAnswers { after: u32, end: End },
     /// All requests are lost.
     LoseRequests { end: End },

@@ -21,7 +21,7 @@ const HANDLING: Duration = Duration::from_millis(20);
 const ACKNOWLEDGED: Duration = Duration::from_millis(400);
 /// The largest number of messages that a consumer fetches at once.
 const SEVERAL: usize = 10;
-/// How often a consumer looks whether others still have messages from an empty queue, and the pause between two looks.
+/// How often a consumer that found a queue empty checks whether others still hold messages from it, and the pause between checks.
 const LOOKS: usize = 5;
 const LOOK_AGAIN: Duration = Duration::from_millis(10);
 
@@ -62,7 +62,8 @@ impl Queue for Acknowledging {
 }
 
 /// The consumers that fetch several messages at once. They know of each other, so that a queue counts as empty only if none of
-/// them still has messages from it. For each queue there is a token, and a consumer that may have messages shares it.
+/// them still has messages from it. Each queue has a reference-counted token. A consumer holds a clone of the token while it may
+/// have messages from that queue.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Group(Arc<Mutex<BTreeMap<Key, Arc<()>>>>);
 
@@ -72,13 +73,14 @@ impl Group {
         tokens.entry(queue.clone()).or_default().clone()
     }
 
-    /// Returns whether no consumer has messages from this queue. The group and this function share the token, too.
+    /// Returns whether no consumer has messages from this queue. In that case the token has two references: one in the group, and
+    /// one in this function.
     fn has_none(&self, queue: &Key) -> bool {
         Arc::strong_count(&self.token(queue)) == 2
     }
 }
 
-/// A consumer that fetches several messages at once. The messages that it has not handled yet are lost with it.
+/// A consumer that fetches several messages at once. The messages that it has not handled yet are lost if the consumer ends.
 #[derive(Debug)]
 pub(crate) struct Fetching {
     client: Client,
@@ -132,7 +134,7 @@ impl Queue for Fetching {
     }
 }
 
-/// Returns the error for a queue from which other consumers have all messages.
+/// Returns the error for a queue whose remaining messages are all held by other consumers.
 fn others_have_them() -> ClientError {
     ClientError::Unavailable("other consumers have all messages that are left".into())
 }

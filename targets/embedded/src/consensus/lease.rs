@@ -7,7 +7,7 @@ use std::sync::atomic::{AtomicI64, Ordering};
 
 use crate::clock::WallClock;
 
-/// A follower starts no election before it has had no message from the leader for this time.
+/// The duration of a lease. A follower starts an election only after the leader has been silent for at least this long.
 pub(super) const MILLISECONDS: u64 = 300;
 
 /// The end of the lease, in microseconds on the wall clock.

@@ -1,4 +1,5 @@
-//! The members that a node knows, and the rumours about them.
+//! The members of the cluster that a node knows by gossip, and the rumours about them. A rumour says that a member is alive, is
+//! suspected or has failed.
 //!
 //! Each member has an *incarnation*, a number that only the member itself increases. If a member hears that it is suspected, or
 //! that it has failed, it starts its next incarnation, and so contradicts the rumour. Of two rumours about a member, the one about
@@ -43,7 +44,8 @@ impl Members {
         self
     }
 
-    /// Learns the rumours that another node knows. If they are about the member `me` itself, it contradicts them.
+    /// Learns the rumours that another node knows. If they say that this node (`me`) is suspected or has failed, it contradicts
+    /// them.
     pub(super) fn hear(&mut self, others: &Self, me: usize) {
         for (member, rumour) in &others.0 {
             let known = self.0.entry(*member).or_insert(*rumour);
@@ -64,7 +66,7 @@ impl Members {
         }
     }
 
-    /// Gives up a member, unless there is another rumour about it by now.
+    /// Marks a suspected member as failed, unless a newer rumour has replaced the suspicion.
     pub(super) fn give_up(&mut self, member: usize, suspicion: Rumour) {
         if let Some(known) = self.0.get_mut(&member)
             && *known == suspicion
@@ -78,7 +80,7 @@ impl Members {
         self.0.iter().map(|(member, rumour)| (*member, *rumour))
     }
 
-    /// Returns the members that have not failed, the smallest first.
+    /// Returns the members that have not failed, in the order of their positions.
     pub(super) fn alive(&self) -> impl Iterator<Item = usize> + '_ {
         let alive = self
             .all()
@@ -86,7 +88,7 @@ impl Members {
         alive.map(|(member, _)| member)
     }
 
-    /// Returns the members whose health is another one than in `before`.
+    /// Returns the members whose health differs from that in `before`.
     pub(super) fn changed_since(&self, before: &Self) -> Vec<(usize, Health)> {
         let was = |member: &usize| before.0.get(member).map(|rumour| rumour.health);
         let changed = self.0.iter();
@@ -96,7 +98,7 @@ impl Members {
             .collect()
     }
 
-    /// Returns the term, a number that never falls, and that grows whenever the node hears that a member joined, failed or
+    /// Returns the term, a number that never decreases, and that grows whenever the node hears that a member joined, failed or
     /// returned. If two nodes name different leaders in the same term, each of them has missed something that the other one
     /// knows.
     pub(super) fn term(&self) -> i64 {
@@ -115,7 +117,7 @@ mod tests {
         Members::default().with(0..5)
     }
 
-    /// Lets `member` fail in the eyes of one node.
+    /// Marks `member` as failed in the view of one node.
     fn lose(members: &mut Members, member: usize) {
         members.suspect(member);
         let suspicion = members.0[&member];
@@ -152,7 +154,7 @@ mod tests {
 
     #[test]
     fn only_nodes_that_missed_something_of_each_other_name_two_leaders_in_one_term() {
-        // All that a node can have heard of three members.
+        // Build every view that a node can have of three members.
         let heard = |member: usize| {
             let mut all = vec![Members::default()];
             for incarnation in 0..2 {

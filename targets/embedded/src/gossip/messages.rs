@@ -1,5 +1,5 @@
-//! The messages of clients, which spread to all nodes. Each node numbers the messages that clients gave to it. So a few numbers
-//! tell which messages a node has, and another node can send exactly those that it lacks.
+//! The messages of clients, which spread to all nodes by gossip. Each node numbers the messages that clients gave to it. So one
+//! count for each node describes which messages a node has, and a peer can send exactly the missing ones.
 
 use std::collections::BTreeMap;
 
@@ -43,7 +43,7 @@ impl Messages {
         counts.map(|(by, all)| (*by, all.len())).collect()
     }
 
-    /// Returns messages that a node lacks, if it has seen only these.
+    /// Returns messages that another node lacks. `seen` says which messages that node has.
     pub(super) fn lacking(&self, seen: &Seen) -> Vec<Batch> {
         let mut room = MOST;
         let mut batches = Vec::new();
@@ -71,7 +71,8 @@ impl Messages {
             mut messages,
         } = batch;
         let known = self.0.get(&by).map_or(0, Vec::len);
-        // If messages before the batch are missing, another answer will bring them, and those of the batch again.
+        // If messages before the batch are missing, drop the batch. A later answer will bring both the missing messages and the
+        // batch.
         let old = known.checked_sub(first)?;
         messages.drain(..old.min(messages.len()));
         (!messages.is_empty()).then_some(Batch {

@@ -5,7 +5,7 @@
 //! (`probes.rs`). Each probe and each answer contain everything that the sender knows of the members (`members.rs`). An answer
 //! also brings messages of clients that the prober lacks (`messages.rs`). So each message reaches every node in the end.
 //!
-//! Each node takes the smallest member that is alive in its eyes for the leader. Nobody votes. So the sides of a partition have
+//! Each node chooses as its leader the first member that it believes to be alive. Nobody votes. So the sides of a partition have
 //! different leaders.
 
 mod members;
@@ -117,7 +117,7 @@ impl Gossip {
         }
     }
 
-    /// Returns the leader in the eyes of this node, and its term.
+    /// Returns the leader according to this node, and its term.
     pub(crate) fn leader(&self) -> ElectionReturn {
         let state = self.lock();
         let leader = state.members.alive().next();
@@ -127,7 +127,7 @@ impl Gossip {
         }
     }
 
-    /// Returns whether this node takes itself for the leader.
+    /// Returns whether this node regards itself as the leader.
     pub(crate) fn leads(&self) -> bool {
         self.lock().members.alive().next() == Some(self.peers.me)
     }

@@ -2,8 +2,8 @@
 //! the node asks some others to probe it (an *indirect probe*). If they get no answer either, the node *suspects* the member. A
 //! suspected member has some time to contradict. If it does not, it has *failed*.
 //!
-//! Unlike in the paper, members that have failed are still probed, so that the sides of a partition find each other again when
-//! it ends.
+//! Unlike in the SWIM paper (see `mod.rs`), members that have failed are still probed, so that the sides of a partition find each
+//! other again when it ends.
 
 use std::{collections::BTreeMap, io, sync::Arc, time::Duration};
 
@@ -97,7 +97,7 @@ impl Gossip {
         Some(knows)
     }
 
-    /// Gives up the members that have been suspected for too long.
+    /// Marks the members that have been suspected for too long as failed.
     fn end_suspicions(&self) -> io::Result<()> {
         let ended: Vec<(usize, Rumour)> = {
             let mut state = self.lock();

@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 pub(super) struct Load {
     /// The number of calls since the node was started.
     pub(super) all: u64,
-    /// The calls on each slot since the last look at them.
+    /// The calls on each slot since the node last chose a slot to move.
     pub(super) recent: BTreeMap<u64, u64>,
 }
 
@@ -21,7 +21,7 @@ impl Load {
     }
 }
 
-/// Says how the calls were distributed over the nodes. A node that does not answer has no number.
+/// Describes how the calls were distributed over the nodes. The count is `None` for a node that did not answer.
 pub(crate) fn distribution<'a>(nodes: impl IntoIterator<Item = (&'a str, Option<u64>)>) -> String {
     let nodes: Vec<_> = nodes.into_iter().collect();
     let all: u64 = nodes.iter().filter_map(|(_, calls)| *calls).sum();

@@ -1,5 +1,5 @@
-//! Where the keys are. The keys are divided into slots, and all keys of a slot are on the same node. [`Sharding`] decides which
-//! keys share a slot:
+//! Maps the keys of the sharded store to nodes. The keys are divided into slots, and all keys of a slot are on the same node.
+//! [`Sharding`] decides which keys share a slot:
 //!
 //! - *Hash*: the hash of a key decides. Neighbouring keys are in different slots, so their calls go to different nodes.
 //! - *Range*: neighbouring keys share a slot, as in F. Chang et al., "Bigtable: A Distributed Storage System for Structured
@@ -62,7 +62,7 @@ impl Map {
                 key.hash(&mut hasher);
                 hasher.finish() % SLOTS
             }
-            // Keys that are no numbers are neighbours if they have the same first letter.
+            // Keys that are not numbers are neighbours if they have the same first letter.
             Sharding::Range => match key.parse::<u64>() {
                 Ok(number) => number / RANGE,
                 Err(_) => key.bytes().next().map_or(0, u64::from),

@@ -1,5 +1,6 @@
-//! Moves slots between the nodes while clients work. Every two seconds, the busiest node gives its busiest slot to the node with
-//! the fewest calls. Source: M. Kleppmann, "Designing Data-Intensive Applications", 2017, chapter 6: rebalancing partitions.
+//! Moves slots (groups of keys) between the nodes while clients work. Every two seconds, the busiest node gives its busiest slot
+//! to the node with the fewest calls. Source: M. Kleppmann, "Designing Data-Intensive Applications", 2017, chapter 6: rebalancing
+//! partitions.
 //!
 //! How a slot moves depends on [`Reshard`]:
 //!
@@ -115,7 +116,7 @@ impl Shard {
         here.max_by_key(|(_, calls)| *calls).map(|(slot, _)| slot)
     }
 
-    /// Copies a slot for another node. A careful node also stops to use the slot.
+    /// Copies a slot for another node. A careful node also stops using the slot.
     pub(super) async fn pack(
         &self,
         slot: u64,

@@ -145,7 +145,8 @@ impl Shard {
         Ok((told, Some(self.wait(id, changes, data))))
     }
 
-    /// Returns the answer to a task whose keys are not all on this node. If they are, counts the task.
+    /// Returns `Moved` if some keys of a task are not on this node, or are leaving it. Otherwise, counts the task in the node's
+    /// load and returns `None`.
     fn lacks(&self, data: &Data, task: &Task) -> Option<Told> {
         let needs = task.keys().map(|keys| {
             let slots = keys.iter().map(|key| self.map.slot(key));
@@ -232,7 +233,7 @@ impl Data {
                 map.learn(slot, to);
             }
             Record::Taken(slot, here, changes) => {
-                // If the slot was on its way to another node, that node has had it and gives it back.
+                // If the slot was on its way to another node, that node must have received it, and now gives it back.
                 self.leaving = self.leaving.filter(|(leaving, _)| *leaving != slot);
                 self.contents.remove(|key| map.slot(key) == slot);
                 self.contents.set(changes);

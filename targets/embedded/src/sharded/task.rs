@@ -39,8 +39,8 @@ pub(crate) enum Told {
     Balances(Vec<(Key, i64)>),
     /// The task is impossible. Nothing was changed.
     Refused,
-    /// Some keys are not on this node. Nothing was changed. Contains the locations of their slots, except of one that is on its
-    /// way.
+    /// Some keys are not on this node. Nothing was changed. Contains the locations of their slots, except for a slot that is
+    /// still being moved.
     Moved(BTreeMap<u64, Location>),
 }
 
@@ -122,7 +122,7 @@ impl Contents {
         self.accounts.extend(changes.accounts);
     }
 
-    /// Returns a copy of everything whose key belongs to the part.
+    /// Returns a copy of all values and accounts for whose key `belongs` returns true.
     pub(super) fn part(&self, belongs: impl Fn(&str) -> bool) -> Changes {
         let values = self.values.iter().filter(|(key, _)| belongs(key));
         let accounts = self.accounts.iter();
@@ -133,7 +133,7 @@ impl Contents {
         }
     }
 
-    /// Removes everything whose key belongs to the part.
+    /// Removes all values and accounts for whose key `belongs` returns true.
     pub(super) fn remove(&mut self, belongs: impl Fn(&str) -> bool) {
         self.values.retain(|key, _| !belongs(key));
         self.accounts.retain(|key, _| !belongs(&key.to_string()));

@@ -25,7 +25,7 @@ pub(super) struct Queues {
 struct Queue {
     waiting: VecDeque<i64>,
     /// The messages that were leased and not acknowledged, each with the time at which its lease ends. Their keys are the numbers
-    /// of the leases, so the lease that ends first is the first.
+    /// of the leases, so the first entry is the lease that ends first.
     leased: BTreeMap<i64, (i64, u64)>,
 }
 

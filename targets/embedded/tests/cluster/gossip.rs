@@ -50,7 +50,7 @@ fn messages() {
         assert_eq!(added, Outcome::Ok(SetReturn::Done));
     };
     add(3, 1);
-    // This node may not have told anybody yet.
+    // Kill the node at once, when it may not have passed the message on yet.
     run(&processes.kill(&up.nodes[3]));
     cut_off(&up, &[0, 1]);
     add(0, 2);

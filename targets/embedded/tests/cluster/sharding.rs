@@ -39,7 +39,7 @@ fn moves(up: &Up) -> usize {
     logs.sum()
 }
 
-/// Writes ever greater numbers to a key. Returns whether a read misses the last one before the key has moved this many times.
+/// Writes increasing numbers to a key. Returns whether a read misses the latest write before the key has moved `within` times.
 fn forgets(reshard: Reshard, within: usize) -> bool {
     let up = Up::new(sharded(Sharding::Hash, reshard));
     let node = &up.nodes()[0];
