@@ -1,4 +1,4 @@
-//! The words that findings use for calls: the process, the node, the call, its time and its outcome.
+//! Describes calls in words, for the text of findings: the process, the node, the call, its time and its outcome.
 
 use std::time::Duration;
 
@@ -49,7 +49,7 @@ impl<O: Codec> Words<'_, O> {
         }
     }
 
-    /// Returns the process, the node and the end of a call: `process 9 (on n1, 0:31.611)`.
+    /// Returns the process, the node and the end time of a call: `process 9 (n1, 0:31.611)`.
     pub(crate) fn place(&self, at: usize) -> String {
         let span = self.span(at);
         let when = span.end.unwrap_or(span.start);

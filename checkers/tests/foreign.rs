@@ -88,8 +88,8 @@ fn recorded_registers_get_the_verdicts_of_their_sources() {
     );
 }
 
-/// The text of a recorded history. It is judged by the checker of a model, such as `mutex`. The checker must give a certificate
-/// if and only if the history passes.
+/// A visitor that judges the text of a recorded history with the checker of a model, such as `mutex`. The checker must give a
+/// certificate if and only if the history passes.
 struct Recorded<'a>(&'a [u8]);
 
 impl models::Visitor for Recorded<'_> {

@@ -157,7 +157,7 @@ fn allows(ops: &Ops<'_>, guarantee: Guarantee) -> bool {
                 MonotonicReads => by_key(&reads),
                 MonotonicWrites => by_key(&|i, j| reads(i, j) || writes(i, j)),
                 WritesFollowReads => {
-                    // No session reads a write that follows the read.
+                    // No session may read a value that it only writes later.
                     let own = (0..n).any(|i| follows(i, i));
                     !own && by_key(&|i, j| {
                         let same = ops.all[i].key == ops.all[j].key;

@@ -121,8 +121,8 @@ impl<'h> Ops<'h> {
     }
 }
 
-/// Some ops, and the write that each read saw. If the ops are only a part of a history, this write may be missing. Then the read
-/// is ignored.
+/// A list of ops, with the write that each read saw. If the ops are only a part of a history, this write may be missing. Then the
+/// read is ignored.
 pub(super) struct Known<'o> {
     pub(super) ops: &'o [Op],
     /// The writer of each read, or [`FIRST`]. For writes, and for reads without their writers, the op itself.

@@ -76,7 +76,7 @@ struct Order<'a> {
 }
 
 impl Order<'_> {
-    /// Returns the ops that must come directly before an op, according to the constraints from before this round.
+    /// Returns the ops that must come directly before an op, according to the constraints added before `round`.
     fn before(&self, op: u32, round: u32) -> impl Iterator<Item = u32> {
         let known = self.known;
         let own = known.ops[op as usize].session;
@@ -152,7 +152,7 @@ impl Order<'_> {
         Ok(order)
     }
 
-    /// Returns for each op the last position in each session that comes before it.
+    /// Returns a vector clock for each op: for each session, the position of the session's last op that comes before this op.
     fn vectors(&self, order: &[u32]) -> Vec<u32> {
         let width = self.known.sessions.len();
         let mut seen = vec![0u32; self.known.ops.len() * width];
@@ -172,8 +172,8 @@ impl Order<'_> {
         seen
     }
 
-    /// Returns the new constraints, each with the write that it applies to. Returns an error if a write must come before a read
-    /// that saw the initial value: the write and the read.
+    /// Returns the new constraints, each with the write that it applies to. If a write must come before a read that saw the
+    /// initial value, returns this write and this read as an error.
     fn grow(&self, seen: &[u32]) -> Result<Vec<(u32, Added)>, (u32, u32)> {
         let known = self.known;
         let width = known.sessions.len();
@@ -205,7 +205,7 @@ impl Order<'_> {
         Ok(more)
     }
 
-    /// Returns the shortest path from one op to another, according to the constraints from before this round. The path does not
+    /// Returns the shortest path from one op to another, according to the constraints added before `round`. The path does not
     /// include the first op.
     fn way(&self, from: u32, to: u32, round: u32) -> Vec<u32> {
         let mut next: BTreeMap<u32, u32> = BTreeMap::new();

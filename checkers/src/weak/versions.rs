@@ -66,7 +66,7 @@ pub(super) fn acyclic(edges: &[Edge]) -> bool {
     done == left.len()
 }
 
-/// To find a short cycle, at most this many are compared.
+/// The largest number of cycles that are compared in the search for a short one.
 const STARTS: usize = 64;
 
 /// Returns the ops of a short cycle: its versions, and the ops that determine their order.

@@ -1,4 +1,5 @@
-//! A database: one Redis server. It serves the built-in counter workload, and the new workload with tickets.
+//! An example of how to add a database to schism: one Redis server. It serves the built-in counter workload, and the workload in
+//! `tickets.rs`.
 
 use std::{
     io,

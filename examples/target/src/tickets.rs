@@ -1,4 +1,4 @@
-//! A workload: clients draw numbers from a dispenser, like customers who wait in a shop.
+//! An example of how to add a workload to schism: clients draw numbers from a dispenser, like customers who wait in a shop.
 
 use schism::{
     checkers::{Budget, Checker, Evidence, Finding, Verdict},

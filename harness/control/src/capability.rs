@@ -85,9 +85,9 @@ impl Cluster {
 pub trait System: Send + Sync {
     /// Returns the name of the system, such as `etcd`.
     fn name(&self) -> &str;
-    /// Returns the version of the system. Some systems tell it only while they run.
+    /// Returns the version of the system. Some systems report it only while they run.
     fn version(&self, cluster: &Cluster) -> Result<String, Error>;
-    /// Returns the program whose presence on a node shows that the system is installed there, if one program shows that.
+    /// Returns the program whose presence on a node shows that the system is installed there; `None` if no single program does.
     fn server(&self) -> Option<&str> {
         None
     }
@@ -118,8 +118,8 @@ pub trait System: Send + Sync {
     fn net(&self) -> Option<&dyn Net> {
         None
     }
-    /// Returns the capability to change the system's own wall clocks, if they can be wrong while the clock of the machine is
-    /// right. Otherwise, faults change the clocks of its processes from outside.
+    /// Returns the capability to change the system's own wall clocks, if the system can change them independently of the
+    /// machine's clock. Otherwise, faults change the clocks of its processes from outside.
     fn clocks(&self) -> Option<&dyn Clocks> {
         None
     }
@@ -139,12 +139,12 @@ pub trait System: Send + Sync {
     fn log_files(&self, _node: &Node) -> Vec<String> {
         Vec::new()
     }
-    /// Returns the mistakes that the nodes made outside of any call, such as messages that nobody understands. Each mistake
-    /// is one line.
+    /// Returns the mistakes that the nodes made outside of any call, such as sending malformed messages. Each mistake is one
+    /// line.
     fn complaints(&self) -> Vec<String> {
         Vec::new()
     }
-    /// Returns other facts that interest people after a run, such as the cost of a call. Each fact is one line.
+    /// Returns other facts to show to the user after a run, such as the cost of a call. Each fact is one line.
     fn remarks(&self) -> Vec<String> {
         Vec::new()
     }
@@ -160,8 +160,8 @@ pub trait Processes: Send + Sync {
     fn kill_words(&self) -> Option<&'static str> {
         None
     }
-    /// Returns a command that starts the system's process on a node with the data that the node has. The command does
-    /// nothing if the process runs. It exits with zero once the process exists.
+    /// Returns a command that starts the system's process on a node with the data that the node has. The command does nothing if
+    /// the process is already running. It exits with zero once the process exists.
     fn start(&self, node: &Node) -> Command;
     /// Returns a command that stops all threads of the process with SIGSTOP.
     fn pause(&self, node: &Node) -> Command;
@@ -182,7 +182,7 @@ pub trait Processes: Send + Sync {
         None
     }
     /// Returns a command that asks the process to end, usually with SIGTERM. The command exits with zero only once the
-    /// process is gone. Returns `None` if the process cannot be asked.
+    /// process is gone. Returns `None` if there is no way to ask the process to end.
     fn terminate(&self, _node: &Node) -> Option<Command> {
         None
     }
@@ -258,18 +258,18 @@ pub struct Chore {
 
 /// The capability to remove and add members while the system serves. Each command runs on the node of the member that it
 /// concerns, and sends its requests to the other members. A change may take effect although the command that requested it got
-/// an error or no answer. So every command looks at the members first, and exits with zero only once it has seen the wanted
+/// an error or no answer. So every command reads the list of members first, and exits with zero only once it has seen the wanted
 /// result.
 pub trait Membership: Send + Sync {
-    /// Returns a command that removes a member, so that the others no longer count on it. The system decides what happens to
-    /// the process and the data of the removed member.
+    /// Returns a command that removes a member, so that the others no longer count it as a member. The system decides what
+    /// happens to the process and the data of the removed member.
     fn remove(&self, member: &Node, others: &[Node]) -> Command;
-    /// Returns a command that adds a member, so that the others count on it again.
+    /// Returns a command that adds a member, so that the others count it as a member again.
     fn add(&self, member: &Node, others: &[Node]) -> Command;
     /// Returns a command that lets a member take part again after it was removed and added. The member starts without data,
     /// and gets all data from the others. The command does nothing if the member takes part already.
     fn join(&self, member: &Node) -> Command;
-    /// Returns a command that prints the names of all members that the others count on, one per line.
+    /// Returns a command that prints the names of all members, as the other nodes list them, one per line.
     fn members(&self, member: &Node, others: &[Node]) -> Command;
 }
 
@@ -288,10 +288,11 @@ pub enum Peer {
     },
 }
 
-/// The way in which a link is cut. By default, a cut drops all packets, and nobody is told.
+/// The way in which a link is cut. By default, a cut drops all packets silently.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Manner {
-    /// Whether senders are told about the cut, by TCP resets and ICMP messages. Otherwise, senders wait until they time out.
+    /// Whether senders get TCP resets and ICMP errors for the packets that the cut stops. Otherwise, senders wait until they time
+    /// out.
     pub reject: bool,
     /// The TCP and UDP ports to which the cut is limited. The cut then affects packets to and from these ports. An empty
     /// list means no limit.
@@ -369,9 +370,9 @@ pub trait Net: Send + Sync {
     fn reaches_port(&self, _node: &Node, _to: &Node, _port: u16) -> Option<Command> {
         None
     }
-    /// Returns a command that checks whether `node` reaches `to` at the usual port or at this port. An answer from one of the
-    /// two ports is enough, because a cut must stop the traffic to both. The command works like that of
-    /// [`reaches`](Self::reaches). Returns `None` if the links have no ports.
+    /// Returns a command that checks whether `node` reaches `to` at this port, or at the port that [`reaches`](Self::reaches)
+    /// uses. An answer from one of the two ports is enough, because a cut must stop the traffic to both. Otherwise, the command
+    /// works like that of `reaches`. Returns `None` if the links have no ports.
     fn crosses(&self, _node: &Node, _to: &Node, _port: u16) -> Option<Command> {
         None
     }
@@ -384,7 +385,7 @@ pub trait Net: Send + Sync {
     fn ends_with_processes(&self) -> bool {
         false
     }
-    /// Returns whether the links can also be slow and lossy. Systems with links of their own can do this.
+    /// Returns whether the method `slow` can delay and lose messages. It can for systems that implement their own links.
     fn slows(&self) -> bool {
         false
     }
@@ -405,6 +406,6 @@ pub trait Net: Send + Sync {
         None
     }
     /// Returns a command that prints how many packets from all peers of a fault were dropped on `node`, as one number. The
-    /// command exits with another status than zero if the number cannot be known.
+    /// command exits with a non-zero status if the number cannot be known.
     fn dropped(&self, fault: &str, node: &Node) -> Command;
 }

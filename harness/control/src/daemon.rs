@@ -1,9 +1,8 @@
 //! Runs a server in the background on a node, as a daemon, without an init system. A pid file identifies the process.
 //!
-//! The kernel may give the number of a dead process to a new process. A pid file with only this number could then name the
-//! wrong process. So our pid files contain two numbers: the process ID, and the start time of the process in clock ticks
-//! since boot (field 22 of `/proc/PID/stat`, proc_pid_stat(5)). Together, they identify one process until the machine
-//! restarts.
+//! The kernel may give the ID of a dead process to a new process. A pid file with only this ID could then name the wrong process.
+//! So our pid files contain two numbers: the process ID, and the start time of the process in clock ticks since boot (field 22 of
+//! `/proc/PID/stat`, proc_pid_stat(5)). Together, they identify one process until the machine restarts.
 //!
 //! All commands are constant POSIX shell scripts. Everything that varies is an argument, so nothing needs quotes.
 
@@ -45,10 +44,11 @@ impl Daemon {
         format!("{ENVIRONMENTS}/{name}")
     }
 
-    /// Returns a command that starts the daemon, unless it runs. The command exits with zero if the daemon is still alive a
-    /// moment after its start. Otherwise, the command prints the last lines of the daemon's log to standard error.
+    /// Returns a command that starts the daemon, unless it is already running. The command exits with zero if the daemon is still
+    /// alive a moment after its start. Otherwise, the command prints the last lines of the daemon's log to standard error.
     ///
-    /// Two such commands at the same time take turns. This happens if a connection is lost and the command is sent again.
+    /// If two such commands run at the same time, one waits for the other. Two can overlap if a connection is lost and the
+    /// command is sent again.
     pub fn start(&self) -> Command {
         let fixed = [self.directory.clone(), self.environment_file()];
         let words = fixed.into_iter().chain(self.argv.iter().cloned());

@@ -17,7 +17,7 @@ use crate::{Command, Error, Node, Output, Remote, remote::OUTPUT_LIMIT, sudo};
 const LOOK: Duration = Duration::from_millis(5);
 /// The longest time to wait for the rest of the output after a command has ended.
 const AFTERMATH: Duration = Duration::from_secs(2);
-/// The name of the program if a command has no words.
+/// The program name that is used for a command with an empty `argv`.
 static NOTHING: String = String::new();
 
 /// This machine as a node. Commands run as the user that runs schism. If this user is not root, commands that need root go
@@ -153,8 +153,8 @@ impl Remote for Local {
     }
 }
 
-/// Reads a whole stream on a thread of its own. A stream that is longer than the limit results in an error. Its rest is
-/// still read and thrown away, so that the writer never blocks.
+/// Reads a whole stream on a thread of its own. A stream that is longer than the limit results in an error. The rest of such a
+/// stream is still read and discarded, so that the writer never blocks.
 fn reader(pipe: Option<impl Read + Send + 'static>) -> mpsc::Receiver<std::io::Result<Vec<u8>>> {
     let (send, receive) = mpsc::channel();
     thread::spawn(move || {

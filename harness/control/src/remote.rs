@@ -14,7 +14,7 @@ pub trait Remote: Send + Sync {
     /// Returns the node.
     fn node(&self) -> &Node;
     /// Runs a command until it ends. The result is `Ok` with any exit status, and the caller has to judge the status.
-    /// [`RemoteExt::run`] is for callers that need zero.
+    /// [`RemoteExt::run`] is for callers that require the status zero.
     fn exec(&self, command: &Command) -> Result<Output, Error>;
     /// Writes a file with this mode on the node. The file is first written under another name and then renamed, so it is
     /// either complete or not there.

@@ -6,21 +6,18 @@
 //! time uses a session here. Each node has a small *pool* of sessions. The first session is opened at once, and the pool
 //! keeps it for the whole run, unless it breaks. If a slow command uses this session, the next command opens another one. So
 //! a slow command never delays a fast one, a fast command usually needs no new login, and nothing depends on the order of
-//! interleaved packets. There are as many sessions as commands at the same time, and the pool keeps a few of them
-//! afterwards.
+//! interleaved packets. Each running command has its own session, and the pool keeps a few idle sessions for later commands.
 //!
-//! # Time limits
+//! # Timeouts
 //!
-//! These waits have a limit: connecting and logging in together, the server's answer to a new command, and each command. A
-//! command on the node does not notice that its SSH client is gone. So each command runs under `timeout -s KILL`
-//! (coreutils), with slightly more time than its deadline. This timer also ends the command if schism itself is killed. It
-//! does not end daemons that the command started with `setsid`. TCP's own probes notice within a minute that a host has
-//! vanished.
+//! These waits have a timeout: connecting and logging in together, the server's answer to a new command, and each command. A
+//! command on the node does not notice that its SSH client is gone. So each command runs under `timeout -s KILL` (coreutils),
+//! with slightly more time than its deadline. This timer also ends the command if schism itself is killed. It does not end
+//! daemons that the command started with `setsid`. TCP keepalive detects within a minute that a host has vanished.
 //!
-//! Two waits have no limit: while the operating system looks up the address of a host name, and while an SSH agent asks its
-//! user.
+//! Two waits have no timeout: resolving a host name, and waiting for an SSH agent that prompts its user.
 //!
-//! # Repetition
+//! # Retries
 //!
 //! A broken session is thrown away. A command that is marked as idempotent then runs once more on a new session. The same is
 //! true for any command that was not sent yet, if its session came from the pool. Every other command fails, and the error
@@ -94,8 +91,8 @@ impl Ssh {
         })
     }
 
-    /// Runs a function with a session that nobody else uses. If the session breaks, runs the function once more with a new
-    /// session, but only if that cannot do harm.
+    /// Runs a function with a session that nobody else uses. If the session breaks, retries once with a new session, but only if
+    /// a retry is safe.
     fn with<T>(
         &self,
         work: impl Fn(&Session) -> Result<T, Broken>,
@@ -226,7 +223,7 @@ chmod "$2" -- "$beside" && mv -fT -- "$beside" "$1"
                 .run(&read.root().idempotent().deadline(Duration::from_secs(120)))?
                 .stdout;
             if bytes.is_empty() {
-                // The file was cut off while it was read, as happens to logs.
+                // The file was truncated while it was read, as can happen to logs.
                 break;
             }
             std::io::Write::write_all(&mut file, &bytes).map_err(io)?;

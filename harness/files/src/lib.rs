@@ -1,4 +1,5 @@
-//! Reads files in whatever form people saved them, and writes files without damage to what is already there.
+//! Reads and writes the files that users name. Input may be plain, compressed or in UTF-16. Output replaces an existing file
+//! atomically where possible.
 
 mod input;
 mod output;

@@ -30,7 +30,7 @@ pub fn write(path: &Path, fill: impl FnOnce(&mut dyn Write) -> io::Result<()>) -
     // A path in `/dev` or `/proc` may lead to a file that a shell has opened for this process, as `/dev/stdout` does. Append to
     // that file, to keep what it already contains.
     let handed = path.starts_with("/dev") || path.starts_with("/proc");
-    // Open the file even if it is replaced below. This fails if the user may not write to it.
+    // Open the file even if it is replaced below, to check that the user may write to it.
     let file = OpenOptions::new().write(true).append(handed).open(path)?;
     if !there.is_file() || handed {
         return filled(file, fill).map(drop);

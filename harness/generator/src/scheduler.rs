@@ -137,8 +137,8 @@ impl<O: Operation, G: Generator<O>> Scheduler<O, G> {
         event
     }
 
-    /// Continues with another generator. Workers, processes and open calls stay as they are. This method serves to run a final
-    /// phase whatever happened before it, or a phase that is chosen during the run.
+    /// Continues with another generator. Workers, processes and open calls stay as they are. Use this for a final phase that must
+    /// run whatever happened before it, or for a phase that is chosen during the run.
     pub fn resume<H: Generator<O>>(self, generator: H) -> Scheduler<O, H> {
         Scheduler {
             generator,

@@ -1,5 +1,5 @@
-//! Finds the keys that one transaction read and another one wrote, if the reader saw writes of the other. The search goes
-//! through the smaller of the two sets of keys.
+//! Finds the keys that a transaction (the reader) read and that one of its sources wrote. A source is a transaction from which
+//! the reader read a value. The search iterates over the smaller of the two sets of keys.
 
 use super::facts::{Facts, Read, Writer};
 use crate::txn::incident::NOBODY;
@@ -9,7 +9,7 @@ use crate::txn::incident::NOBODY;
 pub(super) struct Keys {
     sorted: Vec<(u32, u32)>,
     positions: Vec<u32>,
-    /// The position of the first entry of each key in `positions`.
+    /// Each key, with the index of its first entry in `positions`.
     keys: Vec<(u32, u32)>,
 }
 
@@ -48,7 +48,7 @@ pub(super) fn sources(reads: &[Read], reader: u32) -> Vec<(usize, u32)> {
     seen.into_iter().map(|(source, at)| (at, source)).collect()
 }
 
-/// Calls a function for each key that a transaction wrote and the reader read, with the positions of the reads.
+/// Calls a function for each key that `source` wrote and the reader read. Passes the positions of the reads of this key.
 pub(super) fn each_shared(
     facts: &Facts,
     source: u32,

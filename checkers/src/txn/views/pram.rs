@@ -9,9 +9,9 @@
 //! one order for all, PRAM follows from causal consistency. This is the definition of Viotti & Vukolić ("Consistency in
 //! non-transactional distributed storage systems", 2016, 3.5).
 //!
-//! Each session has a vector. It stores, for every other session, the last transaction that this session has read from. For
-//! causal consistency, a session would also take over the vectors of the transactions that it reads from. For PRAM, it does not.
-//! O(n·k) for n steps in k sessions.
+//! The check keeps a vector for each session. The vector stores, for every other session, the last transaction that this session
+//! has read from. For causal consistency, a session would also take over the vectors of the transactions that it reads from. For
+//! PRAM, it does not. O(n·k) for n steps in k sessions.
 
 use super::{Ties, View, facts::Facts};
 use crate::txn::incident::NOBODY;

@@ -6,9 +6,9 @@
 //! must see T2, then T2 comes before T1* (Biswas & Enea 2019; Burckhardt et al. 2015, who call it global sequence protocol).
 //!
 //! The level can also be defined by dependencies. An anti-dependency leads from a read to the write that replaced the value.
-//! Then the rule is: there is no cycle in which every anti-dependency comes directly after a session or a read (Bernardi &
-//! Gotsman, "Robustness against consistency models with atomic visibility", CONCUR 2016). The level excludes long forks and
-//! allows lost updates. Snapshot isolation also excludes lost updates, and is the same otherwise.
+//! Then the rule is: there is no cycle in which every anti-dependency comes directly after a session-order edge or a write-read
+//! edge (Bernardi & Gotsman, "Robustness against consistency models with atomic visibility", CONCUR 2016). The level excludes
+//! long forks and allows lost updates. Snapshot isolation also excludes lost updates, and is the same otherwise.
 //!
 //! The check is exact if the order of versions is known, as for lists. For registers, the problem is NP-complete, and the check
 //! only uses anti-dependencies that are certain. They follow from the initial value, from a transaction that read and then

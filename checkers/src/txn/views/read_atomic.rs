@@ -1,5 +1,5 @@
-//! Judges read atomic with sessions: a transaction sees all writes of another transaction or none, and the past of its own
-//! session.
+//! Judges the isolation level read atomic, with sessions: a transaction sees all writes of another transaction or none, and the
+//! past of its own session.
 //!
 //! The rule of the level: there is an order of commits that keeps the order of each session. *If T3 read the value that T1 wrote
 //! to x, and T2 also wrote x, and T3 read something from T2 or comes after T2 in the same session, then T2 comes before T1*
@@ -15,12 +15,13 @@ use super::{
     overlap::{Keys, each_shared, sources},
 };
 
-/// Finds transactions of which the reader saw only a part.
+/// Finds transactions whose writes the reader saw only in part.
 pub(super) fn find(facts: &Facts, reader: u32, keys: &Keys, ties: &mut Ties) {
     let reads = facts.reads(reader);
     for (seen_at, source) in sources(reads, reader) {
         each_shared(facts, source, keys, |writer, at| {
-            // Reads after this position are judged by `read_committed`, and two different reads of a key are reported elsewhere.
+            // Only the first read of the key counts, and only if it precedes the first read from `source`. `read_committed`
+            // judges later reads. Two reads of a key with different results are reported elsewhere.
             if (at[0] as usize) < seen_at {
                 ties.note(facts, View::Atomic, reader, reads[at[0] as usize], writer);
             }

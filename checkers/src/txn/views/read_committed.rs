@@ -1,4 +1,5 @@
-//! Judges read committed with sessions: once a transaction has seen another transaction, it continues to see it.
+//! Judges the isolation level read committed, with sessions: once a transaction has seen a write of another transaction, its
+//! later reads see all writes of that transaction, or newer ones.
 //!
 //! The rule of the level: there is an order of commits that keeps the order of each session. *If T3 read something from T2, and
 //! afterwards read the value that T1 wrote to x, and T2 also wrote x, then T2 comes before T1.* This is the definition of read

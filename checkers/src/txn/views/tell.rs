@@ -18,7 +18,7 @@ use crate::{
     },
 };
 
-/// Returns the path from the writer to the reader that should see it, by the rule of a level.
+/// Returns the path of dependencies from a tie's writer to its reader. The path shows why the reader should see the writer.
 pub(super) fn hops(facts: &Facts, tie: &Tie) -> Vec<Hop> {
     let Tie {
         from, reader, why, ..
@@ -31,7 +31,7 @@ pub(super) fn hops(facts: &Facts, tie: &Tie) -> Vec<Hop> {
     }
 }
 
-/// Returns a path through the writer's session, then by a read, and then through the reader's session.
+/// Returns a path that follows the writer's session, then one write-read edge, and then the reader's session.
 fn by_sessions(facts: &Facts, from: u32, reader: u32) -> Vec<Hop> {
     if facts.in_session(from, reader) {
         return vec![(from, reader, Label::Process)];
@@ -58,7 +58,7 @@ fn by_sessions(facts: &Facts, from: u32, reader: u32) -> Vec<Hop> {
     best.expect("a session saw what its vector says")
 }
 
-/// Returns the shortest path through sessions and reads. Uses a breadth-first search from its end.
+/// Returns the shortest path through sessions and reads. Uses a breadth-first search backwards from the reader.
 fn by_anything(facts: &Facts, from: u32, reader: u32) -> Vec<Hop> {
     let mut next: HashMap<u32, (u32, Label), foldhash::fast::FixedState> = HashMap::default();
     let mut queue = VecDeque::from([reader]);

@@ -195,7 +195,7 @@ fn a_lost_update_has_a_common_prefix() {
 
 #[test]
 fn no_real_time_is_taken_from_a_record_that_has_none() {
-    // The transactions are one after the other in the record, and in different sessions.
+    // The transactions belong to different sessions, and do not overlap in the history.
     let judgement = judge(
         r#"p0: |-txn [["w","x",1]]-|
            p1:                         |-txn [["w","x",2]]-|

@@ -5,7 +5,8 @@
 //! tie. For prefix consistency, the cycle may also contain anti-dependencies, which lead from a read to the write that replaced
 //! the value. Each of them must come directly after a step that follows a session or a read. The reason: a transaction that sees
 //! another one also sees everything that was committed before that one. So writes that it does not see were committed later. To
-//! find such cycles, the search has two copies of each node. The second copy is for paths that arrived by a session or a read.
+//! find such cycles, the search has two copies of each node, called states. The second copy is for paths whose last step followed
+//! a session or a read.
 
 use petgraph::visit::{GraphBase, GraphRef, IntoNeighbors, NodeIndexable};
 use rayon::prelude::*;
@@ -21,7 +22,7 @@ use crate::txn::{
 };
 
 /// The constraint that the transaction `from` comes before the transaction `to`. Both wrote the same key. By the rule of a
-/// level, the reader should see `from`, but it read the value of `to`. So `to` must be newer. If there is no `to`, the version
+/// level, the reader should see `from`, but it read the value of `to`. So `to` must be newer. If `to` is `NOBODY`, the version
 /// that was read is certainly older than `from`'s, which is a violation.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(in crate::txn) struct Tie {
@@ -145,7 +146,7 @@ enum Step {
     Newer(u32),
 }
 
-/// The steps that lead on from a state.
+/// An iterator over the outgoing steps of a state.
 struct Steps<'a> {
     layer: &'a Layer<'a>,
     state: u32,
@@ -342,7 +343,7 @@ impl<'a> IntoNeighbors for Searched<'a> {
     }
 }
 
-/// The next states after a state, for petgraph.
+/// An iterator over the successors of a state, for petgraph.
 struct Neighbors<'a>(Steps<'a>);
 
 impl Iterator for Neighbors<'_> {

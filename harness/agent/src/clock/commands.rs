@@ -32,8 +32,8 @@ use super::{
 const FIRST_LOOK: Duration = Duration::from_secs(15);
 /// The pause between two measurements while `probe` waits for a strobe to show a wrong time.
 const GLANCE: Duration = Duration::from_millis(2);
-/// The longest time that `probe` waits for one period of a strobe. It waits for two periods, plus [`SLACK`], and must end within
-/// five seconds.
+/// The upper limit on a strobe's period when `probe` computes its timeout. The timeout is two periods plus [`SLACK`], and `probe`
+/// must end within five seconds.
 const LONGEST_HALF: Duration = Duration::from_secs(1);
 /// The additional time that `probe` waits, in case the machine is busy.
 const SLACK: Duration = Duration::from_secs(2);
@@ -384,7 +384,7 @@ fn probe(options: &Options) -> Result<String, String> {
     })
 }
 
-/// Returns how long `probe` may wait until the strobe with this name shows a wrong time. Returns zero if the fault is no strobe.
+/// Returns how long `probe` may wait until the strobe with this name shows a wrong time. Returns zero for other faults.
 fn other_half(name: &str) -> Duration {
     let asked = Home::of(name).asked();
     let strobe = asked.ok().and_then(|asked| asked.strobe);

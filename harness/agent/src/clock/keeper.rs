@@ -1,11 +1,11 @@
-//! The keeper: a daemon that keeps the clocks of a process tree wrong. It looks at the tree again and again, and changes the
-//! clocks of new processes, too. For a *strobe*, it also switches the clocks back and forth between two offsets.
+//! The keeper: a daemon that keeps the clocks of a process tree wrong. It scans the tree periodically, and changes the clocks of
+//! new processes, too. For a *strobe*, it also switches the clocks back and forth between two offsets.
 //!
 //! Each keeper has a directory, [`PLACE`]`/NAME`. It contains the request (`asked.json`), the identity of the keeper (`pid`: its
-//! process number and start time), and its results (`done.json`).
+//! process ID and start time), and its results (`done.json`).
 //!
-//! The keeper ends when `asked.json` is deleted. If the processes were chosen by number, and not by a pid file, the keeper also
-//! ends when all of them have ended: a restarted process has a new number, so the keeper could not find it.
+//! The keeper ends when `asked.json` is deleted. If the processes were chosen by process ID, and not by a pid file, the keeper
+//! also ends when all of them have ended: a restarted process has a new ID, so the keeper could not find it.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -26,7 +26,7 @@ use super::{
 
 /// The parent of all keepers' directories.
 pub(super) const PLACE: &str = "/run/schism/clock";
-/// The time between two looks at the process tree. Until the next look, a new process may see the true time, or an old offset
+/// The time between two scans of the process tree. Until the next scan, a new process may see the true time, or an old offset
 /// that it has inherited from its parent.
 pub(super) const LOOK: Duration = Duration::from_millis(25);
 /// The pause before a failed change is tried again.
@@ -79,7 +79,7 @@ impl Asked {
 /// The results of a keeper.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Done {
-    /// The number of looks at the tree.
+    /// The number of scans of the process tree.
     pub(super) looks: u64,
     /// The number of processes whose clocks are wrong now because of this keeper.
     pub(super) held: usize,
@@ -87,7 +87,7 @@ pub(super) struct Done {
     pub(super) switches: u64,
     /// How long processes were stopped to change their clocks, in microseconds. Each stop has one entry.
     pub(super) pauses: Vec<u64>,
-    /// The processes whose clocks could not be changed at the last look, and the reasons.
+    /// The processes whose clocks could not be changed in the last scan, and the reasons.
     pub(super) troubles: Vec<String>,
 }
 
@@ -189,7 +189,7 @@ pub(super) fn keep(home: &Home) -> io::Result<()> {
     let own = Identity::of(own).ok_or_else(|| io::Error::other("/proc does not show us"))?;
     home.write("pid", format!("{} {}\n", own.pid, own.start).as_bytes())?;
     // The keeper stops other processes for a moment. With a high priority, it does not have to wait for the processor while they
-    // are stopped. If the priority is not allowed, the stops are only longer.
+    // are stopped. If the kernel refuses this priority, the stops just take longer.
     let _ = rustix::process::setpriority_process(None, -20);
     let mut keeper = Keeper {
         vdso: Vdso::own()?,
@@ -214,7 +214,7 @@ pub(super) fn keep(home: &Home) -> io::Result<()> {
                 home.write("done.json", &serde_json::to_vec(&keeper.done)?)?;
             }
             if keeper.bereft() {
-                // The processes were chosen by number. If one is started again, it has a new number and cannot be found.
+                // The processes were chosen by process ID. A restarted process has a new ID and cannot be found.
                 return home.remove();
             }
             look = now + LOOK;
@@ -299,8 +299,8 @@ impl Keeper {
         self.done.switches += 1;
         let skew = self.asked.skew(self.done.switches);
         let vdso = &self.vdso;
-        // If an update fails, the process has ended or has started another program. Forget it: the next look at the tree finds
-        // it again if it is still alive.
+        // If an update fails, the process has ended or has started another program. Forget it: the next scan of the tree finds it
+        // again if it is still alive.
         self.held.retain(|_, (victim, turn)| {
             let next = victim.update(vdso, *turn, skew);
             next.map(|next| *turn = next).is_ok()

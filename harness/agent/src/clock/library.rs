@@ -1,5 +1,5 @@
-//! Makes clocks wrong where the clocks of running processes cannot be changed. For this, processes are started with libfaketime,
-//! a library that changes the time that the C library returns.
+//! Makes clocks wrong with libfaketime, a preloaded library that changes the time that the C library returns. This is the
+//! fallback for machines on which schism cannot change the clocks of running processes.
 //!
 //! ```text
 //! library check                        checks that libfaketime is installed and can change the clock of a process
@@ -70,8 +70,8 @@ const PLACES: [&str; 4] = [
     "/usr/local/lib64",
 ];
 const AN_HOUR: i64 = 3_600_000;
-/// The uncertainty that is good enough, in nanoseconds. Less exact measurements are repeated. The value cannot be much smaller,
-/// because each measurement must start a process.
+/// The largest acceptable uncertainty of a measurement, in nanoseconds. Less exact measurements are repeated. The value cannot be
+/// much smaller, because each measurement must start a process.
 const EXACT: i64 = 2_000_000;
 const PATIENCE: Duration = Duration::from_secs(1);
 /// How long to wait for a server to read its clock. A working server reads it at least once in this time.
@@ -183,7 +183,7 @@ fn offset(milliseconds: i64) -> String {
     format!("{sign}{}.{:03}\n", size / 1000, size % 1000)
 }
 
-/// Replaces a file in one step. All users may read it, since a database rarely runs as root.
+/// Replaces a file atomically. All users may read it, since a database rarely runs as root.
 fn place(file: &Path, text: &str) -> Result<(), String> {
     let new = file.with_added_extension("new");
     let whole = || {

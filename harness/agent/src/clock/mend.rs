@@ -95,7 +95,7 @@ pub(super) fn held(vdso: &Vdso, name: &str) -> Result<Vec<Victim>, String> {
 pub(super) fn dismiss(home: &Home) -> io::Result<()> {
     let began = Instant::now();
     // A keeper ends by itself when its request is missing. This also ends a keeper that has just started and has not written its
-    // process number yet.
+    // process ID yet.
     home.withdraw()?;
     while let Some(keeper) = home.keeper() {
         if began.elapsed() > OWN_ACCORD

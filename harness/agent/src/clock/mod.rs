@@ -21,8 +21,8 @@
 //! - `undo` ends the keeper and restores the original code ([`mend`]).
 //! - `probe` prints one clock error for all processes together, and `read` prints the error of each process ([`measure`]).
 //! - `check` finds out whether clocks can be changed on this machine, by trying it on a child process of its own.
-//! - `library` makes clocks wrong on machines where this is impossible. It only affects processes that are started with a
-//!   special library ([`library`]).
+//! - `library` makes clocks wrong on machines where the vDSO cannot be changed. It only affects processes that are started with
+//!   libfaketime ([`library`]).
 //!
 //! # How exact it is
 //! The replaced code adds an offset in whole nanoseconds, and a drift with a resolution of 2⁻³². Once the keeper has changed a

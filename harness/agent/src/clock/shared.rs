@@ -38,7 +38,7 @@ pub(super) fn make(environment: &Path) -> io::Result<()> {
     remove(environment)?;
     let [semaphore, memory] = files(environment);
     let name = CString::new(format!("/{}", name(environment)))?;
-    // SAFETY: the name ends with a zero, and the two arguments that O_CREAT needs are there.
+    // SAFETY: the name is NUL-terminated, and the call passes the two arguments that O_CREAT needs.
     let made = unsafe { libc::sem_open(name.as_ptr(), libc::O_CREAT | libc::O_EXCL, ALL, COUNT) };
     if made == libc::SEM_FAILED {
         return Err(io::Error::last_os_error());

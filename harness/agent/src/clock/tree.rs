@@ -1,4 +1,4 @@
-//! Finds the processes that a clock fault affects. These are the processes that were chosen by number or by pid file, and all
+//! Finds the processes that a clock fault affects. These are the processes that were chosen by process ID or by pid file, and all
 //! their descendants. If one of these processes leads a session, all members of the session are affected, too. So a child is
 //! still found after its parent has died.
 
@@ -10,7 +10,7 @@ use std::{
 
 use serde::{Deserialize, Serialize};
 
-/// The identity of a process until the machine restarts. Process numbers are reused, but pairs of number and start time are not.
+/// The identity of a process until the machine restarts. Process IDs are reused, but pairs of ID and start time are not.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub(super) struct Identity {
     pub(super) pid: i32,
@@ -21,10 +21,10 @@ pub(super) struct Identity {
 /// The processes that a fault was aimed at. They are the roots of a process tree.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Aim {
-    /// Files with a process number and, optionally, the start time of the process after it. Without a start time, any process
-    /// with this number counts. Each call of [`members`](Aim::members) reads the files again.
+    /// Files that contain a process ID, optionally followed by the start time of the process. Without a start time, any process
+    /// with this ID counts. Each call of [`members`](Aim::members) reads the files again.
     pub(super) pid_files: Vec<PathBuf>,
-    /// Processes that were chosen by number.
+    /// Processes that were chosen by ID.
     pub(super) processes: Vec<Identity>,
 }
 
@@ -36,7 +36,7 @@ struct Stat {
 }
 
 impl Identity {
-    /// Returns the process that has this number now.
+    /// Returns the process that has this ID now.
     pub(super) fn of(pid: i32) -> Option<Self> {
         let stat = Stat::read(pid)?;
         (!stat.dead).then_some(Self {
@@ -113,8 +113,8 @@ impl Aim {
         let mut children: BTreeMap<i32, Vec<i32>> = BTreeMap::new();
         for (pid, stat) in &table {
             children.entry(stat.parent).or_default().push(*pid);
-            // The number of a session is the process number of its leader. So the members of a session can be added as children
-            // of the leader.
+            // The ID of a session is the process ID of its leader. So the members of a session can be added as children of the
+            // leader.
             if stat.session != stat.parent && stat.session != *pid {
                 children.entry(stat.session).or_default().push(*pid);
             }

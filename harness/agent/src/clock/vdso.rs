@@ -1,8 +1,8 @@
 //! The vDSO: a small shared library that the kernel maps into every process, so that reading the time needs no system call. This
-//! module plans the changes to it that make a clock wrong, and recognises them.
+//! module computes the patches to the vDSO that make a clock wrong, and recognises a patched vDSO.
 //!
-//! There are two changes. Replacement code for the clock functions, the *shim*, is written into free space after the library. A
-//! *detour* is a jump into the shim, which overwrites the start of an original function.
+//! There are two kinds of patch. Replacement code for the clock functions, the *shim*, is written into free space after the
+//! library. A *detour* is a jump into the shim, which overwrites the start of an original function.
 //!
 //! The kernel gives the same image of the vDSO to all processes of one architecture, at different addresses. Schism never
 //! changes the image in its own process. It compares the images in other processes with its own image, and uses its own image to
@@ -132,7 +132,7 @@ impl Vdso {
         }
     }
 
-    /// Returns the place of the shim.
+    /// Returns the range of bytes that the shim occupies in an image.
     fn room(&self) -> Range<usize> {
         self.at..self.at + self.shim.code.len()
     }
@@ -193,7 +193,7 @@ fn place(elf: &ElfFile64<'_>, mapped: usize, length: usize) -> Result<usize, Str
         .ok_or_else(|| "the vDSO leaves no room behind its code".to_owned())
 }
 
-/// Returns the address range of a process's vDSO; `None` if it has none, such as a kernel thread.
+/// Returns the address range of a process's vDSO; `None` if the process has no vDSO, as is the case for kernel threads.
 pub(super) fn mapping(process: &str) -> io::Result<Option<Range<u64>>> {
     let maps = fs::read_to_string(format!("/proc/{process}/maps"))?;
     let line = maps.lines().find(|line| line.ends_with("[vdso]"));

@@ -68,7 +68,7 @@ fn advice(pid: i32) -> String {
 }
 
 impl Victim {
-    /// Opens the memory of a process. Returns `Ok(None)` if it has no vDSO, such as a kernel thread or a dead process.
+    /// Opens the memory of a process. Returns `Ok(None)` for a process without a vDSO, such as a kernel thread or a dead process.
     pub(super) fn open(who: Identity) -> Result<Option<Self>, Trouble> {
         let trouble = |error| Trouble::of(who.pid, error);
         let Some(Range { start: base, .. }) = mapping(&who.pid.to_string()).map_err(trouble)?
@@ -80,7 +80,7 @@ impl Victim {
             .write(true)
             .open(format!("/proc/{}/mem", who.pid))
             .map_err(trouble)?;
-        // The old process may have ended before its memory was opened, and a new process may have received its number.
+        // The old process may have ended before its memory was opened, and a new process may have received its ID.
         if !who.lives() {
             return Err(Trouble::Gone(who.pid));
         }
@@ -193,8 +193,8 @@ impl Victim {
         )
     }
 
-    /// Removes the shim, which is the second step of mending. Call this [`LEAVE`] after the first step, when no thread is in the
-    /// shim any more.
+    /// Removes the shim, which is the second step of mending. After the first step, the caller must wait for [`LEAVE`], so that
+    /// no thread is in the shim any more.
     pub(super) fn clear(&self, vdso: &Vdso) -> Result<Duration, Trouble> {
         match self.condition(vdso)? {
             Condition::Littered(_) => {

@@ -115,8 +115,8 @@ impl Content {
         Ok(bytes)
     }
 
-    /// Gives up the unsynced changes after a sync has failed for good. Returns the number of bytes that will not be written to
-    /// the disk any more.
+    /// Gives up on writing the unsynced changes, after a failed sync that will not be retried. Returns the number of bytes that
+    /// will not be written to the disk any more.
     pub(super) fn forget(&mut self) -> u64 {
         let bytes = self.held();
         self.image.forget();

@@ -42,7 +42,7 @@ use super::{
 };
 
 /// The time for which the kernel may cache an answer. It can be long, because nobody else changes the files. After a simulated
-/// power failure, the kernel is told to ask again.
+/// power failure, the kernel's cache is invalidated.
 const BELIEVE: Duration = Duration::from_secs(60);
 /// The largest write request of the kernel, in bytes.
 const WRITE: u32 = 1 << 20;

@@ -1,6 +1,6 @@
-//! The content of a file as processes see it, while the disk still has an older version. An image has the changes since the last
-//! sync twice: as parts that cover the disk's content, and as a list in the order of the changes. The code is pure: it reads the
-//! disk through a function that the caller passes.
+//! The content of a file as processes see it, while the disk still has an older version. An image stores the changes since the
+//! last sync in two forms: as pieces that overlay the disk's content, and as a list in chronological order. The code is pure: it
+//! reads the disk through a function that the caller passes.
 //!
 //! The list also keeps data that later writes have replaced, because a disk may keep any of the writes when the power fails. The
 //! list needs memory only for written data, not for sizes and holes.
@@ -45,10 +45,10 @@ impl Change {
 #[derive(Debug, Clone)]
 pub(super) struct Image {
     size: u64,
-    /// The position up to which the file shows the disk's content, at most `size`. From there to `size`, the file has zeros.
-    /// Both only apply where `pieces` has no newer data.
+    /// The offset up to which the file shows the disk's content, at most `size`. From there to `size`, the file has zeros. Newer
+    /// data in `pieces` overlays both ranges.
     shown: u64,
-    /// The changed parts that cover the disk's content, by the position of their first byte. They do not overlap.
+    /// The changed parts that overlay the disk's content, by the offset of their first byte. They do not overlap.
     pieces: BTreeMap<u64, Piece>,
     unsynced: Vec<Change>,
     /// Whether there are changes that will never be written to the disk.
@@ -172,8 +172,8 @@ impl Image {
         }
     }
 
-    /// Gives up the unsynced changes, because the disk refused them and nobody will try again. Processes still see them until
-    /// the power fails. Linux's page cache behaves in the same way: it marks pages as clean although they were not written.
+    /// Gives up the unsynced changes, because the disk refused them and the write will not be retried. Processes still see them
+    /// until the power fails. Linux's page cache behaves in the same way: it marks pages as clean although they were not written.
     pub(super) fn forget(&mut self) {
         if !self.unsynced.is_empty() {
             self.unsynced.clear();
@@ -201,7 +201,7 @@ impl Image {
         }
     }
 
-    /// Removes these bytes from `pieces`. A piece that also covers other bytes keeps the others.
+    /// Removes this range of bytes from `pieces`. A piece that extends beyond the range keeps its bytes outside the range.
     fn clear(&mut self, at: u64, len: u64) {
         let end = at + len;
         if let Some((&start, piece)) = self.pieces.range_mut(..at).next_back() {

@@ -139,7 +139,7 @@ pub(super) fn check() -> Result<(), Error> {
 }
 
 /// Mounts the filesystem over a directory, unless it is already mounted. Returns when the filesystem answers requests. `owner`
-/// is the name of the run, or of somebody else, that the mount belongs to. [`mounted`] can later ask for this name.
+/// names the owner of the mount, usually a run. [`mounted`] can later check this name.
 pub(super) fn mount(dir: &Path, most: u64, owner: &str) -> Result<(), Error> {
     check()?;
     let place = Place::of(dir)?;

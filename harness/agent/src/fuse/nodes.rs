@@ -1,6 +1,6 @@
-//! The files that the kernel knows in the filesystem with disk faults. This module finds the file on the disk for an inode
-//! number of the kernel. Every file that was looked up has an open descriptor (`O_PATH`, open(2)), which stays valid after
-//! renames and removals. virtiofsd works in the same way.
+//! The inode table of the filesystem with disk faults. It maps the inode numbers that the kernel uses to files on the disk. Every
+//! file that was looked up has an open descriptor (`O_PATH`, open(2)), which stays valid after renames and removals. virtiofsd
+//! works in the same way.
 
 use std::{
     collections::HashMap,
@@ -118,7 +118,7 @@ impl Nodes {
             .collect()
     }
 
-    /// Looks up a name in a directory. Counts one more reference of the kernel to the file.
+    /// Looks up a name in a directory. Increments the count of the kernel's references to the file.
     pub(super) fn find(&self, parent: &Node, name: &OsStr) -> io::Result<Arc<Node>> {
         let flags = OFlags::PATH | OFlags::NOFOLLOW | OFlags::CLOEXEC;
         let at = fs::openat(parent.at(), name, flags, Mode::empty())?;
@@ -148,8 +148,8 @@ impl Nodes {
     }
 
     /// Records that the kernel has dropped `times` references to a file. If no reference is left, removes the file from the
-    /// table, unless it has changes that the disk does not have. Removes a deleted file in any case, since nobody can see its
-    /// changes any more. Returns the number of bytes that memory no longer holds.
+    /// table, unless it has changes that the disk does not have. Such changes do not keep a deleted file in the table, since
+    /// nobody can see them any more. Returns the number of unsynced bytes that were freed.
     pub(super) fn forget(&self, id: INodeNo, times: u64) -> u64 {
         let mut table = self.table();
         let Some((node, lookups)) = table.nodes.get_mut(&id.0) else {

@@ -26,7 +26,7 @@ pub(super) struct State {
     pub(super) rules: Rules,
     /// The number of bytes that the disk does not have yet.
     held: AtomicU64,
-    /// The largest number of bytes that the disk may lack. When there are more, all of them are written to the disk, as an
+    /// The largest number of unsynced bytes to hold in memory. When there are more, all of them are written to the disk, as an
     /// operating system does when memory is scarce.
     most: u64,
     /// Whether changes are written to the disk immediately, because the mount will end.

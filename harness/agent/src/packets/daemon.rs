@@ -1,7 +1,6 @@
-//! Starts the process that delays packets. It continues to run after the command `start` has returned. For this, `start` runs
-//! this program again, with the command `run`, and waits for its first line of output. This line means that the queue for
-//! packets exists. The child has its own session. Its pid file has the format of `control::Daemon`: the process number, and the
-//! start time in clock ticks.
+//! Starts the process that delays packets, as a daemon that outlives the command `start`. `start` runs this program again, with
+//! the command `run`, and waits for its first line of output. This line means that the queue for packets exists. The child has
+//! its own session. Its pid file has the format of `control::Daemon`: the process ID, and the start time in clock ticks.
 
 use std::{
     fs::{self, File},

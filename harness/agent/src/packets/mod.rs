@@ -5,8 +5,8 @@
 //! process, the *delayer*, decides for each packet whether and when it continues. It sees packets after their fragments were put
 //! together.
 //!
-//! The delayer cannot work on the sender. If packets left the sender slowly, its kernel would hold back more of them (TCP small
-//! queues). This would reduce the rate of the link, and not only delay it.
+//! The delayer cannot run on the sending node. If packets left the sender slowly, its kernel would hold back more of them (TCP
+//! small queues). This would reduce the rate of the link, and not only delay it.
 //!
 //! ```text
 //! schism node packets start PID_FILE SEED QUEUE RULE…   starts the delayer, and prints the number of its queue

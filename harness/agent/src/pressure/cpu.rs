@@ -1,4 +1,4 @@
-//! Makes a node short of processor time, with threads that only use processor time.
+//! Makes a node short of processor time, with threads that spin in a busy loop.
 
 use std::{hint, io, thread};
 

@@ -1,5 +1,5 @@
-//! The daemon that makes a node short of a resource, such as memory. What it takes is called its *load*. A command starts the
-//! daemon. The daemon ends when another command stops it, or when its time is over.
+//! The daemon that makes a node short of a resource, such as memory. What it takes is called its *load*. The command `start`
+//! starts the daemon. The daemon ends when the command `stop` kills it, or when its time limit expires.
 
 use std::{
     env, fs,
@@ -148,8 +148,9 @@ pub(super) fn hold(request: &Request) -> Result<String, Failure> {
     }
 }
 
-/// Ends the daemon after its time. Takes the same lock as `stop`, so that only one of the two ends the daemon. If `stop` gets
-/// the lock first, it kills the daemon. If it gets the lock later, there is no daemon left.
+/// Starts a thread that ends the daemon when its time limit expires. The thread takes the same lock as `stop`, so that only one
+/// of the two ends the daemon. If `stop` gets the lock first, it kills the daemon. If `stop` gets the lock later, there is no
+/// daemon left.
 fn end_in_time(request: &Request, own: Identity) -> Result<(), Failure> {
     let (directory, name) = (request.directory.clone(), request.name.clone());
     let time = Duration::from_secs(request.seconds);

@@ -17,12 +17,12 @@ use serde::{Deserialize, Serialize};
 use super::process::Identity;
 use crate::answer::Failure;
 
-/// The time between two looks at the processes. A restarted process is noticed at the next look.
+/// The time between two scans of the processes. A restarted process is noticed in the next scan.
 const LOOK: Duration = Duration::from_millis(200);
 
 /// How long to wait before the limit of a restarted process is lowered. The time starts again whenever the process opens another
-/// file. Without this wait, the process could not open the files that it needs to start. So if another fault had killed it, it
-/// could not be started again.
+/// file. Without this wait, the process could not open the files that it needs to start. So a process that another fault had
+/// killed could not be restarted.
 const SETTLE: Duration = Duration::from_secs(3);
 
 /// The old limit of a process, and the lowered one.
@@ -92,7 +92,7 @@ impl Keeper {
     pub(super) fn keep(mut self) -> ! {
         loop {
             thread::sleep(LOOK);
-            // Ignore the error. It may disappear by the next look, since processes can end at any moment.
+            // Ignore the error. It may disappear by the next scan, since processes can end at any moment.
             let _ = self.look();
         }
     }
@@ -241,10 +241,10 @@ fn enough_for(process: Identity, spare: u64) -> Option<u64> {
     Some(free_number(&numbers.collect(), spare))
 }
 
-/// Returns the lowest free number after `spare` free numbers have been used.
+/// Returns the descriptor number that will be the lowest free one after `spare` more files have been opened.
 fn free_number(taken: &BTreeSet<u64>, spare: u64) -> u64 {
     let mut number = spare;
-    // Each taken number up to here moves the result up by one.
+    // Each taken number at or below the result so far increases the result by one.
     for taken in taken {
         if *taken <= number {
             number += 1;

@@ -8,7 +8,7 @@
 //! ```
 //!
 //! A daemon takes the resource and keeps it. The daemon is this program, started again as `schism node pressure hold`. The file
-//! `DIRECTORY/NAME.pid` has its process number and start time. If the daemon has changed the limits of processes,
+//! `DIRECTORY/NAME.pid` has its process ID and start time. If the daemon has changed the limits of processes,
 //! `DIRECTORY/NAME.limits` has the old limits.
 //!
 //! The daemon ends by itself when its time is over, even if no other process of schism is left. `stop` does not rely on the

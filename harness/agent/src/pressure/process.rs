@@ -1,5 +1,5 @@
-//! The identity of a process: its number and its start time. Process numbers are reused, so a process must never be killed by its
-//! number alone.
+//! The identity of a process: its process ID and its start time. Process IDs are reused, so a process must never be killed by its
+//! ID alone.
 
 use std::{
     fs, io,
@@ -61,8 +61,7 @@ impl Identity {
             .ok_or_else(|| Errno::SRCH.into())
     }
 
-    /// Returns the process that a file names, if it is still alive. The file has the process number and, optionally, the start
-    /// time.
+    /// Returns the process that a file names, if it is still alive. The file has the process ID and, optionally, the start time.
     pub(super) fn in_file(path: &Path) -> Option<Self> {
         let text = fs::read_to_string(path).ok()?;
         let mut words = text.split_whitespace();
@@ -84,7 +83,7 @@ impl Identity {
         Stat::of(self.pid).is_some_and(|stat| stat.identity == self && !b"ZX".contains(&stat.state))
     }
 
-    /// Returns the process number in the type that system calls need.
+    /// Returns the process ID in the type that system calls need.
     pub(super) fn pid(self) -> Option<Pid> {
         Pid::from_raw(self.pid)
     }
@@ -98,8 +97,8 @@ impl Identity {
             Err(Errno::SRCH) => return Ok(()),
             fd => fd?,
         };
-        // Another process may have received this number before the descriptor was opened. The descriptor itself always refers to
-        // the same process, so check the identity now.
+        // Another process may have received this ID before the descriptor was opened. The descriptor itself always refers to the
+        // same process, so check the identity now.
         if !self.is_alive() {
             return Ok(());
         }

@@ -49,7 +49,7 @@ pub(super) enum Load {
     /// Descriptors of one process and its descendants. Their limit on open files is lowered, so that they can open only `spare`
     /// more.
     Limit {
-        /// The file whose first word is the process number. It is read repeatedly, since the number changes after a restart.
+        /// The file whose first word is the process ID. It is read repeatedly, since the ID changes after a restart.
         pid_file: PathBuf,
         /// The number of further files that the process may open.
         #[serde(default)]

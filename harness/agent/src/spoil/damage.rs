@@ -179,8 +179,8 @@ fn choose<'a>(
     Ok(chosen)
 }
 
-/// Chooses random bits of a chunk, and returns the pieces that change when these bits are flipped. Pieces without data are left
-/// out.
+/// Chooses random bits of a chunk, and returns the pieces that change when these bits are flipped. Pieces that contain only zeros
+/// are never chosen.
 fn flipped(
     candidate: &Candidate,
     chunk: Chunk,
@@ -207,8 +207,8 @@ fn flipped(
     Ok(differences(candidate, chunk.start, &bytes, &after))
 }
 
-/// Returns the piece that a file loses when up to `bytes` bytes are cut off its end. `chunk` is the last chunk of the file, and
-/// is the most that can be cut off.
+/// Returns the piece that a file loses when up to `bytes` bytes are cut off its end. `chunk` is the last chunk of the file. The
+/// cut never removes more than this chunk.
 fn cut(candidate: &Candidate, chunk: Chunk, bytes: u64) -> Result<Piece, Failure> {
     let at = chunk.start.max(chunk.end.saturating_sub(bytes));
     let tail = Chunk { start: at, ..chunk };

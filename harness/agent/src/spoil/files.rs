@@ -1,4 +1,4 @@
-//! Finds, opens and reads the files that a request for damage names. The order of the files does not depend on the filesystem.
+//! Finds, opens and reads the files that are to be damaged. The order of the files does not depend on the filesystem.
 
 use std::{
     fs::{self, File, OpenOptions},

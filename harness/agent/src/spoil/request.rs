@@ -20,7 +20,7 @@ pub(super) struct Request {
     pub(super) record: PathBuf,
     /// Files, or directories with files at any depth. Symbolic links are not followed.
     pub(super) paths: Vec<PathBuf>,
-    /// The ending of the names: in directories, only files with this ending are damaged.
+    /// A suffix of file names: in directories, only files with this suffix are damaged.
     #[serde(default)]
     pub(super) ending: String,
     /// The size of a chunk in bytes.

@@ -114,7 +114,8 @@ pub(crate) struct Reader {
 }
 
 impl Reader {
-    /// Starts the reader through the program `before`, if there is one. This program must pass on its standard input and output.
+    /// Starts the reader. If `before` is not empty, it is a wrapper command that starts the reader. The wrapper must pass on its
+    /// standard input and output.
     pub(crate) fn new(before: &[&str]) -> Self {
         let words = [
             before,

@@ -28,7 +28,7 @@ pub(crate) fn unshared(user: Option<&str>) -> Vec<String> {
     words.push("sh".into());
     if let Some(user) = user {
         // With `--kill-child`, the kernel kills the program when its parent dies. But the kernel forgets this when the program
-        // changes its user: prctl(2), PR_SET_PDEATHSIG. So ask for it again.
+        // changes its user: prctl(2), PR_SET_PDEATHSIG. So set the signal again.
         let other = [
             "setpriv",
             "--pdeathsig",
@@ -78,7 +78,7 @@ impl Space {
         });
     }
 
-    /// Returns the number that the first process of the namespaces has outside of them.
+    /// Returns the process ID of the first process in the namespaces, as seen from outside.
     pub(crate) fn root(&self) -> String {
         inner(&self.outer.id().to_string())
     }
@@ -87,7 +87,8 @@ impl Space {
         self.outer.try_wait().unwrap().is_none()
     }
 
-    /// Returns a command to which a program can be added. The program runs in this network and ends with the test.
+    /// Returns a wrapper command, to which the caller appends a program. The program runs in this network namespace and ends with
+    /// the test.
     pub(crate) fn enter(&self) -> Command {
         let mut command = Command::new("nsenter");
         command.args([

@@ -34,7 +34,7 @@ trait System {
     fn wrong(&mut self) -> Wrong;
     /// Returns whether the system and its load are still running.
     fn lives(&mut self) -> bool;
-    /// Returns messages of the system that must not appear.
+    /// Returns the lines of the system's log that report a panic or a crash. There should be none.
     fn complaints(&self) -> Vec<String> {
         Vec::new()
     }
@@ -403,7 +403,8 @@ fn report(name: &str, pauses: &mut [u64]) -> String {
     )
 }
 
-/// Returns a program that is not installed, although these tests need it. Fails if `SCHISM_REQUIRE_ROOT` is set.
+/// Returns the first program that these tests need and that is not installed. If a program is missing and `SCHISM_REQUIRE_ROOT`
+/// is set, panics instead.
 fn missing() -> Option<&'static str> {
     let programs = [
         "redis-server",

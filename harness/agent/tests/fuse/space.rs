@@ -1,4 +1,4 @@
-//! Separate mount, process and network namespaces for a test. They end with the test, for whatever reason it ends.
+//! Separate mount, process and network namespaces for a test. They end with the test, however the test ends.
 #![expect(clippy::print_stdout, reason = "a test that did not run must say so")]
 
 use std::{
@@ -11,7 +11,7 @@ use serde_json::Value;
 
 use crate::PROGRAM;
 
-/// The script of the first process. The test reaches all other processes through it.
+/// The script of the first process. The test enters the namespaces through this process.
 const INIT: &str = "mount --make-rprivate / && mount -t tmpfs tmpfs /run && ip link set lo up && : >/run/up && exec sleep 600";
 
 pub(crate) struct Space {

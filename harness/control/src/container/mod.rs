@@ -1,10 +1,10 @@
 //! Containers as nodes. Faults run no program inside a container, so a container needs no privilege, no
-//! shell and no other program. The container engine kills and pauses containers. The machine cuts their links, in the
-//! network that each container has.
+//! shell and no other program. The container engine kills and pauses containers. To cut links, programs of the host run in the
+//! network namespace of the container.
 //!
-//! Every command searches for the processes of the container anew, by the container's identifier in the names of control
-//! groups. A container that was started again has other processes, another network, and perhaps another address. If one of
-//! our commands starts the container, this command also restores the cuts that are not healed yet.
+//! A restarted container has new processes, a new network namespace, and perhaps a new address. So every command looks up the
+//! container's processes again, by searching the names of control groups for the container's identifier. If one of our commands
+//! starts the container, this command also restores the cuts that are not healed yet.
 
 use std::{
     fmt,
@@ -20,8 +20,8 @@ use crate::{Command, Error, Local, Node, Output, Remote, RemoteExt, quote};
 
 const ENGINE: &str = include_str!("engine.sh");
 
-/// The time for which the known addresses of a container count as current. A container cannot get new addresses so fast,
-/// because starting it takes longer.
+/// How long the addresses of a container are cached. A container cannot get new addresses in this time, because a restart takes
+/// longer.
 const FRESH: Duration = Duration::from_millis(300);
 
 /// The command line of a container engine that understands the commands of Docker, such as `docker` or `podman`.
@@ -49,7 +49,7 @@ pub struct Container {
     id: String,
     /// The port at which clients reach the container.
     port: u16,
-    /// The port inside the container to which `port` leads.
+    /// The port inside the container to which `port` is forwarded.
     inside: u16,
     /// The number of times that the container's restart policy had started it before the run.
     restarts: u64,
@@ -147,8 +147,7 @@ impl Container {
         addresses
     }
 
-    /// Returns the port inside the container that belongs to a port outside. The two differ only for the port of the
-    /// clients.
+    /// Returns the port inside the container to which an outside port is forwarded. The two differ only for the client port.
     pub fn inside(&self, port: u16) -> u16 {
         if port == self.port { self.inside } else { port }
     }
@@ -217,7 +216,7 @@ impl Container {
         stop.deadline(Duration::from_secs(60))
     }
 
-    /// Returns a command that starts the container with the data that it has, unless it runs.
+    /// Returns a command that starts the container with the data that it has, unless it is already running.
     pub fn start(&self) -> Command {
         self.script(include_str!("start.sh"), [])
     }

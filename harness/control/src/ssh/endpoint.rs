@@ -97,7 +97,7 @@ impl Endpoint {
         self.sudo_password = password;
         self
     }
-    /// Sets the longest time for connecting and logging in together. An open session may also take this long to accept a new
+    /// Sets the timeout for connecting and logging in together. The same timeout applies when an open session must accept a new
     /// command.
     pub fn patience(mut self, patience: Duration) -> Self {
         self.patience = patience;
@@ -108,7 +108,8 @@ impl Endpoint {
         self.key_name = name;
         self
     }
-    /// Sets the command whose standard input and output lead to the SSH server, if it cannot be reached directly.
+    /// Sets a proxy command, for an SSH server that cannot be reached directly. The connection then uses the standard input and
+    /// output of this command.
     pub fn proxy(mut self, command: Option<Vec<String>>) -> Self {
         self.proxy = command;
         self

@@ -1,5 +1,5 @@
-//! Checks that a server is the host that it should be. Before this check, schism sends the server no password and no
-//! command.
+//! Checks the host key of an SSH server, to verify that the server is the expected host. Before this check, schism sends the
+//! server no password and no command.
 //!
 //! A server has several keys of different types, and shows a key of the type that the client prefers. So schism reads the
 //! trusted keys first, and then prefers their types. Otherwise, a host that is known by one key could show another key, and

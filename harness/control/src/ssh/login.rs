@@ -1,4 +1,4 @@
-//! Logs in to a node. Tries the ways to log in that the settings name, in their order.
+//! Logs in to a node. Tries the configured authentication methods in order.
 
 use std::time::Instant;
 
@@ -10,7 +10,7 @@ use crate::Error;
 /// The error codes of libssh2 for a lost connection: cannot send, timed out, closed, socket timed out, cannot receive.
 const GONE: [i32; 5] = [-7, -9, -13, -30, -43];
 
-/// Logs in before the time is up. Otherwise, returns an error that lists the ways that were tried.
+/// Logs in, with the deadline `until`. If the server refuses all methods, returns an error that lists them.
 pub(super) fn log_in(session: &Session, to: &Endpoint, until: Instant) -> Result<(), Error> {
     let mut tried = Vec::new();
     for auth in &to.auth {
@@ -30,7 +30,8 @@ pub(super) fn log_in(session: &Session, to: &Endpoint, until: Instant) -> Result
         match outcome {
             Ok(()) if session.authenticated() => return Ok(()),
             Ok(()) => tried.push(format!("{}: not enough", name(auth))),
-            // A server may hang up after it has refused one way to log in. If it has refused none, it cannot be reached.
+            // A server may hang up after it has refused a method. If the connection is lost before any refusal, the server counts
+            // as unreachable.
             Err(Refused::Ssh(e)) if tried.is_empty() && is_gone(&e) => {
                 return Err(to.unreachable(format!("lost while logging in: {}", e.message())));
             }

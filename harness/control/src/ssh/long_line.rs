@@ -1,9 +1,10 @@
-//! Sends long commands over standard input. Dropbear closes the connection if a command has more than 9000 bytes.
+//! Sends long commands over standard input. The SSH server Dropbear closes the connection if a command has more than 9000 bytes.
 
 /// The largest number of bytes that are sent as a command.
 const LONGEST: usize = 8000;
 
-/// Reads `$0` lines and runs them, unless one is missing. read(1) takes no more than its line, so the command gets its whole input.
+/// A script that reads `$0` lines from standard input and runs them as a command. If the input ends early, it runs nothing.
+/// read(1) consumes no more than one line, so the command gets all of the remaining input.
 const READ: &str = r#"n=$0 all=
 while [ $((n -= 1)) -ge 0 ]; do IFS= read -r line || exit 125; all="$all$line
 "; done

@@ -1,4 +1,4 @@
-//! The SSH sessions of a program that was built without SSH: none can be opened.
+//! A stub that replaces the SSH session if schism is built without SSH. Opening a session always fails.
 
 use super::{Endpoint, broken::Broken};
 use crate::{Command, Error, Output};
@@ -7,7 +7,7 @@ use crate::{Command, Error, Output};
 pub(super) enum Session {}
 
 impl Session {
-    /// Returns an error that says what to build.
+    /// Returns an error that says how to build schism with SSH.
     pub(super) fn open(to: &Endpoint) -> Result<Self, Error> {
         let why = "this program was built without SSH: `cargo install --path .` builds all of it";
         Err(to.unreachable(why.to_owned()))

@@ -14,8 +14,8 @@ use std::{
 pub(super) struct Proxy(Child);
 
 impl Proxy {
-    /// Starts the command, and returns the connection through it. The connection is a pair of Unix sockets, but everything that a
-    /// session does with its socket works on any stream socket.
+    /// Starts the command, and returns the connection through it. The returned `TcpStream` really is one end of a pair of Unix
+    /// sockets. This works because a session only uses operations that every stream socket supports.
     pub(super) fn start(words: &[String]) -> io::Result<(TcpStream, Self)> {
         let (program, arguments) = words
             .split_first()
@@ -39,7 +39,7 @@ impl Proxy {
         let _ = self.0.kill();
         let mut text = Vec::new();
         let errors = self.0.stderr.take()?;
-        // A process that the command has left behind may keep the pipe open.
+        // Read without blocking: a process that the command has left behind may keep the pipe open.
         rustix::io::ioctl_fionbio(&errors, true).ok()?;
         let _ = errors.take(64 * 1024).read_to_end(&mut text);
         let text = String::from_utf8_lossy(&text);

@@ -1,8 +1,8 @@
 //! One SSH session. Only one thread at a time uses it.
 //!
 //! libssh2 runs without blocking here. An operation that cannot continue returns at once, and the thread then sleeps in
-//! poll(2) until the socket is ready or the time is up. The thread reads both output streams in turn while it writes the
-//! input, so a full pipe cannot hold up another one.
+//! poll(2) until the socket is ready or the time is up. The thread reads both output streams in turn while it writes the input,
+//! so one full stream cannot block the others.
 //!
 //! If libssh2 has sent only a part of a packet, it must send the rest before it does anything else. This never takes long,
 //! because the packet fits into the window that the other side has granted.
@@ -38,7 +38,8 @@ pub(super) struct Session {
 
 impl Drop for Session {
     fn drop(&mut self) {
-        // Without this, libssh2 would wait for the other side to agree, and would not free its memory if that fails.
+        // Shut the socket down first. Otherwise, libssh2 would wait for the server to confirm the close, and would leak its
+        // memory if that fails.
         let _ = self.socket.shutdown(Shutdown::Both);
     }
 }
@@ -260,8 +261,8 @@ enum Failed {
     TooMuch,
 }
 
-/// Limits the time of the blocking calls that follow: they fail when the time is up. The limit is never zero, because zero
-/// would mean no limit.
+/// Sets the timeout of the blocking calls that follow, so that they fail at `until`. The timeout is never zero, because zero
+/// would disable it.
 pub(super) fn limit(session: &ssh2::Session, until: Instant) {
     let left = until.saturating_duration_since(Instant::now()).as_millis();
     session.set_timeout(u32::try_from(left).unwrap_or(u32::MAX).max(1));

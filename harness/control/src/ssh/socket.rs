@@ -11,12 +11,12 @@ use rustix::net::sockopt;
 
 use super::{Endpoint, proxy::Proxy};
 
-/// The time without incoming data after which the kernel asks whether the other side is still there. The kernel also waits
-/// this long between two such questions. It also checks the connections of unused sessions in this way.
+/// The idle time after which the kernel sends a TCP keepalive probe, and the interval between two probes. The probes also check
+/// the connections of unused sessions.
 const PROBE: Duration = Duration::from_secs(15);
-/// The number of unanswered questions after which the connection counts as lost.
+/// The number of unanswered keepalive probes after which the connection counts as lost.
 const PROBES: u32 = 4;
-/// The pause between two looks at the first bytes, while there are too few of them to recognize SSH.
+/// The pause before peeking at the server's first bytes again, if too few have arrived to recognize SSH.
 const LOOK: Duration = Duration::from_millis(10);
 
 /// Connects to the server, directly or through a proxy, and checks that it speaks SSH.
@@ -58,21 +58,21 @@ fn reach(to: &Endpoint, until: Instant) -> std::io::Result<TcpStream> {
 }
 
 fn configure(socket: &TcpStream) -> std::io::Result<()> {
-    // The packets of a dialogue are small, and must not wait for each other.
+    // Disable Nagle's algorithm: SSH exchanges many small packets, which must not be delayed.
     socket.set_nodelay(true)?;
     sockopt::set_socket_keepalive(socket, true)?;
     sockopt::set_tcp_keepidle(socket, PROBE)?;
     sockopt::set_tcp_keepintvl(socket, PROBE)?;
     sockopt::set_tcp_keepcnt(socket, PROBES)?;
-    // Data that was sent but not acknowledged gets the same time. By default, the kernel would try for a quarter of an hour.
+    // Use the same timeout for unacknowledged data. By default, the kernel would retransmit it for a quarter of an hour.
     let unheard = PROBE * PROBES;
     sockopt::set_tcp_user_timeout(socket, u32::try_from(unheard.as_millis()).unwrap_or(0))?;
     Ok(())
 }
 
-/// Waits for the first bytes from the server, and leaves them in the stream. Returns an error if they are not SSH. libssh2
-/// itself would skip other lines for as long as they come. RFC 4253, section 4.2, allows a server to send such lines, but no
-/// server that we know does so.
+/// Waits for the first bytes from the server, and leaves them in the stream. Returns an error if they are not an SSH banner.
+/// libssh2 itself would skip any number of other lines before the banner. RFC 4253, section 4.2, allows a server to send such
+/// lines, but no server that we know does so.
 fn greeted(socket: &TcpStream, until: Instant) -> Result<(), String> {
     const GREETING: &[u8] = b"SSH-";
     let mut seen = [0; 40];

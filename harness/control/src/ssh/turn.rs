@@ -1,5 +1,6 @@
-//! Limits how many logins to one server are under way. By default, sshd drops new connections while ten have not logged in yet.
-//! Probes reach this number if several nodes have the same server, as the containers of one host do.
+//! Limits the number of concurrent logins to one SSH server. By default, sshd starts to drop new connections when ten connections
+//! have not authenticated yet. The commands that verify faults can reach this number if several nodes share a server, as the
+//! containers of one host do.
 
 use std::{
     sync::{Condvar, Mutex, PoisonError},

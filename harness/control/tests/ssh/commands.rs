@@ -117,7 +117,7 @@ fn a_slow_command_does_not_delay_a_fast_one() {
     thread::scope(|scope| {
         let slow = scope.spawn(|| ssh.exec(&slow).unwrap());
         soon("the slow command runs", || sshd.path("began").exists());
-        // The slow command cannot end before all of these have ended.
+        // The slow command waits for the file `go`, so it is still running during all these fast commands.
         for _ in 0..3 {
             assert!(ssh.exec(&Command::new(["true"])).unwrap().success());
         }

@@ -72,7 +72,7 @@ impl Sshd {
     pub(crate) fn with(host_keys: &[&str], sudoers: &str) -> Option<Self> {
         let dir =
             possible("sshd", Path::new(SSHD).exists()).then(|| tempfile::tempdir().unwrap())?;
-        // Made-up users, too, must be able to read their authorized_keys.
+        // Users that the test creates must also be able to read their authorized_keys.
         fs::set_permissions(dir.path(), fs::Permissions::from_mode(0o755)).unwrap();
         let path = |name: &str| dir.path().join(name);
         for name in ["user", "stranger"] {
@@ -175,7 +175,7 @@ fn serve(dir: &Path, host_keys: &[&str]) -> Option<(Child, u16)> {
         .iter()
         .map(|k| format!("HostKey {at}/host_{k}\n"))
         .collect();
-    // Do not use the user's own home: what a shell does there at every login is slow, and may leave a lock when it is killed.
+    // Do not use the user's own home: its shell startup files can be slow, and may leave a lock behind if the shell is killed.
     let config = format!(
         "SetEnv HOME={at}\nPort {port}\nListenAddress 127.0.0.1\n{keys}AuthorizedKeysFile {at}/authorized_keys\nPidFile none\n\
          UsePAM no\nStrictModes no\nPasswordAuthentication yes\nPermitRootLogin yes\nMaxStartups 100\nLogLevel ERROR\n"

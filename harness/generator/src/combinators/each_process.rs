@@ -36,8 +36,7 @@ where
     fn next(&mut self, cx: &Context) -> Next<O::Call> {
         let mut wait = Wait::default();
         let mut free = cx.free;
-        // Begin with the worker `first`. The worker with the lowest index follows the one with the highest, so that every worker
-        // gets its turn.
+        // Begin with the worker `first`. Wrap around after the highest index, so that every worker gets its turn.
         while let Some(worker) = free.next_from(self.first) {
             free.remove(worker);
             self.first = worker + 1;

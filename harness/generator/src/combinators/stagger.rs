@@ -13,8 +13,9 @@ use crate::{Context, Generator, Next, Seed, seed::Rng};
 
 /// The generator that [`GeneratorExt::stagger`](crate::GeneratorExt::stagger) returns.
 ///
-/// The first call is made immediately. If calls are late, because all workers are busy or the driver is slow, they are made as
-/// soon as possible, but only those that were due in the last `2 * mean`. So a long pause is not followed by a burst of calls.
+/// The first call is made immediately. If calls are late, because all workers are busy or the driver is slow, the generator
+/// catches up as soon as possible. It only makes up for the calls that were due in the last `2 * mean`. So a long pause is not
+/// followed by a burst of calls.
 #[derive(Debug, Clone)]
 pub struct Stagger<G> {
     inner: G,

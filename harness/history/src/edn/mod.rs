@@ -11,8 +11,8 @@
 //! a column.
 //!
 //! The scanner works on a slice. If the slice ends in the middle of an op, the scanner reports this. The owner of the buffer
-//! then reads more text and tries again. So the inner loops do not have to refill the buffer, but one op for each buffer is
-//! parsed twice.
+//! then reads more text and tries again. So the inner loops do not have to refill the buffer. The cost is that the op at the end
+//! of each buffer is parsed twice.
 
 mod names;
 mod scan;

@@ -1,4 +1,4 @@
-//! A small cache that shares copies of equal names and so avoids allocations.
+//! A small cache that interns names, such as keywords, while a history is parsed. Equal names then share one allocation.
 
 use std::sync::Arc;
 
@@ -7,7 +7,7 @@ const SLOTS: usize = 512;
 /// The length of the longest name in the cache. Longer names seldom occur twice.
 const LONGEST: usize = 32;
 
-/// A cache of recent names. Its size is fixed, whatever the text: two names that need the same slot replace each other.
+/// A cache of recent names. Its size is fixed: two names that hash to the same slot replace each other.
 pub(crate) struct Names(Box<[Option<Arc<str>>]>);
 
 impl Default for Names {

@@ -208,7 +208,7 @@ impl<'a> Scanner<'a> {
         self.rest_of_token(self.at)
     }
 
-    /// Returns the bytes of a token. The bytes before `from` belong to it in any case.
+    /// Returns the bytes of the token at the current position. The search for its end starts at the offset `from`.
     fn rest_of_token(&mut self, from: usize) -> Scan<&'a [u8]> {
         let text = self.text;
         let tail = text.get(from..).unwrap_or_default();

@@ -1,6 +1,6 @@
-//! Reads a recorded history on all processors. Its text consists of *ops*, each of which says that a call began, or how it
-//! ended. The text is cut into blocks, at places where one op seems to end and the next one to begin. The blocks are parsed at
-//! the same time, and their ops are used in the order of the text.
+//! Parses a recorded history in parallel, on all processors. Its text consists of *ops*, each of which says that a call began, or
+//! how it ended. The text is cut into blocks, at places where one op seems to end and the next one to begin. The blocks are
+//! parsed at the same time, and their ops are used in the order of the text.
 //!
 //! To be fast, the places for the cuts are chosen without parsing, so a cut can be wrong. This is noticed when the block before
 //! the cut is parsed, because its last op does not end in the block. From there on, the text is read op by op. So a wrong cut
@@ -34,7 +34,7 @@ const LONGEST: usize = 64 * BLOCK;
 struct Block<T> {
     text: Vec<u8>,
     ops: T,
-    /// The number of bytes that the ops take: the whole text, or the part before an op that does not end in it.
+    /// The number of bytes that were parsed: the whole text, or the part before an op that continues beyond the block.
     taken: usize,
     /// The distance from the beginning of the block to the end of its ops, in lines and columns.
     length: Place,
@@ -168,8 +168,8 @@ fn next<T>(waiting: &Mutex<impl Iterator<Item = T>>) -> Option<T> {
     waiting.next()
 }
 
-/// Returns the offset at which the last op of the text seems to begin, and the op before it to end. This is the last map at the
-/// start of a line. If there is none, it is the last map that directly follows another map.
+/// Returns the offset at which the last op of the text seems to begin, which is a likely boundary between two ops. Chooses the
+/// last map at the start of a line. If there is none, chooses the last map that directly follows another map.
 fn end(text: &[u8]) -> Option<usize> {
     let begins = |at: &usize| matches!(text[*at], b'{' | b'#');
     let lines = (1..text.len()).rev().filter(|at| text[at - 1] == b'\n');
@@ -200,7 +200,7 @@ fn length(text: &[u8]) -> Place {
 }
 
 impl Place {
-    /// Returns the place that lies this distance further on.
+    /// Returns this place, advanced by `length` lines and columns.
     fn then(self, length: Self) -> Self {
         Self {
             line: self.line + length.line,

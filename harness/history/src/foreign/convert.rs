@@ -43,8 +43,8 @@ pub struct Assumptions {
 }
 
 impl Assumptions {
-    /// Returns the safe assumptions for a format. With them, no correct register is accused, whatever the authors of the text
-    /// had in mind.
+    /// Returns the safe assumptions for a format. With them, the checker reports no violation for a correct register, whatever
+    /// conventions the text follows.
     ///
     /// In EDN and JSON, registers hold 0 at first and the results of reads of nil are unknown, as in Knossos's examples. A
     /// register that held nothing at first passes, too, because its reads of nil are not checked. In logs and in schism's
@@ -63,7 +63,7 @@ impl Assumptions {
     }
 }
 
-/// The place of the keys.
+/// Where the ops of a history have their keys.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Keys {
     /// The keys are in a field of their own, or missing.
@@ -92,7 +92,7 @@ pub struct Notes {
     pub renumbered: u64,
     /// Ops whose time was missing or ran backwards.
     pub retimed: u64,
-    /// Calls that a process made after a call with an unknown end. They are recorded as calls of a new process.
+    /// Calls that a process made after a call with an unknown outcome. They are recorded as calls of a new process.
     pub resumed: u64,
 }
 
@@ -194,13 +194,13 @@ pub(super) struct Builder<O: Operation> {
     nodes: Vec<Arc<str>>,
     /// The processes that have names instead of numbers.
     named: Vec<Arc<str>>,
-    /// For each process that had a call with an unknown end: the number under which it continues.
+    /// For each process that had a call with an unknown outcome: the number under which it continues.
     resumed: BTreeMap<Process, Process>,
     /// The last index that was written in the text.
     written: Option<i64>,
     /// The last time of a completion that was written in the text.
     completed: Option<i64>,
-    /// Reasons that have a class and no detail. Each is stored once.
+    /// A cache of the failure reasons that have an error class and no detail. Each is stored once.
     reasons: Vec<Reason>,
 }
 
@@ -245,8 +245,8 @@ impl<O: Operation> Builder<O> {
         if kind != Kind::Invoke || !self.pairing.ended(known) {
             return known;
         }
-        // The call with the unknown end may still take effect, and a process has only one call at a time. The next call therefore
-        // belongs to a new process.
+        // The call with the unknown outcome may still take effect, and a process has only one call at a time. The next call
+        // therefore belongs to a new process.
         let next = Process(RESUMED + self.notes.resumed as u32);
         self.notes.resumed += 1;
         self.resumed.insert(process, next);

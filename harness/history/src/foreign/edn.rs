@@ -1,10 +1,10 @@
-//! Reads the ops of a recorded history in EDN, the data notation of Clojure. Each op says that a call began, or how it ended. It
-//! is a map, with or without a tag. The maps come one after the other, or are in one vector or list.
+//! Reads the ops of a recorded history in EDN, the data notation of Clojure. Each op says that a call began, or how it ended. An
+//! op is a map, with or without a tag. The maps come one after the other, or are in one vector or list.
 
 use super::{Draft, Field, Foreign, reader::Step};
 use crate::edn::{Names, Scanner, Trouble};
 
-/// What the reader must know between two ops.
+/// The state that the reader keeps between two ops.
 #[derive(Default)]
 pub(super) struct Ops {
     names: Names,

@@ -1,6 +1,6 @@
-//! Reads the ops of a recorded history in JSON. Each op says that a call began, or how it ended. It is an object. The objects
-//! come one after the other, or are in one array. `serde_json` parses each object. The text between the objects is parsed here,
-//! because `serde_json` would read the whole array at once.
+//! Reads the ops of a recorded history in JSON. Each op says that a call began, or how it ended. An op is a JSON object. The
+//! objects come one after the other, or are in one array. `serde_json` parses each object. The text between the objects is parsed
+//! here, because `serde_json` would read the whole array at once.
 
 use serde::{
     Deserialize, Deserializer,
@@ -10,7 +10,7 @@ use serde::{
 use super::{Draft, Field, Foreign, reader::Step};
 use crate::edn::Trouble;
 
-/// What the reader must know between two ops.
+/// The state that the reader keeps between two ops.
 #[derive(Clone, Copy, Default)]
 pub(super) struct Ops {
     /// Whether the ops are in an array.

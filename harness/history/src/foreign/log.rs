@@ -1,5 +1,5 @@
-//! Reads the ops of a recorded history from a log. Each op says that a call began, or how it ended. It is a line with columns:
-//! process, type, function, value and error.
+//! Reads the ops of a recorded history from a log. Each op says that a call began, or how it ended. An op is a line with these
+//! columns: process, type, function, value and error.
 //!
 //! Jepsen's `history.txt` contains only such lines. In Jepsen's log, `INFO  jepsen.util -` comes before each op, and all other
 //! lines are skipped. The columns are EDN. If a call failed or its outcome is unknown, old logs have the error in the place of

@@ -17,8 +17,8 @@
 //! ```
 //!
 //! Memory: a reader holds one op and a buffer of [`BUFFER`] bytes. If an op is longer than that, the buffer grows
-//! to about twice [`LONGEST`] at most. [`read_registers`] and [`read_transactions`] also hold several blocks of
-//! about a megabyte for each processor.
+//! to about twice [`LONGEST`] at most. [`read_registers`] and [`read_transactions`] also hold several blocks for each processor.
+//! A block has about 256 KiB of text, and the ops that were parsed from it.
 
 mod blocks;
 mod convert;
@@ -196,9 +196,9 @@ enum Field {
     Index,
     Error,
     Node,
-    /// When logs are assigned to a consumer: whether each log is read from its start.
+    /// For a Kafka op that assigns logs to a consumer: whether each log is read from its start.
     FromStart,
-    /// When a consumer polls: the logs that it gained or lost in the meantime.
+    /// For a Kafka op that polls: the logs that the consumer gained or lost in a rebalance.
     Rebalanced,
 }
 

@@ -33,7 +33,7 @@ pub(super) struct Ended {
     pub(super) accesses: Vec<Access>,
 }
 
-/// What the reader must know between two lines.
+/// The state that the reader keeps between two lines.
 pub(super) struct Ops {
     names: Names,
     /// The names that ops and accesses get: `txn`, `r` and `w`.

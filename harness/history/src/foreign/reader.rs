@@ -30,7 +30,7 @@ pub(super) enum Pulled {
     Nothing,
 }
 
-/// The notation of a text, with what its reader must know between two ops.
+/// The notation of a text, with the state that its reader keeps between two ops.
 pub(super) enum Notation {
     Edn(edn::Ops),
     Json(json::Ops),

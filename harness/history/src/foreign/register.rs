@@ -150,8 +150,8 @@ enum Value {
 }
 
 impl Straight for Usual {
-    /// A value as it was read. If it is a pair, its first element comes first, because it may be a key. If it is an integer,
-    /// `None` comes first.
+    /// A value as it was read. The pair `[a b]` becomes `(Some(a), b)`, where `a` is parsed as a key because it may be one. The
+    /// integer `n` becomes `(None, n)`.
     type Value = (Option<Key>, Value);
     type Said = (Head, Said);
 

@@ -1,6 +1,6 @@
 //! Reads the ops of a recorded history quickly, in EDN and JSON. Each op says that a call began, or how it ended. Almost all ops
 //! consist of integers, names, nil, and lists of these. For anything else, and for errors, the functions here return `None`.
-//! Then the complete reader of the notation reads the op.
+//! The caller then falls back to the general parser of EDN or JSON.
 
 use std::sync::Arc;
 
@@ -340,7 +340,7 @@ impl<'a> Scan<'a> {
         None
     }
 
-    /// Reads an op of usual fields in any order, and remembers how it was written.
+    /// Reads an op that has the usual fields in any order, and remembers how it was written.
     fn whatever_order<V>(
         &mut self,
         names: &mut Names,
@@ -367,7 +367,7 @@ impl<'a> Scan<'a> {
             }
             match field {
                 Some(field) => {
-                    // Leave an op that has a field twice to the complete reader.
+                    // Leave an op that has a field twice to the general parser.
                     let bit = 1 << field as u16;
                     (seen & bit == 0).then(|| seen |= bit)?;
                     self.field(field, &mut op, names, value)?;

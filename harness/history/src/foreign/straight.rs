@@ -12,7 +12,7 @@ use crate::edn::Names;
 
 /// A converter from ops to the calls of one operation.
 pub(super) trait Straight: Default + Send {
-    /// The form of a value until the rest of its op is known.
+    /// The intermediate form of an op's value, which is kept until the other fields of the op have been read.
     type Value;
     /// The form of an op after the conversion.
     type Said: Send;

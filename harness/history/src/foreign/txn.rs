@@ -32,9 +32,10 @@ pub enum Start {
 }
 
 impl Start {
-    /// Returns the safe assumption for a format. With it, no correct store is accused, whatever it held before the record began.
-    /// A run that writes schism's journal begins with an empty store. Histories of other programs do not say what the store
-    /// held, and Jepsen's own workload of registers describes one "whose value is initially 1".
+    /// Returns the safe assumption for a format. With it, the checker reports no violation for a correct store, whatever the
+    /// store held before the history began. A run that writes schism's journal begins with an empty store. Histories of other
+    /// programs do not say what the store held, and Jepsen's own workload of registers describes one "whose value is initially
+    /// 1".
     pub fn of(format: Format) -> Self {
         match format {
             Format::Journal => Self::Absent,
@@ -173,7 +174,7 @@ pub(crate) fn usual_steps(json: &str) -> Option<(Vec<TxnStep>, Returned)> {
     (scan.at == json.len()).then_some((usual.steps, usual.reads))
 }
 
-/// Reads what one read of a transaction has found.
+/// Parses the result of one read in a transaction.
 fn seen(scan: &mut Scan<'_>, reads: &mut Returned) -> Option<()> {
     if scan.nil() {
         reads.push(Seen::Nothing);

@@ -12,7 +12,7 @@
 //! the turn in a second write. A reader reads the turn, the slot, and the turn again. If the turn has changed, the reader starts
 //! over.
 //!
-//! This has three advantages. No process must be stopped for a change. No reader sees a mixture of two slots. If a writer dies
+//! This has three advantages. A change does not need to stop the process. No reader sees a mixture of two slots. If a writer dies
 //! halfway, the old parameters stay in force. (The idea is from Lamport, "Concurrent reading and writing", CACM 20(11), 1977.)
 //!
 //! # Layout of the state
@@ -35,7 +35,7 @@ pub(super) use x86_64::{MACHINE, detour, shim};
 
 use super::skew::Skew;
 
-/// The first bytes of a state. They show that the bytes after them are a state of schism.
+/// The magic bytes at the start of a state. They show that schism wrote the bytes after them.
 pub(super) const MARK: [u8; 8] = *b"schism\0\x01";
 /// The length of a state in bytes.
 pub(super) const STATE: usize = 112;

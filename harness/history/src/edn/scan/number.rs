@@ -1,4 +1,4 @@
-//! Parses numbers other than short integers.
+//! Parses the numbers of EDN, except short integers, which the scanner parses itself.
 
 use crate::Datum;
 

@@ -1,4 +1,4 @@
-//! Parses strings and characters, with their escapes.
+//! Parses the strings and characters of EDN, with their escapes.
 
 use std::sync::Arc;
 
