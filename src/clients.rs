@@ -194,8 +194,7 @@ impl<W: Workload> Driven for Of<W> {
             .watch
             .filter(|_| W::expects().first() == Some(&setup.expect));
         // If there is no live check now, repeatedly check everything recorded so far like a whole history. This is slower.
-        // That is not sound for an eventual promise: its checker takes the latest reads for the last ones.
-        if load.watch.is_none() && !matches!(setup.expect, "eventual" | "everywhere") {
+        if load.watch.is_none() && !W::ONLY_AT_THE_END.contains(&setup.expect) {
             let expect = setup.expect.to_owned();
             load.watch = Some(Box::new(SoFar::new(W::NAME, move |history| {
                 let assumed = Assumed {

@@ -57,11 +57,7 @@ impl Host {
                 "identityfile" => host.keys.push(PathBuf::from(value)),
                 "identitiesonly" => host.only_keys = value == "yes",
                 "hostkeyalias" => host.key_name = Some(value.to_owned()),
-                // OpenSSH prints the names of several files on one line. Use the first one, unless it is the default file.
-                "userknownhostsfile" => {
-                    let first = value.split(' ').next().map(PathBuf::from);
-                    host.known_hosts = first.filter(|file| !file.ends_with(".ssh/known_hosts"));
-                }
+                "userknownhostsfile" => host.known_hosts = chosen_known_hosts(value),
                 "proxycommand" if value != "none" => command = Some(value),
                 "proxyjump" if value != "none" => jump = Some(value),
                 _ => {}
@@ -97,6 +93,20 @@ impl Host {
         });
         host.keys = keys.collect();
         host
+    }
+}
+
+/// Returns the first of these files of trusted host keys, unless they are OpenSSH's default pair. OpenSSH looks for that pair in
+/// the home directory from `/etc/passwd`, and schism in `$HOME`.
+fn chosen_known_hosts(files: &str) -> Option<PathBuf> {
+    let files: Vec<&str> = files.split(' ').collect();
+    match files[..] {
+        [first, second]
+            if first.ends_with("/.ssh/known_hosts") && second == format!("{first}2") =>
+        {
+            None
+        }
+        _ => files.first().map(PathBuf::from),
     }
 }
 
@@ -171,6 +181,14 @@ mod tests {
             proxy: None,
         };
         assert_eq!(host, expected);
+    }
+
+    #[test]
+    fn only_the_default_files_of_host_keys_are_ignored() {
+        let file = |files: &str| read(&format!("userknownhostsfile {files}\n")).known_hosts;
+        assert_eq!(file("/root/.ssh/known_hosts /root/.ssh/known_hosts2"), None);
+        let chosen = "/srv/deploy/.ssh/known_hosts";
+        assert_eq!(file(chosen), Some(PathBuf::from(chosen)));
     }
 
     #[test]

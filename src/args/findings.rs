@@ -88,7 +88,7 @@ pub(crate) struct AcceptArgs {
     /// Person who takes care of it.
     #[arg(long, value_name = "NAME")]
     pub(crate) owner: Option<String>,
-    /// Last day on which it counts as known, such as 2027-01-31.
+    /// Day from which it counts as a violation again, such as 2027-01-31.
     #[arg(long, value_name = "DATE")]
     pub(crate) expires: Option<chrono::NaiveDate>,
     /// Highest share of runs that may show the finding, from 0 to 1. If clearly more runs show it, it counts as a

@@ -85,8 +85,8 @@ impl Teller<'_> {
                 "T2 read {value} of key {key} more than once; only T1 {made} it, and only once."
             ),
             Anomaly::TornAppends => format!(
-                "T2 read {value} of key {key}, but not before it what T1 had {made} to that key before {value}: such \
-                 a list never existed."
+                "T2 read {value} of key {key}, but the element that T1 had {made} to that key just before {value} does \
+                 not precede it: such a list never existed."
             ),
             Anomaly::AbortedRead => {
                 let reason = match &self.table.span(txns[0]).outcome {
@@ -408,7 +408,9 @@ impl Teller<'_> {
         let updates = steps().any(|step| step.key == key && matches!(step.what, What::Read(_)));
         let why = match updates && !label.is_rw() {
             true => "right after what it had read",
-            false => "before, as those show who replaced what they had read",
+            false => {
+                "first (the order follows from transactions that read the key and then wrote it)"
+            }
         };
         let (key, made) = (self.table.keys[key as usize], made(key));
         Some(format!("{old} key {key} {why}, and {b} {made} {new} later"))

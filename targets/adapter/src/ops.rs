@@ -193,15 +193,14 @@ impl Plain {
 /// missing from the file or assigned to another workload.
 fn unused(f: &str, served: &[&Spoken]) -> String {
     let mut with = spoken::all().iter().filter(|w| w.functions.contains(&f));
-    let taken = with.clone().find(|w| {
+    let taken = with.clone().find_map(|w| {
         let shares = |s: &&&Spoken| w.needs().any(|f| s.functions.contains(&f));
-        served.iter().any(|s| shares(&s))
+        served.iter().rfind(shares).map(|user| (w, user))
     });
     match (taken, with.next()) {
-        (Some(workload), _) => format!(
+        (Some((workload, user)), _) => format!(
             "`{f}` belongs to {0}, but {1} already uses other functions of {0}: write all functions of {0} under `{0}:`",
-            workload.name,
-            served.last().map_or("another", |w| w.name),
+            workload.name, user.name,
         ),
         (None, Some(workload)) => {
             let needs: Vec<_> = workload.needs().collect();

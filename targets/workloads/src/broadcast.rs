@@ -24,6 +24,7 @@ impl Workload for Broadcasts {
     const ASKS: &'static str = "Does every node get every message in the end?";
     const HARM: &'static str = "Some users never see a message that others have.";
     const FUNCTIONS: &'static [&'static str] = &["add", "read"];
+    const ONLY_AT_THE_END: &'static [&'static str] = &["everywhere"];
 
     fn expects() -> Vec<&'static str> {
         vec!["everywhere"]

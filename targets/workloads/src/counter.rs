@@ -66,6 +66,7 @@ impl Workload for Counters {
     const HARM: &'static str = "Stock, quotas or bills are wrong, and nobody can say by how much.";
     const FUNCTIONS: &'static [&'static str] = &["add", "read"];
     const SMALLER: &'static [&'static str] = &["keys"];
+    const ONLY_AT_THE_END: &'static [&'static str] = &["eventual", "everywhere"];
 
     fn expects() -> Vec<&'static str> {
         vec!["bounded", "eventual", "everywhere"]

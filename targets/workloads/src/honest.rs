@@ -25,8 +25,13 @@ const LENGTH: u64 = 1_000_000;
 
 type Answer<W> = Outcome<<<W as Workload>::Op as history::Operation>::Return>;
 
-/// Runs a workload against a system. Checks that the history has every property that the workload can expect of a system.
-fn judged<W: Workload>(mut system: impl FnMut(&CallOf<W>) -> Answer<W>) {
+/// The number of calls before the final ones.
+const CALLS: usize = 3000;
+
+/// Runs a workload against a system. Returns all events, and the time at which the final calls began.
+fn recorded<W: Workload>(
+    mut system: impl FnMut(&CallOf<W>) -> Answer<W>,
+) -> (Vec<Event<W::Op>>, Nanos) {
     let clients = 7;
     let load = W::load(
         &W::Settings::default(),
@@ -39,7 +44,7 @@ fn judged<W: Workload>(mut system: impl FnMut(&CallOf<W>) -> Answer<W>) {
     );
     let load = load.expect("it is driven");
     let mut answer = |call: &CallOf<W>| (LENGTH, system(call));
-    let mut events = simulate(clients, load.calls.limit(3000), &mut answer);
+    let mut events = simulate(clients, load.calls.limit(CALLS as _), &mut answer);
     let end = events.last().expect("calls").time.0 + LENGTH;
     let first = events.len() as u32;
     let last = simulate(clients, load.last, &mut answer);
@@ -49,14 +54,28 @@ fn judged<W: Workload>(mut system: impl FnMut(&CallOf<W>) -> Answer<W>) {
         time: Nanos(event.time.0 + end),
         ..event
     }));
-    let history = History::new(Nodes::default(), events).expect("a history");
+    (events, Nanos(end))
+}
+
+/// Returns the verdicts of all checkers for one property.
+fn verdicts<W: Workload>(history: &History<W::Op>, expect: &str) -> Vec<Verdict> {
     let assumed = Assumed {
         real_time: true,
         ..Assumed::default()
     };
+    let checkers = W::checkers(history, &assumed, expect).expect("checkers");
+    checkers
+        .iter()
+        .map(|checker| checker.check(history, Budget::default()))
+        .collect()
+}
+
+/// Runs a workload against a system. Checks that the history has every property that the workload can expect of a system.
+fn judged<W: Workload>(system: impl FnMut(&CallOf<W>) -> Answer<W>) {
+    let (events, end) = recorded::<W>(system);
+    let history = History::new(Nodes::default(), events).expect("a history");
     for expect in W::expects() {
-        for checker in W::checkers(&history, &assumed, expect).expect("checkers") {
-            let verdict = checker.check(&history, Budget::default());
+        for verdict in verdicts::<W>(&history, expect) {
             assert!(
                 matches!(verdict, Verdict::Pass(_)),
                 "{}, {expect}: {verdict:?}",
@@ -64,7 +83,7 @@ fn judged<W: Workload>(mut system: impl FnMut(&CallOf<W>) -> Answer<W>) {
             );
         }
     }
-    let coverage = Coverage::<W::Op>::new(W::is_read).final_reads_from(Some(Nanos(end)));
+    let coverage = Coverage::<W::Op>::new(W::is_read).final_reads_from(Some(end));
     let coverage = match W::READS_BACK {
         true => coverage,
         false => coverage.of_any_key(),
@@ -124,6 +143,40 @@ fn sets_and_counters() {
             }
         })
     });
+}
+
+/// The reads of this system miss the newest element, until the final calls begin. A check during the run must not report that as a
+/// loss.
+#[test]
+fn only_a_finished_run_shows_whether_a_late_element_is_lost() {
+    let mut sets: BTreeMap<Option<Key>, Vec<i64>> = BTreeMap::new();
+    let mut calls = 0;
+    let (events, end) = recorded::<Sets>(|call| {
+        calls += 1;
+        let set = sets.entry(call.key.clone()).or_default();
+        Outcome::Ok(match call.op {
+            SetOp::Read => {
+                let visible = set.len().saturating_sub(usize::from(calls <= CALLS));
+                SetReturn::Elements(set[..visible].to_vec())
+            }
+            SetOp::Add(element) => {
+                set.push(element);
+                SetReturn::Done
+            }
+        })
+    });
+    let so_far = events.iter().filter(|event| event.time < end).cloned();
+    let so_far = History::new(Nodes::default(), so_far).expect("a history");
+    let whole = History::new(Nodes::default(), events).expect("a history");
+    let fails = |history, expect| {
+        let verdicts = verdicts::<Sets>(history, expect);
+        verdicts
+            .iter()
+            .any(|verdict| matches!(verdict, Verdict::Fail(_)))
+    };
+    let mut false_alarms = Sets::expects();
+    false_alarms.retain(|expect| fails(&so_far, expect) && !fails(&whole, expect));
+    assert_eq!(false_alarms, Sets::ONLY_AT_THE_END);
 }
 
 #[test]

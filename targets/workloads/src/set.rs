@@ -67,6 +67,7 @@ impl Workload for Sets {
     const HARM: &'static str = "Rows, tags or orders that were confirmed are gone.";
     const FUNCTIONS: &'static [&'static str] = &["add", "read"];
     const SMALLER: &'static [&'static str] = &["keys", "elements"];
+    const ONLY_AT_THE_END: &'static [&'static str] = &["eventual", "last-read"];
 
     fn expects() -> Vec<&'static str> {
         vec!["eventual", "linearizable", "last-read"]

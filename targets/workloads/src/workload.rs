@@ -51,6 +51,9 @@ pub trait Workload: Send + Sync + 'static {
     const SMALLER: &'static [&'static str] = &[];
     /// Whether the final calls must read every key again. If not, it is enough that they read something.
     const READS_BACK: bool = true;
+    /// The properties that only a finished run can show, because their checkers take the newest reads for the final ones. During
+    /// the run, these checkers would report a replica that is merely late.
+    const ONLY_AT_THE_END: &'static [&'static str] = &[];
     /// A function that finds the periods of background work in a history, if the system does such work. A run with faults passes
     /// only if a fault hit such a period.
     const AT_WORK: Option<AtWork<Self::Op>> = None;

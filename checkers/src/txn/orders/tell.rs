@@ -219,7 +219,7 @@ impl Words<'_> {
         }
     }
 
-    /// Describes a write: `wrote 5 to that`.
+    /// Describes a write: `wrote 5 to that key`.
     fn wrote(&self, txn: u32, key: u32) -> String {
         let steps = self.teller.table.steps(txn);
         let last = steps.rev().find_map(|(_, step)| match step.what {
@@ -227,7 +227,7 @@ impl Words<'_> {
             _ => None,
         });
         last.map_or("wrote it".to_owned(), |value| {
-            format!("wrote {value} to that")
+            format!("wrote {value} to that key")
         })
     }
 }

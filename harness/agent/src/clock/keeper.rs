@@ -178,8 +178,8 @@ struct Keeper {
     /// The processes whose clocks this keeper has changed, each with its *turn*. This byte says which of two slots in the
     /// process's memory has the current clock error (see [`shim`](super::shim)).
     held: BTreeMap<Identity, (Victim, u8)>,
-    /// The processes whose clocks could not be changed, each with the earliest time for the next attempt.
-    waiting: BTreeMap<Identity, Instant>,
+    /// The processes whose clocks could not be changed, each with the earliest time for the next attempt, and the reason.
+    waiting: BTreeMap<Identity, (Instant, String)>,
     done: Done,
 }
 
@@ -239,26 +239,23 @@ impl Keeper {
         self.held.retain(|who, _| members.contains(who));
         self.waiting.retain(|who, _| members.contains(who));
         self.renounce();
-        let mut troubles = BTreeSet::new();
         for who in members {
-            if self.held.contains_key(&who) {
-                continue;
-            }
-            if self.waiting.get(&who).is_some_and(|t| Instant::now() < *t) {
-                troubles.extend(before.troubles.iter().cloned());
+            let retry = self.waiting.get(&who).map(|(at, _)| *at);
+            if self.held.contains_key(&who) || retry.is_some_and(|at| Instant::now() < at) {
                 continue;
             }
             match self.take(who) {
                 Ok(()) | Err(Trouble::Gone(_)) => drop(self.waiting.remove(&who)),
                 Err(trouble) => {
-                    troubles.insert(format!("{} ({trouble})", name(who.pid)));
-                    self.waiting.insert(who, Instant::now() + AGAIN);
+                    let why = format!("{} ({trouble})", name(who.pid));
+                    self.waiting.insert(who, (Instant::now() + AGAIN, why));
                 }
             }
         }
         self.done.looks += 1;
         self.done.held = self.held.len();
-        self.done.troubles = troubles.into_iter().collect();
+        let troubles: BTreeSet<&String> = self.waiting.values().map(|(_, why)| why).collect();
+        self.done.troubles = troubles.into_iter().cloned().collect();
         Ok(before.looks == 0
             || before.held != self.done.held
             || before.pauses.len() != self.done.pauses.len()
