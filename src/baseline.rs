@@ -39,7 +39,7 @@ pub(crate) fn read(path: &Path) -> Result<Baseline, Failure> {
     Ok(baseline)
 }
 
-/// Writes the baseline to a temporary file first, so that it is always complete.
+/// Writes the baseline atomically, through a temporary file, so that it is never incomplete.
 pub(crate) fn write(path: &Path, baseline: &Baseline) -> Result<(), Failure> {
     let failed = |e: &dyn std::fmt::Display| {
         Failure::infrastructure(format!("cannot write {}: {e}", path.display()))

@@ -64,7 +64,7 @@ fn last_phase(state: &[u8]) -> String {
     state.map_or_else(String::new, |state| state.phase)
 }
 
-/// Counts the calls that begin in a history.
+/// Counts the invocations (the starts of calls) in a history.
 fn invocations(history: &[u8]) -> u64 {
     let begins = |line: &&[u8]| {
         line.windows(INVOKE.len())

@@ -19,7 +19,7 @@ pub(crate) fn here() -> Local {
     Local::new(Node::new("this machine", "127.0.0.1"))
 }
 
-/// Returns the command that prints those of the programs that are not installed.
+/// Returns a command that prints which of these programs are not installed.
 fn look_for(programs: &[&str]) -> Command {
     const LOOK: &str = r#"
 PATH=$PATH:/usr/local/sbin:/usr/sbin:/sbin
@@ -49,7 +49,7 @@ pub(crate) fn tools(remote: &dyn Remote) -> Result<Option<String>, Error> {
     Ok((!lacks.is_empty()).then(|| lacks.replace('\n', ", ")))
 }
 
-/// Returns whether a run cannot do without partitions.
+/// Returns whether a run has a partition fault that is not optional.
 pub(crate) fn partitions(config: &Config) -> bool {
     let mut tracks = config.faults.0.iter();
     tracks.any(|track| track.fault.kind() == Kind::Partition && !track.optional)

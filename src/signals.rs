@@ -25,7 +25,7 @@ use crate::exit::{Exit, Failure};
 /// How often the flags are read. Two signals within this time count as one.
 const BEAT: Duration = Duration::from_millis(20);
 
-/// What the user asks for with the signals so far.
+/// The action that the user has requested, according to the number of signals so far.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Wish {
     /// Stop, heal, and check the record.
@@ -42,7 +42,7 @@ pub(crate) trait Hears: Send + Sync {
     fn wish(&self, wish: Wish, exit: Exit);
 }
 
-/// The signals so far.
+/// The state of signal handling: the signals that have arrived so far, and their listeners.
 pub(crate) struct Signals {
     int: Arc<AtomicBool>,
     term: Arc<AtomicBool>,
@@ -55,7 +55,7 @@ pub(crate) struct Signals {
 static SIGNALS: Mutex<Option<Arc<Signals>>> = Mutex::new(None);
 
 impl Signals {
-    /// Starts watching. From now on, no signal ends the program directly.
+    /// Installs the signal handlers. From now on, no signal ends the program directly.
     pub(crate) fn watch() -> Result<Arc<Self>, Failure> {
         let mut there = SIGNALS.lock().unwrap_or_else(PoisonError::into_inner);
         if let Some(signals) = &*there {
@@ -103,7 +103,7 @@ impl Signals {
         })
     }
 
-    /// Adds a listener, which hears all signals until it is dropped.
+    /// Adds a listener, which receives all signals until it is dropped.
     pub(crate) fn tell(&self, listener: &Arc<impl Hears + 'static>) {
         let mut listeners = self.listeners();
         listeners.retain(|listener| listener.strong_count() > 0);

@@ -1,7 +1,8 @@
 //! Mounts schism's own filesystem (`schism node fuse`) over the data directories of the system under test. Faults can then make
-//! the system's reads and writes there fail. This is done before the system starts, and only if a fault of the run needs it. All
-//! mounts are removed when the run ends, for whatever reason. Before each mount, the command that removes it is written to the
-//! ledger, which is the run's journal of such commands. A timer on the node also gets the command, and runs it if schism dies.
+//! the system's reads and writes there fail. The mounts are made before the system starts, and only if a fault of the run needs
+//! it. All mounts are removed when the run ends, for whatever reason. Before each mount, the command that removes it is written
+//! to the ledger, which is the run's journal of such commands. A timer on the node also gets the command, and runs it if schism
+//! dies.
 
 use control::{Cluster, Command, DataFiles, Node, Processes, RemoteExt, System};
 
@@ -69,7 +70,7 @@ impl Disks {
         match disks.each(&mounts) {
             Ok(()) => Ok(disks),
             Err(why) => {
-                // If unmounting fails, the ledger still has the undo.
+                // If unmounting fails, the ledger still has the command that removes the mounts.
                 let _ = disks.unmount();
                 Err(why)
             }

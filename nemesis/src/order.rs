@@ -1,5 +1,5 @@
-//! The orders of the schedule to the nemesis, which is the part of schism that injects and heals faults. Orders and their results
-//! are the calls and returns of an [`Operation`], so that the scheduler of the clients also drives the faults.
+//! The orders (commands) that the fault schedule gives to the nemesis, the part of schism that injects and heals faults. Orders
+//! and their results are the calls and returns of an [`Operation`], so that the scheduler of the clients also drives the faults.
 //!
 //! An order can also watch for an event ([`Order::Watch`]) and return what was seen. So the decisions of a schedule depend only
 //! on its seed and on the results of its orders, in real and in virtual time.
@@ -75,8 +75,8 @@ impl Order {
     }
 }
 
-/// What the other faults in force had done to the cluster when a fault was planned. Apart from that, the choices of a plan
-/// depend only on its seed and the leader.
+/// What the other faults in force had done to the cluster when a fault was planned. The choices of a plan depend only on this
+/// state, the seed and the leader.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Among {
@@ -102,7 +102,7 @@ impl Among {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Awaited {
-    /// A node that is not in `besides` leads.
+    /// The leader is a node that is not in `besides`.
     Leader {
         /// The leaders that the last watch has seen.
         besides: Vec<String>,

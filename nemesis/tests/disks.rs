@@ -13,7 +13,7 @@ use schism_nemesis::{
 };
 use support::nodes;
 
-/// A database. The value says whether schism can find out the directories of its data.
+/// A fake database. The flag says whether it reports its data directories to schism.
 struct Db(bool);
 
 impl Processes for Db {

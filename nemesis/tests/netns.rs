@@ -54,7 +54,7 @@ fn cuts_bite_and_heal_in_any_order() {
             world.run(1, &net.heal("f0", &n1));
             assert!(world.reaches(&net, 2, 1));
             assert_eq!(world.run(1, &net.remaining(&n1)), "");
-            // It is no error if there is nothing to heal.
+            // It is not an error if there is nothing to heal.
             world.run(1, &net.heal("f0", &n1));
         }
     }
@@ -235,7 +235,8 @@ fn clients_are_cut_off_from_the_systems_port_alone() {
     }
 }
 
-/// A container has its own network, and its node forwards packets that arrive at a port published for it.
+/// Tests that a cut also blocks the published ports of a container. The container has its own network, so its node forwards the
+/// packets that arrive at these ports.
 #[test]
 #[ignore = "long"]
 fn published_ports_of_containers_are_cut_too() {

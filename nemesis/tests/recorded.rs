@@ -1,4 +1,5 @@
-//! Tests the script that repeats the faults of an earlier run. The script is made from the record of that run.
+//! Tests the fault schedule (the script) that replays the faults of an earlier run. The script is made from the record of that
+//! run.
 #![expect(clippy::unwrap_used, reason = "a test that cannot go on has failed")]
 
 use history::{

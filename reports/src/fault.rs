@@ -50,7 +50,7 @@ pub struct SideUse {
 /// One fault of a run, with its effect on clients.
 #[derive(Debug, Clone, PartialEq, Serialize)]
 pub struct FaultView {
-    /// Everything that was recorded about the fault. All text in it is inert (see [`escape`](crate::escape)).
+    /// Everything that was recorded about the fault. All text in it is safe to display (see [`escape`](crate::escape)).
     pub span: FaultSpan,
     /// The short description of the fault: `partition {n1 n2} | {n3 n4 n5}`.
     pub label: String,

@@ -54,7 +54,7 @@ pub(crate) fn row(out: &mut String, style: Style, name: &str, text: &str) {
     out.push('\n');
 }
 
-/// Returns the number of columns that a text takes. Our own colours do not count.
+/// Returns the number of columns that a text takes. The colour codes that this module adds do not count.
 pub(crate) fn width(text: &str) -> usize {
     let mut parts = text.split('\x1b');
     let plain = parts.next().map_or(0, |p| p.chars().count());
@@ -85,8 +85,8 @@ pub(crate) fn wrap(out: &mut String, text: &str, indent: usize, style: Style) {
     out.push('\n');
 }
 
-/// Returns the text as it is sent to the terminal: without commands for CI services, and in ASCII if the style asks for
-/// it.
+/// Prepares a text for the terminal. Disables markers that a CI service would take as commands (such as `::error::`), and
+/// converts the text to ASCII if the style asks for it.
 pub(crate) fn finish(text: String, style: Style) -> String {
     let text = mute_commands(&text);
     if style.ascii { ascii(&text) } else { text }

@@ -1,4 +1,4 @@
-//! The texts for a terminal: the summary at the end of a run, and the card of a finding.
+//! The texts for a terminal: the summary at the end of a run, and the full description (card) of a finding.
 
 use history::Nanos;
 
@@ -43,7 +43,7 @@ pub fn summary(report: &Report, style: Style, places: &[(&str, String)]) -> Stri
         wrap(&mut out, &most, INDENT, style);
     }
     out.push('\n');
-    // For a history from a file, this text has more details, because there is no page that shows them.
+    // An imported history has no HTML report, so its summary has more details.
     let file = report.meta.imported;
     if file && !report.meta.expectation.is_empty() {
         row(&mut out, style, "expected", &report.meta.expectation);

@@ -78,8 +78,7 @@ fn command() -> Command {
         })
 }
 
-/// Returns everything that can be run and begins with the given text: targets, files here, and the cases of
-/// `schism.yaml`.
+/// Returns everything that can be run and begins with the given text: targets, local files, and the cases of `schism.yaml`.
 pub(crate) fn to_run(begun: &OsStr) -> Vec<CompletionCandidate> {
     let begun = begun.to_string_lossy().into_owned();
     let targets = registry::targets()

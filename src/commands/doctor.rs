@@ -1,5 +1,5 @@
-//! `schism doctor`: reports what a run lacks, and how to get it. It checks the same things as `schism run` does before it
-//! deploys.
+//! `schism doctor`: reports which prerequisites of a run are missing, and how to get them. It checks the same things as
+//! `schism run` does before it deploys.
 
 use control::{Cluster, Command, Node, Remote, RemoteExt};
 use reports::escape::inert;
@@ -19,7 +19,7 @@ use crate::{
     ui::Ui,
 };
 
-/// The largest number of characters in a line that quotes a node.
+/// The largest number of characters in a line that quotes the output of a node.
 const LONGEST: usize = 600;
 
 /// Checks what a run needs, and prints the results. The exit code is 4 if something that the user asked about is missing.

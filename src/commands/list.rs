@@ -1,4 +1,4 @@
-//! `schism list`: lists runs, newest first. The lists of other things are in other files.
+//! `schism list`: lists runs, newest first. Other modules list the other things, such as targets and faults.
 
 use chrono::{DateTime, Utc};
 use runner::store::{RunEntry, RunState};

@@ -103,7 +103,7 @@ fn looked_at(service: &Service) -> Looked {
     (workloads, faults(&**service.system()))
 }
 
-/// Returns the parts of a system that faults can act on, according to its own description.
+/// Returns the parts of a system that faults can act on, according to the capabilities that the system declares.
 fn faults(system: &dyn System) -> Vec<&'static str> {
     let has = [
         (system.processes().is_some(), "its processes"),

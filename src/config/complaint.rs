@@ -23,7 +23,7 @@ pub(crate) fn explain(path: &Path, text: &str, error: &serde_yaml::Error) -> Str
     };
     let (excerpt, shown) = around(excerpt, column);
     if why.contains(SECRET) {
-        // The line might show the secret.
+        // Do not quote the line, because it may contain a secret.
         return format!("{}:{line}:{column}: {why}", path.display());
     }
     let margin = " ".repeat(line.to_string().len());

@@ -25,7 +25,7 @@ const OF_MANY: [&str; 7] = [
     "jobs",
 ];
 
-/// The layers in the form that the record of a campaign (a suite) contains.
+/// The layers as they are stored in the record of a campaign (a suite).
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub(crate) struct RecordedLayers {
     tree: Value,
@@ -78,7 +78,7 @@ impl Layers {
         Ok(())
     }
 
-    /// Sets the faults to those of this fault set only.
+    /// Replaces the faults with those of the fault set `set`. `number` is the number of the case that names the set.
     pub(crate) fn choose_faults(&mut self, set: &str, number: usize) -> Result<(), Failure> {
         let none = Value::Null;
         let sets = self.tree.get("fault_sets").unwrap_or(&none);
@@ -113,7 +113,7 @@ impl Layers {
         self
     }
 
-    /// Converts the layers to the form that the record of a campaign contains.
+    /// Converts the layers to the form in which they are stored in the record of a campaign.
     pub(crate) fn record(&self) -> RecordedLayers {
         let origins = self.origins.iter();
         RecordedLayers {

@@ -73,7 +73,7 @@ pub(crate) struct Ready {
     pub(crate) deadman: DeadMan,
     /// The settings of the workload.
     pub(crate) settings: Settings,
-    /// The functions of the workload that the target does not support. They are known once the target serves.
+    /// The functions of the workload that the target does not support. They are known once the target is running.
     pub(crate) lacks: Lacks,
 }
 
@@ -81,7 +81,7 @@ pub(crate) struct Ready {
 pub(crate) struct Concluded {
     /// The report of the run.
     pub(crate) report: Report,
-    /// What broke outside of the target.
+    /// The errors that happened outside of the target.
     pub(crate) broken: Vec<String>,
     /// The error that ended the run early, if any. In this case, the report counts only if it shows a violation.
     pub(crate) failure: Option<Failure>,
@@ -192,7 +192,7 @@ async fn drive(
         ..usual
     };
     let mut broken = Vec::new();
-    // This token ends the workload. It is used after an interrupt, at the first violation with `--fail-fast`, and if no call
+    // This token ends the workload. It is triggered by an interrupt, by the first violation under `--fail-fast`, or if no call
     // succeeds.
     let enough = StopToken::new();
     let asked = subject::named(config.workload.0)?.workload;

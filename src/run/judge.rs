@@ -1,4 +1,4 @@
-//! Step 6 of a run: the record is checked, even if something broke before.
+//! Step 6 of a run: checks the recorded history, even if an earlier step failed.
 
 use std::{sync::mpsc::RecvTimeoutError, time::Duration};
 

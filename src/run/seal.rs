@@ -1,5 +1,5 @@
-//! Step 7 of a run: completes the directory of a run that broke, or was stopped before its first call. For all other runs, see
-//! [`pages::publish`].
+//! Step 7 of a run: writes the verdict of a run that ended with an error or was stopped before its first call. The verdict
+//! completes the run's directory. For all other runs, see [`pages::publish`].
 
 use std::sync::Arc;
 

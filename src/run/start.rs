@@ -73,7 +73,7 @@ pub(super) fn serve(ready: Ready, ui: &Arc<Ui>) -> Result<Concluded, Failure> {
     Ok(concluded)
 }
 
-/// Undoes the faults that a bug left behind, as `schism heal` would.
+/// Undoes the faults that a bug in schism left behind, as `schism heal` would.
 fn heal_after_a_bug(ledger: &Path, cluster: &Cluster, ui: &Ui) {
     match heal_ledger(ledger, cluster, HEALING) {
         Ok(report) => {
@@ -117,7 +117,7 @@ fn lay(ready: &Ready) -> Result<(Disks, Environments), Failure> {
     match disks {
         Ok(disks) => Ok((disks, environments)),
         Err(e) => {
-            // If this fails, the ledger still lists what has to be removed.
+            // If this fails, the ledger (the run's journal of undo commands) still lists what has to be removed.
             let _ = environments.remove();
             Err(broken(e))
         }
@@ -162,8 +162,8 @@ fn start(
     drive::run(ready, ui)
 }
 
-/// Waits until the system serves, or until the user stops the run. In the second case the waiting thread continues
-/// without effect.
+/// Waits until the system is healthy, or until the user stops the run. In the second case, the thread that waits for the system
+/// keeps running, but its result is ignored.
 fn await_healthy(
     cluster: &Cluster,
     system: &Arc<dyn System>,

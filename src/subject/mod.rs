@@ -29,7 +29,7 @@ use crate::{
 /// A kind of history, with all consistency levels that it can be checked against.
 #[derive(Clone, Copy)]
 pub(crate) struct Subject {
-    /// The flag that selects it.
+    /// The command-line flag that selects this subject.
     pub(crate) option: &'static str,
     /// The name.
     pub(crate) name: &'static str,
@@ -39,18 +39,18 @@ pub(crate) struct Subject {
     pub(crate) about: &'static str,
     /// The levels that it can be checked against. The first one is the default.
     pub(crate) expects: fn() -> Vec<&'static str>,
-    /// The additional parts of a workload. Models have none.
+    /// The parts that are needed to run a workload; `None` for a model.
     pub(crate) workload: Option<Asked>,
     /// The functions of its calls.
     functions: &'static [&'static str],
-    /// Returns true if a history is of this kind. This is asked only about histories whose functions are all among `functions`.
+    /// Returns true if a history is of this kind. It is called only for histories whose functions are all among `functions`.
     fits: fn(&Shape) -> bool,
     /// Returns the default level for such a history, if it is not the first of `expects`.
     usual: fn(&Shape) -> Option<&'static str>,
     open: fn(From<'_>, &Reading) -> Opening,
 }
 
-/// The parts of a workload that concern running it.
+/// The parts of a subject that only workloads have, because only workloads can be run.
 #[derive(Clone, Copy)]
 pub(crate) struct Asked {
     /// The question that the workload answers.
@@ -316,9 +316,9 @@ pub(crate) fn of_model(name: &str) -> Result<&'static Subject, Failure> {
     })
 }
 
-/// Checks the record of a run with the run's own settings. The helper threads of the check end with this function. This is
-/// necessary because `repro` makes further runs in this process, and only a process with a single thread can enter a lab's
-/// network.
+/// Checks the record of a run with the run's own settings. The check uses a thread pool of its own, which ends when this function
+/// returns. This is necessary because `repro` makes further runs in this process, and only a process with a single thread can
+/// enter a lab's network.
 pub(crate) fn run(dir: &Path, circumstances: Circumstances) -> Result<Judged, Failure> {
     let helpers = rayon::ThreadPoolBuilder::new()
         .thread_name(|n| format!("schism-check-{n}"))

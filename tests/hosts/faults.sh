@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Injects faults into a system on the nodes of cluster.sh. Fails unless each one took effect and healed, and nothing is left.
-# The two systems together get every kind of fault that such nodes can take.
+# Injects faults into etcd or Redis on the nodes of cluster.sh. Fails unless every fault took effect, was healed, and left nothing
+# behind. Together, the runs for etcd and Redis cover every kind of fault that these nodes support.
 #   faults.sh SCHISM etcd|redis
 set -euo pipefail
 schism=$1 system=$2
@@ -13,7 +13,7 @@ case $system in
   etcd) target=etcd faults+=(move-leader maintenance membership fill@n2 kill@n2) ;;
   redis) target='{ adapter: redis, topology: cluster, flush: commit }' faults+=('{ disk: { how: slow } }' lose-unsynced) ;;
 esac
-# A server may end by itself under these faults, so each one strikes the same node, which a kill then starts again.
+# These faults may crash a server. So each of them hits the same node, and is followed by a kill fault, which restarts that node.
 for fault in descriptors read-only corrupt; do faults+=("$fault@n2" kill@n2); done
 {
   echo "target: $target"

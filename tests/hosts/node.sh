@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Boots a node, as the first process of new namespaces. $1 is its root, which stays unchanged, and $2 is a folder for its changes.
-# $3 has the programs etcd and etcdctl. The node lets in the key $HOME/key.pub, at port 2222.
+# Boots a test node, as PID 1 of new namespaces. $1 is its root filesystem, which stays unchanged, and $2 is a folder for its
+# changes. The folder $3 has the programs etcd and etcdctl. The node accepts SSH logins on port 2222 with the key $HOME/key.pub.
 set -euo pipefail
 [ $$ = 1 ] || { echo "only tests/hosts/cluster.sh may start this" >&2; exit 2; }
 mkdir -p "$2"/{changes,work,root}

@@ -1,4 +1,4 @@
-//! Decides which side of a partition each violation of consistency is assigned to.
+//! Assigns each consistency violation to one side of a network partition, for the checker `cap`.
 
 use history::{History, Nanos, Operation, Outcome, Span};
 

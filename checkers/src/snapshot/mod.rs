@@ -81,7 +81,7 @@ impl Looks {
     }
 
     /// Returns a pass if some read has one of its keys and lacks another. Otherwise, the reads show no order of writes, and the
-    /// verdict is `unknown` with the code `doubt`.
+    /// verdict is `unknown` with the code given in `doubt`.
     fn pass(&self, doubt: &str) -> Verdict {
         let partial = |look: &&Look| !look.has.is_empty() && !look.lacks.is_empty();
         let telling = self.all.iter().filter(partial).count() as u64;

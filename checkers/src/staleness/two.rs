@@ -67,7 +67,8 @@ struct Search<'a> {
     clusters: &'a [Cluster],
     by_start: List,
     by_end: List,
-    /// The reads in the order of their starts. Each is given by the position of its cluster in `clusters`.
+    /// The reads in the order of their starts. Each read is stored as the position of its cluster in `clusters`. A cluster is a
+    /// value with its write and its reads.
     reads: List,
     read_starts: Vec<i64>,
     /// For each cluster, the positions of its reads in `reads`.

@@ -60,7 +60,7 @@ impl kit::Product for Product {
             .serves::<Tickets, _, _>(connect))
     }
 
-    /// Puts the word `durable` into the names of runs with this option, because the database then promises more.
+    /// Adds the word `durable` to the name of a run if the option `durable` is set, because the database then promises more.
     fn variant(options: &Options) -> Option<String> {
         options.durable.then(|| "durable".to_owned())
     }

@@ -96,7 +96,7 @@ impl Remote for Local {
             .spawn()
             .map_err(self.io(format!("starting {program}")))?;
         if let Some((mut pipe, text)) = child.stdin.take().zip(input) {
-            // A command may end without reading its input. That is no error.
+            // A command may end without reading its input. That is not an error.
             thread::spawn(move || drop(pipe.write_all(text.as_bytes())));
         }
         let out = reader(child.stdout.take());

@@ -217,7 +217,7 @@ fn kill_and_reap(first: Pid) -> io::Result<()> {
     Ok(())
 }
 
-/// Returns whether a node's sshd sends its banner before a deadline. The caller must be in the control network.
+/// Returns whether a node's sshd sends its banner before a deadline. The caller must be in the lab's control network.
 fn greets(number: u8, deadline: Instant) -> bool {
     let address = SocketAddr::from((address(number), sshd::PORT));
     loop {

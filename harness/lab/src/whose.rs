@@ -12,7 +12,7 @@ impl Lab {
     pub fn whose(address: &str) -> Option<(String, String)> {
         let network = |pid: &str| fs::read_link(format!("/proc/{pid}/ns/net")).ok();
         let own = network("self");
-        // If this user may not look at labs, no lab is found.
+        // If this user has no permission to list labs, no lab is found.
         let labs = Self::list().unwrap_or_default();
         labs.iter().find_map(|lab| {
             let nodes = lab.nodes();

@@ -93,7 +93,7 @@ enum Seat {
     Idle,
     /// The worker has sent a call.
     Open(Process),
-    /// The worker was given up. Its later reports are not recorded.
+    /// The driver has abandoned the worker. Its later reports are not recorded.
     Closed,
 }
 
@@ -104,7 +104,7 @@ pub(crate) enum Entry<O: Operation> {
     /// The index of the event that ended a call, and the position that the system itself gives to the answer, such as a
     /// revision number.
     Revision(Index, i64),
-    /// A request to answer when all earlier entries have reached the sinks.
+    /// A barrier: the recorder replies on this channel once all earlier entries have reached the sinks.
     Barrier(oneshot::Sender<()>),
     Close,
 }
@@ -135,7 +135,7 @@ impl<O: Operation> Log<O> {
         tail.seats.len() - 1
     }
 
-    /// Records, with the current time, that a worker is about to send a call. Returns `false` if the worker was given up. In
+    /// Records, with the current time, that a worker is about to send a call. Returns `false` if the worker was abandoned. In
     /// this case it must not send the call.
     #[must_use]
     pub(crate) fn invoke(
@@ -154,8 +154,8 @@ impl<O: Operation> Log<O> {
         true
     }
 
-    /// Records, with the current time, that a worker's call has ended, and returns the index of the event. Returns `None` if
-    /// the worker was given up, because the end of its call is already recorded.
+    /// Records, with the current time, that a worker's call has ended, and returns the index of the event. Returns `None` if the
+    /// worker was abandoned; in that case, the end of its call is already recorded.
     #[must_use]
     pub(crate) fn complete(
         &self,
@@ -179,7 +179,7 @@ impl<O: Operation> Log<O> {
         self.append(&mut self.lock(), Entry::Revision(at, revision));
     }
 
-    /// Gives up a worker permanently. If it has an open call, the call ends now with `outcome`.
+    /// Abandons a worker permanently. If it has an open call, the call ends now with `outcome`.
     pub(crate) fn abandon(&self, seat: usize, node: NodeId, outcome: Outcome<O::Return>) {
         let mut tail = self.lock();
         let left = mem::replace(&mut tail.seats[seat], Seat::Closed);
@@ -278,7 +278,7 @@ impl<O: Operation> Log<O> {
     }
 
     fn lock(&self) -> MutexGuard<'_, Tail<O>> {
-        // A poisoned lock is safe: no section can panic between two changes that belong together.
+        // A poisoned lock is safe: no critical section can panic between two changes that belong together.
         self.tail.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }

@@ -399,7 +399,7 @@ impl Store {
         {
             return Err(Error::NotARun { path });
         }
-        // A run outside of this store counts as a store of its own: a new verdict on the run must not change the index of this
+        // Treat a run outside of this store as its own store, because a new verdict on the run must not change the index of this
         // store.
         let store = if path.starts_with(&self.root) {
             self.root.clone()

@@ -100,7 +100,7 @@ impl Backoff {
 }
 
 impl<O: Operation, T: Target<O>> Worker<O, T> {
-    /// Makes calls until there are no more, or until the worker is given up.
+    /// Makes calls until there are no more, or until the driver abandons the worker.
     pub(crate) async fn work(mut self, mut jobs: mpsc::Receiver<Job<O>>) {
         while let Some(job) = jobs.recv().await {
             let process = job.process;
@@ -118,7 +118,7 @@ impl<O: Operation, T: Target<O>> Worker<O, T> {
         }
     }
 
-    /// Makes one call. Returns `None` if the worker was given up before the call returned.
+    /// Makes one call. Returns `None` if the driver abandoned the worker before the call returned.
     async fn perform(&mut self, job: Job<O>) -> Option<Outcome<O::Return>> {
         let Job {
             process,

@@ -1,4 +1,4 @@
-//! Runs the server: listens on its address, answers requests, and shuts down when interrupted.
+//! Runs the web server: listens on its address, answers requests, and shuts down when interrupted.
 
 use std::{future::IntoFuture, net::SocketAddr, pin::pin, time::Duration};
 
@@ -56,8 +56,7 @@ impl Listener {
         let mut ending = self.end.subscribe();
         let serving =
             axum::serve(self.wire, router(self.server)).with_graceful_shutdown(async move {
-                // An error means that the sender no longer exists, and nobody could stop the server. So the server
-                // stops.
+                // An error means that the sender was dropped. No shutdown signal can arrive after that, so shut down now.
                 let _ = ending.wait_for(|end| *end).await;
             });
         let mut serving = pin!(serving.into_future());

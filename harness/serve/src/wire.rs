@@ -1,8 +1,8 @@
 //! The TCP listener of the web server. It limits the number of connections, and closes idle ones.
 //!
-//! A connection is closed if nothing could be sent on it for a minute. The client may be asleep, or it sends its
-//! request very slowly, or not at all. A stream of a run in progress sends a keep-alive every few seconds, so it is
-//! closed only if the client stops reading.
+//! A connection is closed if nothing could be sent on it for a minute. This happens if the client is asleep, sends its request
+//! very slowly, or sends no request. A stream of a run in progress sends a keep-alive every few seconds, so it is closed only if
+//! the client stops reading.
 
 use std::{
     io,

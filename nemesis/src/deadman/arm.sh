@@ -1,6 +1,6 @@
-# Gives an undo to the dead-man's timer. This timer is a shell loop on the node, which runs all undos if schism dies. The undo is
-# a script from standard input. $1 is the name of the timer, $2 is its lease in seconds, $3 is the name of the undo, and $4 is
-# the script of the loop. If the loop does not run, it is started.
+# Registers an undo with the dead-man's timer. An undo is a script that heals a fault; it is read from standard input. The timer
+# is a shell loop on the node, which runs all undos if schism dies. $1 is the name of the timer, $2 is its lease in seconds, $3 is
+# the name of the undo, and $4 is the script of the loop. If the loop does not run, it is started.
 #
 # Exits with 75 if the lease has run out, because it is then too late for a new undo. No undo can be missed: the loop first marks
 # that the lease has run out, and then looks for undos. This script first stores the undo, and then looks for the mark. So either

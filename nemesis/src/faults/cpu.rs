@@ -1,5 +1,5 @@
-//! Starves nodes of CPU time, with one busy thread for each CPU. To other nodes, the delays look like a slow network; to the node
-//! itself, like jumps of time.
+//! Starves nodes of CPU time, with one busy thread for each CPU. To other nodes, the delays look like a slow network. To the
+//! starved node, they look like jumps in time.
 
 use serde::{Deserialize, Serialize};
 use serde_json::json;

@@ -1,5 +1,5 @@
-//! Restarts nodes one after the other, as for an upgrade. Each is asked to end and started again, with a pause before the next.
-//! Operators do this regularly, so a system must survive it.
+//! Restarts nodes one after the other, as for an upgrade. Each node is stopped gracefully and started again, with a pause before
+//! the next node. Operators do this regularly, so a system must survive it.
 
 use std::time::Duration;
 

@@ -1,5 +1,5 @@
-//! The board of the findings of all runs, with one row for each fingerprint. It shows how often a finding was seen,
-//! compared with how often it could have been seen, and whether this rate changes.
+//! The board: a table of the findings of all runs, with one row for each fingerprint (the id by which a finding is recognized
+//! across runs). It shows the rate at which each finding occurs, and whether this rate changes.
 //!
 //! The rate is the number of runs that show the finding, divided by the number of runs that could have shown it. A run could have
 //! shown it if it belongs to the same case, was completed, and had the faults of the finding. A fault counts only if a probe saw

@@ -23,8 +23,8 @@ const DRAWS: usize = 300;
 const BLOCK: usize = 5;
 /// The smallest number of blocks from which the noise can be estimated.
 const FEWEST: usize = 4;
-/// The 99.5th percentile of the normal distribution. Four numbers of each pair of runs are compared. With this limit, less than
-/// 5 % of the pairs without a true difference give a false alarm.
+/// The 99.5th percentile of the normal distribution. Each comparison of two runs tests four numbers. With this limit, less than 5
+/// % of the comparisons without a true difference give a false alarm.
 const Z: f64 = 2.576;
 /// The smallest difference that is of interest, even if a smaller one is statistically significant.
 const LEAST: f64 = 0.05;

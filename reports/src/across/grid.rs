@@ -17,7 +17,7 @@ pub struct Cell {
     pub run: String,
     /// The path of the run's directory, relative to the directory of the index.
     pub path: String,
-    /// The ending of the run.
+    /// How the run ended.
     pub ending: Ending,
     /// Whether the run was stopped before its end.
     pub interrupted: bool,
@@ -25,7 +25,7 @@ pub struct Cell {
     pub new: bool,
     /// Whether the directory of the run was deleted.
     pub gone: bool,
-    /// The run, in a sentence.
+    /// A one-sentence description of the run.
     pub words: String,
 }
 

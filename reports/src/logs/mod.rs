@@ -47,7 +47,7 @@ pub struct NodeLog {
     pub clock: Option<NodeClock>,
 }
 
-/// A line of a log, or several lines that say the same.
+/// A line of a log, or several lines that repeat the same message.
 #[derive(Debug, Clone, PartialEq, Serialize)]
 pub struct LogLine {
     /// The node that wrote the line.
@@ -62,7 +62,7 @@ pub struct LogLine {
     pub kind: LogKind,
     /// The text of the line.
     pub text: String,
-    /// The number of later lines that say the same.
+    /// The number of later lines that repeat this message and are not shown.
     pub more: u64,
 }
 
@@ -114,7 +114,7 @@ pub struct NodeLines {
     pub lines: u64,
     /// The number of bytes that were not read.
     pub left_out: u64,
-    /// The number of lines that are shown, including those that say the same as a shown line.
+    /// The number of lines that are shown, including hidden repeats of a shown line.
     pub shown: u64,
     /// The number of lines of each kind, without [`LogKind::Plain`].
     pub counts: BTreeMap<LogKind, u64>,

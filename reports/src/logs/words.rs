@@ -1,4 +1,4 @@
-//! Describes the logs of the nodes in sentences for the page.
+//! Writes the sentences that describe the logs of the nodes in the HTML report.
 
 use history::Nanos;
 
@@ -21,7 +21,7 @@ pub(crate) fn clock(node: &NodeLines) -> String {
     format!("{off}, accurate to {}", nanos(clock.uncertainty))
 }
 
-/// Returns how many lines are shown, and which ones.
+/// Returns a text that says how many log lines are shown, and how they were selected.
 pub(crate) fn picked(logs: &LogsView, dated: bool) -> String {
     let lines: u64 = logs.nodes.iter().map(|n| n.lines).sum();
     let shown: u64 = logs.nodes.iter().map(|n| n.shown).sum();

@@ -1,4 +1,4 @@
-// Unpacks the calls: columns of variable-length integers, deflated and in base64. See packed.rs.
+// Unpacks the calls for the timeline explorer. They are stored as columns of varints, deflated and in base64. See packed.rs.
 const $ = (id) => document.getElementById(id);
 const OK = 0, FAIL = 1, INFO = 2, OUTCOMES = ["ok", "fail", "info"];
 
@@ -41,7 +41,7 @@ function columnsOf(bytes) {
   d.outcome = new Uint8Array(n);
   d.place = new Uint32Array(n + 1);
   d.end = new Float64Array(n);
-  // Of each 256 calls the latest end: what began long ago and is still open is found without looking at every call.
+  // The latest end time in each block of 256 calls. A search for open calls skips the blocks that have already ended.
   d.latest = new Float64Array((n >> 8) + 1);
   let until = d.tables.until;
   for (let i = 0; i < n; i++) {
@@ -63,7 +63,7 @@ function columnsOf(bytes) {
   return d;
 }
 
-// The first call that began at `t` or later.
+// Returns the position of the first call that began at `t` or later.
 function firstFrom(d, t) {
   let low = 0, high = d.n;
   while (low < high) {
@@ -73,7 +73,7 @@ function firstFrom(d, t) {
   return low;
 }
 
-// The call of an index, or -1.
+// Returns the position of the call with this history index, or -1.
 function ofIndex(d, index) {
   let low = 0, high = d.n;
   while (low < high) {
@@ -83,7 +83,7 @@ function ofIndex(d, index) {
   return low < d.n && d.index[low] === index ? low : -1;
 }
 
-// Calls that are open at some moment of a stretch, in order.
+// Visits, in order, the calls that are open at some moment between `from` and `until`.
 function open(d, from, until, visit) {
   const last = firstFrom(d, until);
   for (let block = 0; block << 8 < last; block++) {

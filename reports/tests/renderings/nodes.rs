@@ -302,8 +302,8 @@ fn hostile_text_is_inert_on_the_page_of_a_run_that_broke() {
     for attack in attacks() {
         let page = page(&attack);
         let mut counts = page_elements(&page);
-        // The page gives advice that depends on words in the message, and an attack may contain these words. So the elements in
-        // which advice stands are not counted.
+        // The page gives advice that depends on words in the message, and a hostile text may contain these words. So the HTML
+        // elements that hold advice are not counted.
         let mut wanted = benign.clone();
         for name in ["div", "dt", "dd", "li", "code", "span", "bdi"] {
             counts.remove(name);

@@ -1,5 +1,5 @@
-//! Tests what CI services read: JUnit files against the two schemas in use, the size of the summary, and the
-//! annotations.
+//! Tests the output for CI services. Validates JUnit files against the two schemas in use, and checks the size of the summary and
+//! the annotations.
 
 use std::{
     io::Write,

@@ -89,8 +89,8 @@ fn measure(stage: &Stage<'_>, design: &Design) -> Result<Result<promises::Design
     for time in [stage.whole, stage.whole * 2] {
         let played = stage.play(RunArgs {
             time: Some(nemesis::Time(time).to_string()),
-            // Use many keys. A lost write can be seen only if no later write replaced its value, and with many keys this happens
-            // less often.
+            // Use many keys. A lost write can be seen only if no later write replaced its value, and with many keys, values are
+            // replaced less often.
             keys: Some(32),
             set: vec![Stage::until_the_end(design.cut, time)],
             ..(design.run)()

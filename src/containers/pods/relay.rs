@@ -71,7 +71,7 @@ impl Drop for Relays {
     }
 }
 
-/// Follows the addresses of the pods in the background, so that no client waits for `kubectl`.
+/// Refreshes the addresses of the pods in the background, so that no client waits for `kubectl`.
 async fn keep_fresh(known: Arc<Known>) {
     loop {
         sleep(PAUSE).await;

@@ -1,4 +1,4 @@
-//! The HTTP requests of an adapter, which are under `ops` in its file.
+//! Parses the section `ops` of an adapter file, which describes the HTTP requests with which schism calls a database.
 //!
 //! Each request belongs to a function, and the functions decide which workloads the adapter serves: `read` and `write` belong to
 //! registers, `transfer` and `read` to a bank. If two workloads have functions with the same names, the functions belong to the
@@ -256,8 +256,8 @@ impl<'de> Visitor<'de> for Under {
     }
 }
 
-/// Returns the names of the values that a request for this function can contain. `space` is not among them: every request can
-/// contain it.
+/// Returns the names of the placeholders that a request for this function can contain. `space` is not among them: every request
+/// can contain it.
 fn places(workload: Option<&Spoken>, f: &str) -> Vec<String> {
     // In these two workloads, the value of a read says what to read. In all others, a read only has a key.
     let reads_one = workload.is_some_and(|w| ["dirty-read", "snapshot"].contains(&w.name));
@@ -278,8 +278,8 @@ fn settings(workload: &Spoken) -> Vec<String> {
     names.cloned().collect()
 }
 
-/// A reader for one request. The fields are the function to which the request belongs, and the names of the values that it can
-/// contain.
+/// A reader for one request. The first field is the function of the request. The second lists the placeholders that the request
+/// may contain.
 struct One(&'static str, Vec<String>);
 
 impl<'de> DeserializeSeed<'de> for One {
@@ -316,7 +316,7 @@ pub struct Request {
     pub(crate) path: Template,
     pub(crate) body: Body,
     pub(crate) headers: HeaderMap,
-    /// The place of the value in a JSON answer. If it is `None`, the value is the whole text.
+    /// The path to the value in a JSON answer. If it is `None`, the value is the whole text.
     pub(crate) value: Option<Place>,
     pub(crate) absent: Symptoms,
     pub(crate) mismatch: Symptoms,
@@ -324,7 +324,7 @@ pub struct Request {
     pub(crate) each: Option<String>,
 }
 
-/// A place in JSON.
+/// A path to a value in a JSON document.
 #[derive(Debug, Clone)]
 pub(crate) struct Place {
     pub(crate) path: JsonPath,
@@ -439,7 +439,7 @@ fn secret(text: &str) -> Result<String, String> {
 mod tests {
     use super::*;
 
-    /// Reads a text that stands under `ops` in a file.
+    /// Parses the YAML text of an `ops` section.
     fn read(yaml: &str) -> Result<Ops, String> {
         let indented: String = yaml.lines().map(|line| format!("  {line}\n")).collect();
         let file: Result<BTreeMap<String, Ops>, _> =

@@ -1,4 +1,4 @@
-//! A client of one node, for the workload `broadcast`.
+//! A client of the Transmission (BitTorrent) daemon on one node, for the workload `broadcast`.
 
 use std::sync::Arc;
 

@@ -19,7 +19,7 @@ const SUMS: &str = r#"cd "$1" && shift && for name; do sha1sum -- "$name" 2>/dev
 pub(crate) struct Disks(Mutex<Option<Cluster>>);
 
 impl Disks {
-    /// Uses the disks of these nodes.
+    /// Sets the cluster whose disks are used.
     pub(crate) fn are(&self, cluster: &Cluster) {
         *self.0.lock().unwrap_or_else(PoisonError::into_inner) = Some(cluster.clone());
     }

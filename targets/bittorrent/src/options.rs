@@ -1,4 +1,4 @@
-//! The settings of the daemons.
+//! The settings of the Transmission (BitTorrent) daemons.
 
 use serde::{Deserialize, Serialize};
 

@@ -12,8 +12,8 @@ pub struct Options {
     pub commitlog_sync: CommitlogSync,
     /// The way in which replicas agree on a lightweight transaction.
     pub paxos_variant: PaxosVariant,
-    /// The directory on the nodes that has the jars of another version, in the directory itself or in its `lib`. If the setting
-    /// is empty, Maven downloads the jars.
+    /// The directory on the nodes that has the jars of another Cassandra version, either directly or in its subdirectory `lib`.
+    /// If the setting is empty, Maven downloads the jars.
     pub binaries: String,
 }
 
@@ -46,16 +46,17 @@ pub enum CommitlogSync {
     Periodic,
 }
 
-/// The way in which replicas agree on a lightweight transaction. The names are Cassandra's own.
+/// The variant of Paxos by which replicas agree on a lightweight transaction. The names are Cassandra's own.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum PaxosVariant {
-    /// The way with fewer steps, since Cassandra 4.1.
+    /// The variant with fewer round trips, since Cassandra 4.1.
     #[default]
     V2,
     /// Cassandra's own default.
     V1,
-    /// The way of versions before 4.0. A read, or a change whose condition is not met, has no fixed place in the order of calls.
+    /// The behaviour of versions before 4.0. A read, or a change whose condition is not met, has no fixed place in the order of
+    /// calls.
     V1WithoutLinearizableReadsOrRejectedWrites,
 }
 

@@ -6,7 +6,7 @@ use kit::{Attachment, Node};
 
 use crate::{connection::Access, keyspace};
 
-/// The access to servers that other people run.
+/// The connection details of servers that other people run.
 pub(crate) struct Others {
     pub(crate) access: Arc<Access>,
     /// The keyspace of the run.

@@ -204,7 +204,7 @@ impl Arguments {
     }
 }
 
-/// Describes how wrong a clock is. The clock showed `shown` at some moment between `before` and `after` on the right clock. All
+/// Describes how wrong a clock is. The clock showed `shown` at some moment between `before` and `after` on the true clock. All
 /// arguments are in microseconds.
 fn wrong_by(before: i64, shown: i64, after: i64) -> String {
     let wrong = shown - i64::midpoint(before, after);
@@ -260,8 +260,8 @@ async fn measure(peers: Arc<Peers>, to: usize, what: &str) -> Result<String, Str
     }
 }
 
-/// Sends a request in the name of node `me`, and applies the cuts and delays on the links of that node. The server of the node
-/// need not be alive for this.
+/// Sends a request on behalf of node `me`, and applies the cuts and delays on the links of that node. The server of the node need
+/// not be alive for this.
 fn ask(layout: Layout, me: usize, home: &Path, to: usize, path: &str) -> Result<Vec<u8>, String> {
     let peers = Peers::new(layout, me, Arc::new(Links::new(home)));
     match runtime()?.block_on(peers.call(to, path, &(), PROBE)) {

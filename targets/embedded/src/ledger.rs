@@ -16,7 +16,8 @@ use crate::{
 pub(crate) struct Entry {
     /// The epoch in which the call was accepted. Each new primary begins a new epoch.
     pub(crate) epoch: u64,
-    /// The time of the log in milliseconds, which determines when leases end. It stands still while no node accepts calls.
+    /// The time on the log's own clock, in milliseconds, which determines when leases end. This clock stands still while no node
+    /// accepts calls.
     at: u64,
     call: Call,
 }
@@ -85,9 +86,9 @@ impl Ledger {
         &self.epochs
     }
 
-    /// Returns the number of entries that this log and another log have in common at their beginning. `others` contains the
-    /// epochs of the other log. During an epoch, only its primary creates entries. So if both logs have an epoch, their entries
-    /// of this epoch are the same up to the end of the shorter log.
+    /// Returns the length of the common prefix of this log and another log. `others` contains the epochs of the other log. During
+    /// an epoch, only its primary creates entries. So if both logs have an epoch, their entries of this epoch are the same up to
+    /// the end of the shorter log.
     pub(crate) fn common(&self, others: &[(u64, usize)]) -> usize {
         let mut common = 0;
         for (ours, theirs) in self.epochs.iter().zip(others) {
@@ -131,8 +132,8 @@ impl Ledger {
         Ok(())
     }
 
-    /// Applies those of the first `count` entries that were not applied yet. Returns their answers, each with the number of its
-    /// entry.
+    /// Applies the log up to its first `count` entries, and skips entries that were already applied. Returns the answers of the
+    /// newly applied entries, each with the number of its entry.
     pub(crate) fn apply(&mut self, count: usize) -> Vec<(usize, Answer)> {
         let mut answers = Vec::new();
         while self.applied < count.min(self.len()) {

@@ -15,7 +15,7 @@ use crate::{
     clients::{Acknowledging, Consumer, Fetching, Group, Joining, Owner, Unguarded, WithoutSwaps},
 };
 
-/// The longest time for a connection to be accepted. The kernel accepts it, so this also works while the server is paused.
+/// The timeout for connecting to a server. The kernel accepts connections, so connecting succeeds even if the server is paused.
 const CONNECT: Duration = Duration::from_secs(2);
 
 /// A target that opens clients of an [`Embedded`] cluster. It does not keep the cluster alive.
@@ -145,12 +145,12 @@ impl EmbeddedTarget {
             .promising::<Queues>("exactly-once")
             .serves::<Logs, _, _>(self.opens::<Consumer>())
             .serves::<Locks, _, _>(self.opens::<Owner>())
-            // A lock is a lease. After a pause two clients may believe that they own it, and the tokens decide which of them may
-            // write.
+            // A lock is a lease. After a pause two clients may believe that they own it, and the fencing tokens decide which of
+            // them may write.
             .promising::<Locks>("fenced")
     }
 
-    /// Serves queues with clients that deliver messages in this way.
+    /// Serves the queue workload with clients that give the delivery guarantee `delivery`.
     fn delivers(&self, service: Service, delivery: Delivery) -> Service {
         match delivery {
             Delivery::ExactlyOnce => service,

@@ -23,7 +23,7 @@ impl Default for Access {
 }
 
 impl Access {
-    /// Creates the access to these members. Each serves clients at its own port.
+    /// Creates an `Access` for these members. Each serves clients at its own port.
     pub(crate) fn new(servers: Vec<Server>, space: &str) -> Self {
         Self {
             servers: servers.into(),

@@ -16,14 +16,14 @@ use crate::access::Access;
 
 /// The port at which members serve clients.
 pub const CLIENT_PORT: u16 = 2379;
-/// The port at which members serve each other.
+/// The port at which members talk to each other.
 pub const PEER_PORT: u16 = 2380;
 
 const HOME: &str = "/var/lib/schism-etcd";
 const LOG: &str = "/var/log/schism-etcd.log";
 const PID_FILE: &str = "/run/schism-etcd.pid";
 
-/// Returns the URL at which a member serves the others.
+/// Returns the URL at which the other members reach a member.
 pub(crate) fn peer_url(node: &Node) -> String {
     format!("http://{}:{PEER_PORT}", node.address)
 }

@@ -1,9 +1,9 @@
 //! The watch workload on etcd. Each key is a log, and each change of the key is a message in this log. The offset of the message
 //! is the revision that made the change.
 //!
-//! A client watches all its keys through a single answer, which is a stream. If the connection is lost, the client sends a new
-//! request. For each key, this request begins at the first revision that the client has not seen. Until the member answers, the
-//! client sees no new changes. The same is true for users of etcd's own clients. The client returns changes exactly as etcd
+//! A client watches all its keys with a single request, whose answer is a stream. If the connection is lost, the client sends a
+//! new request. For each key, this request begins at the first revision that the client has not seen. Until the member answers,
+//! the client sees no new changes. The same is true for users of etcd's own clients. The client returns changes exactly as etcd
 //! sends them, so the checker can find a change that comes twice or too late.
 
 use std::{collections::BTreeMap, time::Duration};
@@ -37,7 +37,7 @@ pub(crate) struct Watcher {
     logs: Vec<Key>,
     /// For each key that the client ever watched, the first revision that it has not seen yet.
     next: BTreeMap<Key, i64>,
-    /// The answer, with the time of its last message; `None` if the connection was lost.
+    /// The stream of answers, with the time of its last message; `None` if the connection was lost.
     answer: Option<(Messages, Instant)>,
     /// An error that the next poll returns, because the last poll returned changes instead.
     trouble: Option<EtcdError>,

@@ -16,8 +16,8 @@ const PERIOD: u32 = 1;
 /// The money that every account has at first: more than a run can spend.
 const RICH: &str = "0xffffffffffffffffffff";
 
-/// Returns the first block of a chain whose second block is sealed at the time `begins`. It names the accounts that may seal blocks
-/// (EIP-225).
+/// Returns the genesis block, which names the accounts that may seal (sign) blocks (EIP-225). The next block will be sealed at
+/// the time `begins`.
 pub(crate) fn genesis(all: &[Identity], begins: SystemTime) -> String {
     let begins = begins.duration_since(SystemTime::UNIX_EPOCH);
     let begins = begins.unwrap_or_default().as_secs();

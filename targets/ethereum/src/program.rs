@@ -4,7 +4,8 @@ use std::time::Duration;
 
 use control::Command;
 
-/// The last version that seals blocks by itself. Later ones need a second program for that, a consensus client.
+/// The last version of geth that produces (seals) blocks by itself. Later ones need a second program for that, a consensus
+/// client.
 const VERSION: &str = "1.13.15";
 /// The directory on the nodes with the versions that schism has built.
 const KEPT: &str = "/opt/schism-ethereum";

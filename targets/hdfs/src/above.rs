@@ -1,11 +1,11 @@
-//! The common parts of systems that keep their data in HDFS, such as HBase and Spark. On each node, one daemon runs the server of
-//! HDFS and the servers of such a system, so that faults hit all of them.
+//! The common parts of systems that keep their data in HDFS, such as HBase and Spark. On each node, one daemon runs both the HDFS
+//! server and the system's own servers, so that faults hit all of them.
 
-/// The end of the script of such a daemon. `supervise.sh` says what the beginning must define.
+/// The last part of the daemon's shell script. `supervise.sh` says what the earlier part must define.
 pub const SUPERVISE: &str = include_str!("supervise.sh");
 
-/// Writes the methods of `impl control::System` that are the same for all such systems. The system needs the fields `nodes`,
-/// `java` and `hdfs`, and has its master on the node of the NameNode.
+/// Writes the methods of `impl control::System` that are the same for all such systems. The implementing type needs the fields
+/// `nodes`, `java` and `hdfs`. The system's master must run on the same node as the NameNode.
 ///
 /// A file that uses this macro must import the types and traits of `control` that the methods name.
 #[macro_export]

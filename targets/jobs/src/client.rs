@@ -32,7 +32,7 @@ impl Session for JobClient {
 }
 
 impl Job for JobClient {
-    /// Fails until a task has begun. The run calls it again until then.
+    /// Starts the first job early, and fails as long as none of its tasks has begun. The run retries until this succeeds.
     async fn warm_up(&mut self, job: &Key, records: u32) -> Result<(), CallError> {
         let entries = self.0.names(&folder(job)).await?;
         if !has(&entries, "early") {
@@ -101,7 +101,7 @@ fn state(entries: &[String]) -> JobState {
         .map_or(JobState::Absent, |(_, state)| *state)
 }
 
-/// Returns the record in a line of output, as often as the line says.
+/// Parses a line of output, which has a record and a count. Returns the record, repeated that many times.
 fn counted(line: &str) -> impl Iterator<Item = i64> {
     let parse =
         |(record, count): (&str, &str)| Some((record.parse().ok()?, count.parse::<u8>().ok()?));

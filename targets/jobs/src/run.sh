@@ -1,5 +1,6 @@
-# Begins the script that runs the servers of a node. The arguments set the variables below, and the rest is the command of the
-# server of HDFS. `$address` is the address of this node, and `$first` that of the first one.
+# The first part of the script that runs the servers of a node. Arguments 2 to 7 set the variables below. The remaining arguments
+# are the command that runs the HDFS server. `$address` is the address of this node, and `$first` is the address of the first
+# node.
 home=$2 servers=$3 address=$4 first=$5 variant=$6
 export NODE_LOG="$7"
 shift 7
@@ -9,7 +10,7 @@ export JAVA_HOME="${JAVA_HOME%/bin/java}"
 # These options make Java start quickly. Drivers and tasks inherit them.
 export JAVA_TOOL_OPTIONS="-XX:TieredStopAtLevel=1 -XX:-UsePerfData -Djava.net.preferIPv4Stack=true -Djava.io.tmpdir=$home/tmp"
 
-# Runs a class of the system or of the job.
+# Runs a Java class of the system under test or of the job.
 class() {
   for package in java.lang java.nio java.util sun.nio.ch; do set -- "--add-opens=java.base/$package=ALL-UNNAMED" "$@"; done
   exec java -Xmx256m -XX:+UseSerialGC -XX:+ExitOnOutOfMemoryError -cp "$home:$home/job.jar:$home/jars/*" "$@"

@@ -1,4 +1,4 @@
-//! Opens connections: selects the first server, the user, and the encryption.
+//! Opens connections to Kafka, with the right bootstrap server, credentials and encryption.
 
 use std::{collections::BTreeMap, time::Duration};
 
@@ -32,8 +32,8 @@ impl Access {
         }
     }
 
-    /// Opens a connection. The client asks only the server of this node which other servers exist, and which of them lead. Then
-    /// it sends messages to the leaders.
+    /// Opens a connection. The server on this node is the only bootstrap server: the client learns from it which servers exist
+    /// and which are the leaders. Then the client sends messages to the leaders.
     pub(crate) async fn open(&self, node: &Node) -> Result<Connection, String> {
         let server = self.servers.get(&node.name).ok_or("no such node")?;
         let address = format!("{}:{}", host(&server.node.address), server.port);

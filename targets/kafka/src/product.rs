@@ -12,7 +12,7 @@ use crate::{
 
 /// The prefix of all names of topics, on servers that schism started.
 const SPACE: &str = "schism";
-/// The time within which a client must learn which servers lead.
+/// The timeout for a client to connect and to find out which servers are the leaders.
 const CONNECTS: Duration = Duration::from_secs(3);
 
 /// The target for Kafka.
@@ -148,7 +148,7 @@ fn serving(system: impl System + 'static, clients: Clients) -> Service {
             "acks=1 acknowledges what only the leader has: messages are lost with it, as Kafka documents, and one that was sent again \
              may be there twice",
         ),
-        // With this setting, clients get no offsets, so there are no unique ids.
+        // With `acks=0`, producers get no offsets back. The offsets are the unique ids, so that workload is not served.
         Acks::Nobody => service.with_caveat("with acks=0, a message counts as acknowledged even if no server got it, as Kafka documents"),
     }
 }

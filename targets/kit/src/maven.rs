@@ -1,5 +1,5 @@
-//! Installs and starts Java servers for which Debian has no packages. Maven downloads them from the places that its own settings
-//! name.
+//! Installs and starts Java servers for which Debian has no packages. Maven downloads their jars from the repositories in its own
+//! settings.
 
 use std::time::Duration;
 
@@ -9,7 +9,7 @@ use control::{Cluster, Command, Error, Node, RemoteExt as _};
 /// once it is complete.
 const FETCH: &str = include_str!("install/maven.sh");
 
-/// Sets `jars` to Java's class path: all directories in `$1` that have jars. Archives of servers have them in different places.
+/// Sets `jars` to Java's class path: all directories in `$1` that have jars. Each server's archive has its own directory layout.
 const CLASS_PATH: &str = r#"
 jars=
 for libs in "$1/libs" "$1/lib" "$1/jars" "$1/share/hadoop/common" "$1/share/hadoop/common/lib" "$1/share/hadoop/hdfs" \

@@ -29,7 +29,7 @@ pub struct Service {
     connects_within: Option<Duration>,
 }
 
-/// The clients for one workload, without the workload's type.
+/// The clients for one workload, with the workload's type erased.
 struct Door {
     workload: &'static str,
     promise: Option<&'static str>,
@@ -71,7 +71,7 @@ impl<W: Workload> Opening<W> {
         (self.prepare)(node.clone(), settings.clone()).await
     }
 
-    /// Waits until these nodes show what was prepared, if the workload needs this; see [`Speaks::lags`].
+    /// Waits until the prepared data has reached these nodes, if the workload needs this; see [`Speaks::lags`].
     pub async fn await_replicas(&self, nodes: &[Node], settings: &W::Settings) {
         let each = nodes
             .iter()

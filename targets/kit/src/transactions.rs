@@ -17,8 +17,8 @@ pub trait Transactions: Session {
     fn create(&mut self) -> impl Future<Output = Result<(), Self::Error>> + Send {
         async { Ok(()) }
     }
-    /// Runs these steps in one transaction and commits it. Returns the results of the reads, in their order. An error of the
-    /// commit itself is uncertain unless the database says that it refused the commit.
+    /// Runs these steps in one transaction and commits it. Returns the results of the reads, in their order. If the commit itself
+    /// returns an error, the outcome is unknown, unless the database says that it refused the commit.
     fn txn(
         &mut self,
         steps: &[TxnStep],

@@ -22,14 +22,14 @@ pub enum Why {
 /// An error, and whether the failed call may have taken effect.
 pub type Row = kit::ErrorRow<Why>;
 
-/// The `err_code` if a compare-and-set found another revision.
+/// The `err_code` for a compare-and-set that found a different revision than it expected.
 pub(crate) const WRONG_REVISION: u64 = 10071;
 /// The `err_code` if a read found no message.
 pub(crate) const NO_MESSAGE: u64 = 10037;
 /// The `err_code` if a stream does not exist.
 pub(crate) const NO_STREAM: u64 = 10059;
 
-/// The class of the error if a stream does not exist.
+/// The error class for a stream that does not exist.
 pub(crate) const GONE: &str = "no-stream";
 
 const UNSENT: &str = "this client: it looks whether it is connected before it sends";

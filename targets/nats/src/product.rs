@@ -55,7 +55,7 @@ impl kit::Product for Product {
         if !options.sync_interval.is_empty() || !options.binaries.is_empty() {
             return Err("sync_interval, binaries: others chose how this server runs".to_owned());
         }
-        // NATS's own client reads the same variables.
+        // The environment variables below are the same ones that NATS's own client reads.
         let said = |name| std::env::var(name).ok().filter(|text| !text.is_empty());
         let Login {
             user,

@@ -1,8 +1,8 @@
 //! Replaces the PostgreSQL primary when its process is gone, and only then. The standby with the longest log takes over.
 //!
-//! A primary that is paused or cut off keeps leading, because to replace it would create a second primary. If the process of a
-//! primary is gone, its node first gets the address of the new primary. The old server cannot be started during this step, and
-//! later it starts as a standby. So there is never a second primary.
+//! A primary that is paused or cut off keeps leading, because replacing it would create a second primary. If the process of the
+//! primary is gone, the address of the new primary is first written to a file on the old primary's node. The old server cannot be
+//! started during this step, and later it starts as a standby. So there is never a second primary.
 
 use std::{
     sync::{
@@ -46,7 +46,7 @@ impl Drop for Operator {
 }
 
 impl Operator {
-    /// Starts to watch these nodes, of which the first one leads. A standby can only take over if at least `needed` standbys
+    /// Starts to watch these nodes. The first node is the primary. A standby can only take over if at least `needed` standbys
     /// answer. The standby with the longest log is chosen.
     pub(crate) fn start(
         cluster: Cluster,

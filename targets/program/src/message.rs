@@ -68,7 +68,7 @@ impl Message {
     }
 }
 
-/// Returns a text from a body. Returns an empty text if the body has no text in this field.
+/// Returns a string field of a body. Returns an empty string if the field is missing or is not a string.
 pub(crate) fn text_of<'a>(body: &'a Body, field: &str) -> &'a str {
     body.get(field).and_then(Value::as_str).unwrap_or_default()
 }

@@ -1,8 +1,8 @@
 //! Erlang expressions that check and configure running nodes. `erl_call` sends an expression to a node, and prints its value
 //! within milliseconds. `rabbitmqctl` could do the same, but needs seconds to start.
 
-/// Returns `healthy`, or a text that says what is missing. `{size}` is the number of nodes that must be running in the cluster.
-/// `{apart}` says whether nodes may stay separated after a partition.
+/// An expression that returns `healthy`, or a text that says what is missing. `{size}` is the number of nodes that must be
+/// running in the cluster. `{apart}` says whether nodes may stay separated after a partition.
 const HEALTHY: &str = r#"
 Listens = [L || L <- rabbit_networking:node_listeners(node()), element(3, L) =:= amqp] =/= [],
 Met = length(rabbit_mnesia:cluster_nodes(running)),
@@ -15,21 +15,21 @@ case {rabbit:is_running() andalso Listens, rabbit_node_monitor:partitions()} of
 end.
 "#;
 
-/// Creates mirrors of all classic queues on all nodes. New mirrors copy the existing messages.
+/// An expression that creates mirrors of all classic queues on all nodes. New mirrors copy the existing messages.
 pub(crate) const MIRROR: &str = r#"
 rabbit_policy:parse_set(<<"/">>, <<"mirrored">>, <<".*">>, <<"{\"ha-mode\":\"all\",\"ha-sync-mode\":\"automatic\"}">>,
   <<"0">>, <<"queues">>, <<"schism">>).
 "#;
 
-/// Returns whether the node leads a queue.
+/// An expression that returns whether the node is the leader of any queue.
 pub(crate) const LEADS: &str = r#"
 lists:any(fun (Queue) ->
   case amqqueue:get_pid(Queue) of {_, Node} -> Node; Pid -> node(Pid) end =:= node()
 end, rabbit_amqqueue:list()).
 "#;
 
-/// Returns the expression that checks whether a node serves and is connected to all other nodes of a cluster of this size. If
-/// `apart` is true, a node is also healthy if a partition has separated it from others in the meantime.
+/// Returns the expression that checks whether a node accepts clients and is connected to all other nodes of a cluster of this
+/// size. If `apart` is true, a node is also healthy if a partition has separated it from others in the meantime.
 pub(crate) fn healthy(size: usize, apart: bool) -> String {
     let question = HEALTHY.replace("{size}", &size.to_string());
     question.replace("{apart}", &apart.to_string())

@@ -11,9 +11,9 @@ use crate::lines::Failure;
 pub struct Word {
     /// The first word of the message.
     pub word: &'static str,
-    /// A short name.
+    /// The error class: a short name for this kind of error.
     pub class: &'static str,
-    /// The source that says that nothing was changed.
+    /// The evidence, usually a place in Redis's source code, that a command with this error changed nothing.
     pub source: &'static str,
 }
 

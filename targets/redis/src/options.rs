@@ -1,4 +1,4 @@
-//! The settings of the servers and of their clients.
+//! The settings of the Redis servers and of their clients.
 
 use serde::{Deserialize, Serialize};
 
@@ -10,7 +10,7 @@ pub struct Options {
     pub topology: Topology,
     /// When a change reaches the disk (`appendfsync`).
     pub flush: Flush,
-    /// The number of replicas for which a client waits after each change, by `WAIT`.
+    /// The number of replicas for which a client waits after each change, with the command `WAIT`.
     pub wait: u8,
     /// How many replicas a primary must have to accept changes (`min-replicas-to-write`).
     pub min_replicas: u8,

@@ -46,8 +46,8 @@ impl Queue for RedisClient {
 }
 
 impl RedisClient {
-    /// Takes a message from a stream. Returns `None` only if no message waits for an acknowledgement. A message that waits may
-    /// come back: if the client that took it is gone, the stream delivers the message again.
+    /// Takes a message from a stream. Returns `None` only if no message waits for an acknowledgement. An unacknowledged message
+    /// may come back: if the client that took it is gone, the stream delivers the message again.
     async fn take(&mut self, stream: &str) -> Result<Option<i64>, CallError> {
         let began = Instant::now();
         while began.elapsed() < PATIENCE {

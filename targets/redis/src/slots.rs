@@ -1,4 +1,4 @@
-//! Finds the server of a key in a Redis Cluster. Each key belongs to one of 16384 slots, and each slot to a primary.
+//! Finds the server that holds a key in a Redis Cluster. Each key belongs to one of 16384 slots, and each slot to a primary.
 
 use std::ops::RangeInclusive;
 

@@ -10,7 +10,8 @@ pub(crate) fn text(node: &Node, storage: Storage, data: &str) -> String {
     // queues, but not their messages.
     let kept = match storage {
         Storage::Disk => messages(data, ";WRITE_DELAY=0"),
-        // 500 ms is the default of the database H2. It must be in the URL, because ElasticMQ 2 would otherwise choose 0.
+        // 500 ms is the default write delay of H2, the database in which ElasticMQ stores messages. It must be in the URL,
+        // because ElasticMQ 2 would otherwise choose 0.
         Storage::Later => messages(data, ";WRITE_DELAY=500"),
         Storage::Memory => {
             format!("queues-storage {{ enabled = true, path = \"{data}/queues.conf\" }}\n")

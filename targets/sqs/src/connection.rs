@@ -120,7 +120,7 @@ impl Access {
         drive(stream).await
     }
 
-    /// Returns the header `Host`, which has no port if the port is the usual one. The signature includes this header.
+    /// Returns the `Host` header, which omits the port if it is the default port. The request signature covers this header.
     fn host(&self, server: &Server) -> String {
         let usual = if self.encryption.is_some() { 443 } else { 80 };
         let host = &server.node.address;
@@ -201,7 +201,7 @@ fn read(status: StatusCode, body: &[u8]) -> Result<Value, SqsError> {
     if status.is_success() {
         return Ok(answer);
     }
-    // A name is written as `com.amazonaws.sqs#QueueDoesNotExist`.
+    // The name of an error has the form `com.amazonaws.sqs#QueueDoesNotExist`.
     let name = answer["__type"].as_str().ok_or_else(strange)?;
     let name = name.rsplit('#').next().unwrap_or(name);
     let message = answer["message"].as_str().or(answer["Message"].as_str());

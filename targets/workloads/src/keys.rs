@@ -1,8 +1,8 @@
 //! Chooses the keys that calls use. Each key gets a random number of writes, and is then replaced by a new key.
 //!
-//! Some keys are replaced during a single fault, and others stay in use over several faults. Each kind finds bugs that the other
-//! misses. Some keys are much more popular than others (a Zipf distribution). As a result, many calls use the same key, but the
-//! other keys are used, too.
+//! Some keys are replaced during a single fault, and others stay in use over several faults. Short-lived and long-lived keys each
+//! find bugs that the other kind misses. Some keys are much more popular than others (a Zipf distribution). As a result, many
+//! calls use the same key, but the other keys are used, too.
 
 use std::sync::{
     Arc,

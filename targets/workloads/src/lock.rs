@@ -1,5 +1,5 @@
-//! Locks: clients take a lock, write to the resource that it protects, and release the lock. The workload follows `lock` of
-//! Jepsen's etcd tests, and Martin Kleppmann, "How to do distributed locking", 2016.
+//! The lock workload: clients take a lock, write to the resource that it protects, and release the lock. The workload follows
+//! `lock` of Jepsen's etcd tests, and Martin Kleppmann, "How to do distributed locking", 2016.
 //!
 //! A few clients that hold a lock do nothing for some seconds between two writes, like a process that is paused or collects
 //! garbage. Most systems revoke the lock in the meantime and give it to another client.
@@ -27,7 +27,7 @@ use crate::{
 const PAUSE: Duration = Duration::from_millis(20);
 /// The largest number of writes while a client holds a lock.
 const WRITES: u32 = 4;
-/// On average, one in `ONE_IN` clients that get a lock pauses.
+/// How rare long pauses are: on average, one in `ONE_IN` lock holders makes such a pause.
 const ONE_IN: u32 = 8;
 
 /// Locks, and the resources that they protect.

@@ -1,5 +1,6 @@
-//! Timestamps: clients insert rows into tables. The value of each new row is the largest value in the table plus one, and the
-//! system adds a timestamp, which must grow with the values. The workload follows `monotonic` of Jepsen's CockroachDB tests.
+//! The timestamp workload: clients insert rows into tables. The value of each new row is the largest value in the table plus one,
+//! and the system adds a timestamp, which must grow with the values. The workload follows `monotonic` of Jepsen's CockroachDB
+//! tests.
 
 use checkers::TimestampOrder;
 use generator::{GeneratorExt as _, from_fn};

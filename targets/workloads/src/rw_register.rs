@@ -1,5 +1,5 @@
-//! Transactions on registers. The workload follows Elle (Kingsbury & Alvaro 2020). Registers show less about the order of writes
-//! than lists do, but most databases have them.
+//! The workload of transactions that read and write registers. It follows Elle (Kingsbury & Alvaro 2020). Registers show less
+//! about the order of writes than lists do, but most databases have them.
 
 use generator::Rng;
 use history::{History, Txn, TxnCall, TxnOp, TxnStep, foreign::Imported};

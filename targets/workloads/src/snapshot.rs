@@ -1,5 +1,5 @@
-//! Registers that are written once, and read several at a time: long fork and causal reverse. The workload follows `long-fork`,
-//! `causal-reverse` and `sequential` of Jepsen.
+//! The snapshot workload: clients write each register once, and read several registers at a time. It finds the anomalies long
+//! fork and causal reverse. The workload follows `long-fork`, `causal-reverse` and `sequential` of Jepsen.
 
 use std::{collections::VecDeque, sync::{Arc, Mutex, PoisonError}};
 
@@ -19,7 +19,7 @@ use crate::{
 
 /// The number of registers that one call reads.
 const TOGETHER: usize = 4;
-/// The number of latest registers that reads choose from.
+/// How many of the most recent registers a read chooses from.
 const RECENT: usize = 8;
 
 /// Registers that are written once and read several at a time.

@@ -2,7 +2,7 @@
 //!
 //! Copies may lag behind, so the last reads must not come too early. Otherwise, a copy that is complete a second later looks as
 //! if it had lost something. Every client therefore reads until the copy on its node is complete. If the copy no longer changes,
-//! the client gives up after the time that the system has to recover.
+//! the client gives up once the system's time for recovery is over.
 
 use std::{
     collections::BTreeMap,

@@ -1,5 +1,5 @@
-//! Watches: clients change keys, and others watch them. The workload follows the robustness tests of etcd. As in a log, each
-//! change is a message, and its revision is the offset.
+//! The watch workload: some clients change keys, and other clients watch the keys. The workload follows the robustness tests of
+//! etcd. As in a log, each change is a message, and its revision is the offset.
 
 use checkers::Streams as Judge;
 use history::{
@@ -45,7 +45,8 @@ impl Workload for Watches {
         Ok(vec![Box::new(Judge::default())])
     }
 
-    /// Rejects all files of other tools, because a file with these functions is judged by the workload for logs.
+    /// Returns false, so that no imported history is detected as this workload. The log workload has the same functions, and
+    /// judges such histories.
     fn fits(_: &Shape) -> bool {
         false
     }

@@ -1,4 +1,4 @@
-//! Opens sessions: selects the server and the user.
+//! Opens ZooKeeper sessions, with the right server and credentials.
 
 use std::{collections::BTreeMap, time::Duration};
 

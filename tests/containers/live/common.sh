@@ -24,7 +24,7 @@ needs() {
   for program; do command -v "$program" >/dev/null || fail "this test needs the program $program"; done
 }
 
-# Starts a server in a session of its own, with a log that has its name.
+# Starts a server in a session of its own, with a log file that is named after the program.
 serve() { setsid "$@" >"${1##*/}.log" 2>&1 </dev/null & }
 
 # Repeats a command until it succeeds, for three minutes at most.
@@ -76,7 +76,7 @@ orphaned() {
   expect 0 'removed schism_' heal
 }
 
-# Succeeds if the nodes have this many cuts.
+# Succeeds if the packet filters of the nodes have exactly $1 tables that cut links.
 cuts() {
   local all
   all=$(tables) && [ "$(grep -c schism_f <<<"$all")" = "$1" ]

@@ -1,4 +1,5 @@
-# The host of `remote.sh`: a Docker engine, an SSH server, and a user who may use sudo. It runs in namespaces of its own.
+# Sets up the remote host for the test `remote.sh`: a Docker engine, an SSH server, and a user who may use sudo. The script runs
+# in namespaces of its own.
 . "$(dirname "$0")/common.sh"
 ip link set lo up
 ip address add 10.75.0.2/24 dev far

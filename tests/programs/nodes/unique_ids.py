@@ -1,3 +1,4 @@
+# A correct node for the workload unique-ids.
 """The name of the node and a number are unique together. The time of the start tells a restarted node from its earlier self."""
 
 import itertools

@@ -8,8 +8,8 @@ use super::NONE;
 pub(super) struct Layout {
     /// The number of words in one mask over the slots.
     pub(super) words: usize,
-    /// The number of words in a row: the masks of the free and of the used calls, and one counter for each class with unknown
-    /// outcomes. The counter is the number of used calls of the class.
+    /// The number of words in a row: the masks of the free and of the used calls, and one counter for each class of identical
+    /// calls with unknown outcomes. The counter is the number of used calls of the class.
     pub(super) stride: usize,
 }
 
@@ -135,8 +135,8 @@ impl Frontier {
     }
 }
 
-/// Returns whether configuration `a` dominates `b`. Each call must be free in `a`, or in the same condition in both. Of each
-/// class with unknown outcomes, `a` must not have used more calls than `b`.
+/// Returns whether configuration `a` dominates `b`. Each call must be free in `a`, or in the same condition in both. In each
+/// class of identical calls with unknown outcomes, `a` must not have used more calls than `b`.
 fn dominates(layout: Layout, a: &[u64], b: &[u64]) -> bool {
     let n = layout.words;
     (0..n).all(|w| (b[w] | (a[n + w] ^ b[n + w])) & !a[w] == 0)

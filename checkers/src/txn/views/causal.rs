@@ -7,11 +7,11 @@
 //! Bouajjani et al., "On verifying causal consistency", POPL 2017, call this causal convergence. Causal memory, where each
 //! session may have its own order, is different: see [`weak`](crate::weak).
 //!
-//! For each transaction, a vector clock stores how much of each session happened before the transaction. Among the writers of x in
-//! this part of a session, only the last one matters. O(n·k) for n steps in k sessions, times a logarithm for the look-up
-//! (Møldrup & Pavlogiannis 2025, section 4). Vectors are made for [`WIDTH`] sessions at a time, so that memory is linear. The
-//! search records a *tie* for each constraint that the rule adds (T2 comes before T1). Constraints that already follow from a
-//! vector are left out, so the history of a strong store has few ties.
+//! For each transaction, a vector clock stores the prefix of each session that happened before the transaction. Among the writers
+//! of x in such a prefix, only the last one matters. O(n·k) for n steps in k sessions, times a logarithm for the look-up (Møldrup
+//! & Pavlogiannis 2025, section 4). Vectors are made for [`WIDTH`] sessions at a time, so that memory is linear. The search
+//! records a *tie* for each constraint that the rule adds (T2 comes before T1). Constraints that already follow from a vector are
+//! left out, so the history of a strong store has few ties.
 //!
 //! A read of a list saw all appends that it shows. In the happened-before relation, each append has an additional node, called a
 //! hub. It stands for this append and all earlier ones.

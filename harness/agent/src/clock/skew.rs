@@ -1,4 +1,4 @@
-//! The error of a clock: an offset, and a drift that grows from a base time on.
+//! The error of a clock: an offset, and a drift that accumulates from a base time.
 
 use std::time::{SystemTime, UNIX_EPOCH};
 

@@ -2,8 +2,8 @@
 //! Linux's own network emulator.
 //!
 //! A firewall rule on the *receiver* passes the packets of a peer to a queue of the kernel (NFQUEUE, with `--queue-bypass`). A
-//! process, the *delayer*, decides for each packet whether and when it continues. It sees packets after their fragments were put
-//! together.
+//! process, the *delayer*, decides for each packet whether and when it continues. It sees packets after IP fragments have been
+//! reassembled.
 //!
 //! The delayer cannot run on the sending node. If packets left the sender slowly, its kernel would hold back more of them (TCP
 //! small queues). This would reduce the rate of the link, and not only delay it.
@@ -15,8 +15,8 @@
 //!
 //! QUEUE is the first number to try for the queue. Each RULE says what happens to the packets of some peers.
 //!
-//! If the delayer dies, its queue disappears, and packets pass normally again. A shell can end the delayer with the help of its
-//! pid file. This module has no unsafe code: all system calls go through rustix.
+//! If the delayer dies, its queue disappears, and packets pass normally again. The delayer has a pid file, so a shell script can
+//! kill it. This module has no unsafe code: all system calls go through rustix.
 
 mod copies;
 mod daemon;

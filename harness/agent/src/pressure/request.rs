@@ -1,4 +1,5 @@
-//! The request to make a node short of a resource: which resource to take, and for how long. What is taken is called a *load*.
+//! The request to starve a node of a resource: which resource to use up (the *load*), and for how long. A daemon on the node
+//! carries out the request.
 
 use std::path::PathBuf;
 

@@ -1,4 +1,4 @@
-//! Restores damaged files. Data that the system has written after the damage does not change.
+//! Restores files that a fault has corrupted. Data that the system under test has written since the damage is left unchanged.
 
 use std::{fs::File, os::unix::fs::FileExt, path::Path};
 
@@ -20,7 +20,7 @@ pub(super) enum Now {
     Neither,
 }
 
-/// Restores all pieces that still have the damage, and removes the record.
+/// Restores all pieces that still have the damage, and removes the file that records the damage.
 pub(super) fn undo(record: &Path) -> Result<String, Failure> {
     let pieces = record::load(record)?;
     let (mut restored, mut written) = (0_usize, 0_usize);

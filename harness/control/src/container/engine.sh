@@ -20,11 +20,11 @@ find() {
 }
 # Runs a command in the container's network.
 within() { nsenter -t "$pid" -n -- "$@"; }
-# The directory with the scripts of all cuts. The cuts disappear with the container's network when the container ends, and the
-# next start makes them again.
+# The directory with one script for each network cut (partition). The cuts disappear with the container's network when the
+# container stops, and the next start applies them again.
 cuts=/run/schism-containers/$id
-# Takes a lock, so that nobody starts the container while its cuts change. Another process may remove the directory before this
-# one gets the lock. Then the function tries again.
+# Takes a lock, so that nobody starts the container while its cuts change. If another process removes the directory while the
+# function waits for the lock, the function tries again.
 lock() {
   until [ "$cuts" -ef /proc/self/fd/9 ]; do
     mkdir -p "$cuts" && exec 9<"$cuts" && timeout 20 flock 9 || exit 1

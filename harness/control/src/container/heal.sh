@@ -1,4 +1,5 @@
-# Heals a cut. $1 is the name of the cut, and the other arguments are the command that heals it.
+# Heals a network cut (partition) of a container. $1 is the name of the cut, and the other arguments are the command that heals
+# it.
 lock
 rm -f "$cuts/$1"
 shift

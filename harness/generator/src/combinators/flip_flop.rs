@@ -13,8 +13,8 @@ pub struct FlipFlop<A, B> {
     done: bool,
 }
 
-/// Returns a generator that makes a call of `a`, then a call of `b`, and so on. It stops when it is the turn of a generator that
-/// is done.
+/// Returns a generator that makes a call of `a`, then a call of `b`, and so on. It stops as soon as the generator whose turn it
+/// is has no more calls.
 pub fn flip_flop<A, B>(a: A, b: B) -> FlipFlop<A, B> {
     FlipFlop {
         a,

@@ -22,7 +22,7 @@ use super::{
 /// The usual length of a block in bytes. A block becomes longer if no op ends in it. Blocks are short in tests, so that a test's
 /// text has many of them.
 const BLOCK: usize = if cfg!(test) { 200 } else { 1 << 18 };
-/// The number of blocks that are cut at once, for each thread. The threads wait for each other only after all these blocks.
+/// The number of blocks per thread in one batch. The threads wait for each other only at the end of a batch.
 const EACH: usize = 8;
 /// If there is only one block, and it is shorter than this, no threads are started to parse it.
 const FEW: usize = BLOCK / 2;

@@ -88,7 +88,7 @@ impl Codec for Counter {
         }
     }
 
-    /// Returns the amount of an addition, or `[amount sum]` if the system returned the new sum.
+    /// Encodes the result of an addition as its amount, or as `[amount sum]` if the system returned the new sum.
     fn encode_repeating(call: &CounterCall, ret: &CounterReturn) -> Option<String> {
         match (call.op, ret) {
             (CounterOp::Add(amount), CounterReturn::Value(sum)) => Some(text(&(amount, sum))),

@@ -1,5 +1,5 @@
-//! Tests the end of labs, which are clusters of namespaces on this machine. Whichever process of a lab dies, and for whatever
-//! reason, nothing may be left behind.
+//! Tests the teardown of labs, which are clusters of namespaces on this machine. Whichever process of a lab dies, and for
+//! whatever reason, nothing may be left behind.
 
 use std::{
     fs,

@@ -1,5 +1,5 @@
-# `wall` prints the milliseconds since 1970, and `up` prints those since the machine started. Setting the clock does not change
-# `up`.
+# Shared functions of the clock fault scripts. `wall` prints the milliseconds since 1970, and `up` prints the milliseconds since
+# the machine booted. Setting the clock does not change `up`.
 wall() { date +%s%3N; }
 up() { read -r up _ </proc/uptime && echo "$up" | sed 's/\.//; s/^0*//; s/$/0/'; }
 # Sets the clock to $1 milliseconds since 1970.

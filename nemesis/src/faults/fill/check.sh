@@ -1,5 +1,5 @@
-# Checks whether the data directories can be filled, before the system is installed. A directory that does not exist yet will be
-# on the filesystem of its parent.
+# Checks whether the disk-full fault can fill the filesystems of the data directories. This runs before the system is installed. A
+# directory that does not exist yet will be on the filesystem of its parent.
 for data; do
   until [ -d "$data" ]; do
     data=${data%/*}

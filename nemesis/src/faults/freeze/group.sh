@@ -1,5 +1,5 @@
-# Finds the control groups that can freeze processes: the hierarchy `freezer` of version 1, or version 2. Sets `base` to the
-# directory of the hierarchy, and `group` to the directory for the fault with the name $1.
+# Finds the control group hierarchy that can freeze processes: `freezer` in cgroup v1, or the single hierarchy of cgroup v2. Sets
+# `base` to the directory of the hierarchy, and `group` to the directory for the fault with the name $1.
 base=
 if [ -w /sys/fs/cgroup/freezer/cgroup.procs ]; then
   version=1 base=/sys/fs/cgroup/freezer

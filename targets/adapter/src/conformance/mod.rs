@@ -96,7 +96,7 @@ pub fn conduct(trial: &Trial, tell: &mut dyn FnMut(&Checked)) -> Result<Vec<Chec
         .enable_all()
         .build()
         .map_err(|e| format!("cannot start threads: {e}"))?;
-    // A database without a port has no server.
+    // Port 0 means that the database has no server, so there is nothing to wait for.
     let heard = match at.port {
         0 => Ok(()),
         _ => listens(&runtime, &at, own.is_some()),

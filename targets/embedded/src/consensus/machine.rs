@@ -1,4 +1,5 @@
-//! The state machine that applies the log. It is rebuilt from the log after every start.
+//! The Raft state machine of the embedded store. It applies the entries of the log, and is rebuilt from the log after every
+//! start.
 
 use std::{
     io::{self, Cursor},
@@ -36,7 +37,7 @@ impl Machine {
     pub(crate) fn answer(&self, call: Call) -> Answer {
         self.replica().state.answer(call)
     }
-    /// Returns the time of the log, for an entry that is about to be proposed.
+    /// Returns the timestamp for an entry that is about to be proposed. It comes from the log's own clock, not the wall clock.
     pub(crate) fn time(&self) -> Stamp {
         self.replica().time.stamp()
     }

@@ -1,4 +1,4 @@
-//! Counts how many calls the keys of a node get.
+//! Measures the load of a node in the sharded store: the number of calls on the keys that the node holds.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -1,4 +1,4 @@
-//! Tests the data of nodes without a network.
+//! Tests the shards of the embedded store directly, without a network.
 
 use std::path::Path;
 
@@ -129,7 +129,7 @@ async fn a_slot_that_comes_back_early_stays() {
     let there = old.pack(slot, 1 - from, Reshard::Careful).await.unwrap();
     new.take(there.clone()).await.unwrap();
     new.run(write("3", 9)).await.unwrap();
-    // The answer was lost, so the old node does not know yet that the other one has had the slot.
+    // The answer was lost, so the old node does not know yet that the new node received the slot.
     let back = new.pack(slot, from, Reshard::Careful).await.unwrap();
     old.take(back.clone()).await.unwrap();
     new.take(there.clone()).await.unwrap();

@@ -2,8 +2,8 @@
 //!
 //! A client that was slow or cut off may believe that it has a lock although the lease has ended and another client has it. So
 //! each owner gets a *fencing token* that is larger than all earlier ones. The protected resource can refuse tokens that are
-//! older than the newest token that it has seen. It does so only for calls that ask for this (`fenced`). Without it, two clients
-//! can write in turn, and the list of tokens in the resource shows this.
+//! older than the newest token that it has seen. It does so only for calls that ask for this (`fenced`). Without fencing, two
+//! clients can write in turn, and the list of tokens in the resource shows this.
 
 use std::collections::BTreeMap;
 

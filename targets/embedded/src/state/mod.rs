@@ -63,7 +63,7 @@ pub(crate) enum Command {
     Dequeue { queue: Key },
     /// Permanently removes the first messages from a queue, at most this many, and returns them.
     Fetch { queue: Key, most: usize },
-    /// Leases a message to a consumer. If the consumer does not acknowledge it in time, another one gets it, too.
+    /// Leases a message to a consumer. If the consumer does not acknowledge it in time, another consumer gets it, too.
     Lease { queue: Key },
     /// Permanently removes a leased message from a queue. Returns whether the lease was still valid.
     Acknowledge { queue: Key, lease: i64 },

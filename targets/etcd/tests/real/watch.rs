@@ -66,7 +66,8 @@ fn a_watcher_whose_connection_is_cut_or_falls_silent_goes_on_where_it_was() {
         assert!(sent.is_sorted_by_key(|record| record.offset));
         assert_eq!(watcher.poll().await.unwrap(), [], "that was all");
 
-        // A log that is assigned again continues at the last position, unless the client asks for the start.
+        // If a log is assigned to the watcher again, the watcher resumes at its last position, unless it asks to start from the
+        // beginning.
         watcher
             .assign(std::slice::from_ref(&log), false)
             .await

@@ -11,7 +11,7 @@ temporary() {
 # Prints the links that make services start at the next boot.
 services() { find /etc/systemd/system /etc/rc[S2-5].d -type l 2>/dev/null | LC_ALL=C sort; }
 # Installs packages, but prevents them from starting a service, now (Debian policy, invoke-rc.d(8)) or at the next boot. This
-# needs some temporary files. A separate process removes these files when no installation runs any more, even if this script was
+# needs some temporary files. A separate process removes these files once no installation is running, even if this script was
 # killed.
 quietly() {
   notes=/run/schism-install

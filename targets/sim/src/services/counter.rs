@@ -17,7 +17,7 @@ pub(crate) trait Rules {
     fn atomic(&self) -> bool {
         true
     }
-    /// Returns how often an amount is added.
+    /// Returns how many times a single addition is applied.
     fn times(&self, _: &mut Rng) -> i64 {
         1
     }
@@ -41,7 +41,7 @@ impl<R> Sum<R> {
 }
 
 impl<R: Rules> Service<Counter> for Sum<R> {
-    /// The value that was read.
+    /// The value that a non-atomic addition read in its first step.
     type Stage = Option<i64>;
 
     fn serve(

@@ -31,7 +31,7 @@ pub(crate) trait Engine {
     /// Does work that no client asked for.
     fn background(&mut self, _: &mut Rng) {}
 
-    /// Loses everything that was in memory.
+    /// Simulates a crash, which loses everything that was in memory.
     fn crash(&mut self, _: &mut Rng) {}
 }
 
@@ -54,7 +54,7 @@ const WINDOW: u64 = 4;
 /// only one fact about the order of a register's versions is always certain: the register had no value at first.
 const TURN: u64 = 6;
 
-/// The number of transactions that their clients roll back although they could commit, out of a thousand.
+/// How many of every thousand transactions are rolled back by their clients, although they could commit.
 const ROLLED_BACK: u32 = 30;
 
 struct Running {
