@@ -55,8 +55,8 @@ impl Ci {
         Self::default()
     }
 
-    /// Hides secrets in the log, by telling the runner which texts to hide. That requires printing the secrets. So it is done
-    /// only inside GitHub Actions, where a runner reads the output and not a person.
+    /// Hides secrets in the log, by telling the runner which texts to hide. This requires printing the secrets. So it is done
+    /// only inside GitHub Actions, where a runner, not a person, reads the output.
     pub(crate) fn hide(&self, secrets: &[String], terminal: &Terminal) {
         if self.github && is_on_github() {
             for secret in secrets {

@@ -21,7 +21,7 @@ const TOLD_BYTES: u64 = 4 << 20;
 const LOGS: [&str; 4] = ["log", "err", "out", "txt"];
 /// The file with the offset of a node's clock, next to its logs.
 const CLOCK: &str = "clock.json";
-/// How often to read a node's clock. The most precise reading counts.
+/// How many times to read a node's clock. The most precise reading counts.
 const LOOKS: usize = 3;
 
 /// Fetches the nodes' logs. Returns a message for each one that could not be fetched.
@@ -56,8 +56,8 @@ pub(crate) fn collect(cluster: &Cluster, system: &dyn System, dir: &RunDir) -> V
         .collect()
 }
 
-/// Measures the offset of a node's clock. The node reads its clock at an unknown moment between the question and the answer. So
-/// half of the time between them is the uncertainty of the offset.
+/// Measures the offset of a node's clock. The node reads its clock at an unknown moment between the request and the response. So
+/// the uncertainty of the offset is half of the round-trip time.
 fn look_at_clock(remote: &dyn Remote) -> Option<NodeClock> {
     let ask = Command::new(["date", "+%s.%N"]).idempotent();
     let look = |_| {

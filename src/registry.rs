@@ -249,7 +249,7 @@ pub(crate) const LACKING: &[&str] = &[
     "zookeeper",
 ];
 
-/// Returns the command that installs this program with a target.
+/// Returns the command that installs this program with the cargo feature of a target.
 pub(crate) fn adding(name: &str) -> String {
     format!("cargo install --path . --features {name}")
 }

@@ -1,4 +1,4 @@
-//! Decides whether output has colours and special characters.
+//! Decides whether output has colours and non-ASCII characters.
 
 use std::io::IsTerminal;
 

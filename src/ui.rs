@@ -1,5 +1,5 @@
-//! Progress and messages of a run: a status block that is redrawn on a terminal, plain lines elsewhere, JSON lines for
-//! machines.
+//! Shows the progress and the messages of a run. A terminal gets a status block that is redrawn, other streams get plain lines,
+//! and machines get JSON lines.
 //!
 //! Each event is also a line of `events.jsonl` in the run directory. Messages for people go to standard error, messages
 //! for machines to standard output, so that either can be redirected.
@@ -58,7 +58,7 @@ struct State {
     heartbeat: Option<Instant>,
     /// Log lines from before the run directory existed.
     early: Vec<String>,
-    /// When `state.json` last received the numbers.
+    /// The time at which the progress was last written to `state.json`.
     told: Option<Instant>,
     /// The number of keys or objects with a violation so far.
     alarms: u64,
@@ -112,7 +112,7 @@ impl Ui {
         self.state().phase.clone()
     }
 
-    /// Writes to `log.txt` what ended the run. The caller prints it.
+    /// Writes the error that ended the run to `log.txt`. The caller prints the error.
     pub(crate) fn failed(&self, message: &str) {
         self.log(&format!("failed: {}", inert(message, 2_000)));
     }
@@ -205,7 +205,7 @@ impl Ui {
         }
     }
 
-    /// Returns whether there is a violation so far. It never says "pass".
+    /// Returns a text that says whether a violation was found so far. The text never says "pass".
     fn verdict_so_far(&self) -> &'static str {
         match self.state().alarms {
             0 => "no violation so far",
@@ -267,7 +267,7 @@ impl Ui {
         }
     }
 
-    /// Shows the current numbers. It is called often and prints only when a line is due.
+    /// Shows the current statistics of the calls. It is called often and prints only when a line is due.
     pub(crate) fn progress(&self, snapshot: &Snapshot) {
         if let Some(bar) = &self.bar {
             bar.set_message(self.block(snapshot));
@@ -310,7 +310,7 @@ impl Ui {
         }
     }
 
-    /// Writes the numbers to `state.json` once a second, for `schism list` and `schism serve`.
+    /// Writes the progress to `state.json` once a second, for `schism list` and `schism serve`.
     fn tell_watchers(&self, snapshot: &Snapshot) {
         let mut state = self.state();
         if state.told.is_some_and(|last| last.elapsed() < TELLING) {
@@ -337,7 +337,7 @@ impl Ui {
         }
     }
 
-    /// Shows the numbers until the returned value is dropped.
+    /// Keeps showing the progress until the returned value is dropped.
     pub(crate) fn follow(self: &std::sync::Arc<Self>, counters: &Counters) -> Follower {
         let (ui, counters) = (std::sync::Arc::clone(self), counters.clone());
         let (stop, stopped) = std::sync::mpsc::channel::<()>();
@@ -466,7 +466,7 @@ impl Ui {
     }
 }
 
-/// A thread that shows the numbers until this value is dropped.
+/// A thread that shows the progress until this value is dropped.
 pub(crate) struct Follower {
     stop: Option<std::sync::mpsc::Sender<()>>,
     thread: Option<std::thread::JoinHandle<()>>,

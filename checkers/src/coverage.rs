@@ -119,7 +119,7 @@ impl<O: Codec> Checker<O> for Coverage<O> {
     }
 }
 
-/// The evidence that is missing: the code of the doubt without its prefix, and the details of this run.
+/// The evidence that is missing: the code of the cause of `unknown` without the prefix `coverage/`, and the details of this run.
 type Gap = (&'static str, String);
 
 /// The start times and the end times of all reads, each sorted.

@@ -71,8 +71,8 @@ impl<O: Codec> Words<'_, O> {
     }
 }
 
-/// Returns the position of a call's answer, if it was `ok`. Without such an answer, it is not certain that any other call comes
-/// after this one.
+/// Returns the position of a call's answer, if it was `ok`. Without such an answer, no other call is known to come after this
+/// call.
 pub(crate) fn answered<O: history::Operation>(span: &Span<O>) -> Option<Index> {
     match span.outcome {
         Outcome::Ok(_) => span.completed,

@@ -1,5 +1,5 @@
-//! The list of faults, one in each line. Everything that needs the whole list is generated from it: names, texts and
-//! serialization.
+//! Lists all kinds of faults that schism can inject. A macro generates everything that needs the whole list: names, descriptions
+//! and serialization.
 
 use std::{fmt, str::FromStr};
 

@@ -11,8 +11,8 @@ use crate::{
 };
 
 const LANE: u32 = 36;
-/// The share of a lane's height that the bars take. (A lane shows the reads, or the writes, on the sides with the same role,
-/// such as `minority`.) The rest of the height is for the percentage above the bars.
+/// The share of a lane's height that the bars take. The rest is for the percentage above the bars. A lane is one row of the
+/// chart: it shows either the reads or the writes on one kind of side, such as `minority`.
 const BAR: f64 = 0.58;
 const BOTTOM: u32 = 26;
 
@@ -95,7 +95,7 @@ fn steps<'a>(side: &'a crate::SideUseOverTime, what: &str) -> &'a [Share] {
 #[derive(Default)]
 struct Labels {
     svg: String,
-    /// The right end of the last label, and the vertical position of this label.
+    /// The x coordinate of the last label's right end, and that label's y coordinate.
     last: (i32, i32),
 }
 

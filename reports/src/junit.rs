@@ -5,13 +5,13 @@
 //! A check without a conclusion is an `error` of type `inconclusive`, or it is skipped if the user said that `unknown`
 //! may pass. A violation is never reported as flaky.
 //!
-//! If a run broke and was made again, each broken attempt is a `rerunError` in a test case named `run`. The attempt is not in
-//! the test case of a checker, because the run was repeated and not the check. A broken attempt is never called `flaky`, because
-//! that word is for failures that may be ignored.
+//! If a run broke and was retried, each broken attempt is a `rerunError` in a test case named `run`. The attempt is not in the
+//! test case of a checker, because the run was repeated and not the check. A broken attempt is never called `flaky`, because that
+//! word is for failures that may be ignored.
 //!
-//! There is no single schema for such files. This output is valid for both schemas in use, Ant's and Jenkins'.
-//! Therefore the totals are on the suites and not on the root, `system-err` is always there, and a test case has at
-//! most one outcome. Ant's schema does not know reruns, so a document with reruns is valid only for Jenkins.
+//! There is no single schema for such files. This output is valid for both schemas in use, Ant's and Jenkins'. Therefore the
+//! totals are on the suites and not on the root, `system-err` is always there, and a test case has at most one outcome. Ant's
+//! schema has no element for reruns, so a document with reruns is valid only for Jenkins.
 
 use quick_xml::{
     Writer,
@@ -39,11 +39,11 @@ pub struct Suite<'a> {
     pub run: Told<'a>,
     /// The paths of the files.
     pub attachments: Vec<String>,
-    /// The earlier attempts that broke, so that the run was made again.
+    /// The earlier attempts, each of which broke and caused a retry.
     pub reruns: Vec<Rerun<'a>>,
 }
 
-/// An attempt at a run that broke, so that the run was made again.
+/// An attempt at a run that broke and was retried.
 #[derive(Debug, Clone, Copy)]
 pub struct Rerun<'a> {
     /// The id of the attempt, if it got far enough to have one.

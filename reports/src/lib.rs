@@ -6,8 +6,8 @@
 //! [`html::page`], [`served`], [`text::summary`] and [`text::card`], [`junit::document`], [`summary::page`],
 //! [`VerdictFile`].
 //!
-//! All text from a system under test may be hostile. It is made inert when it enters the report ([`escape`]), and
-//! escaped again for the syntax that it is written into. So a single mistake is not enough to do harm.
+//! All text from a system under test may be hostile. It is sanitized when it enters the report ([`escape`]), and escaped again
+//! for the syntax that it is written into. So a single mistake is not enough to do harm.
 
 pub mod across;
 mod availability;

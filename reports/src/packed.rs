@@ -1,4 +1,4 @@
-//! Packs the calls of a run into a few bytes, for the timeline explorer of the page. A call takes about eight bytes.
+//! Packs the calls of a run into a compact format, for the timeline explorer of the HTML report. A call takes about eight bytes.
 //!
 //! The data are columns of variable-length integers (LEB128), then the words of all calls (the text that describes each call),
 //! then a JSON object with the tables that the columns refer to. Times are stored as differences. The data are deflated (zlib)

@@ -1,4 +1,5 @@
-//! Says in a few words that a property is violated. These words follow the title of a finding.
+//! Provides the short phrase that names a violated property, such as `not linearizable`. In reports, this phrase follows the
+//! title of a finding.
 
 /// Returns the words for a property that does not hold: `not linearizable`. Properties that are named after their
 /// workload have their own words.

@@ -1,5 +1,5 @@
-//! The [`Report`]: everything that readers may be told about a run, as plain data. The renderers work on this data and
-//! never see the typed operations of the history.
+//! The [`Report`]: everything that a report can show about a run, as plain data. The renderers work on this data and never see
+//! the typed operations of the history.
 
 use checkers::{Cause, Check, Evidence, Verdict, cap::Card};
 use history::{Codec, History, Nanos, fault::FaultSpan};
@@ -75,7 +75,7 @@ pub struct CheckView {
     pub took: Nanos,
 }
 
-/// Everything about a run, as plain data. All text in it is inert: see [`escape`](crate::escape).
+/// Everything about a run, as plain data. All text in it is sanitized: see [`escape`](crate::escape).
 #[derive(Debug, Clone, PartialEq, Serialize)]
 pub struct Report {
     /// The description of the run: its workload, target, faults, seed and times.
@@ -311,8 +311,8 @@ impl Report {
     }
 }
 
-/// Sorts the nodes in the order in which the run names them. The history has them in the order in which they were first
-/// asked.
+/// Sorts the nodes in the order in which the run names them. The history has them in the order in which they got their first
+/// call.
 fn in_order(mut stats: Stats, nodes: &[String]) -> Stats {
     let place = |name: &String| nodes.iter().position(|node| node == name);
     stats

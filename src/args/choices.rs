@@ -1,4 +1,4 @@
-//! Arguments that take one of a few words.
+//! The values of command-line arguments that take one of a few words: CI services and shells.
 
 use clap::ValueEnum;
 

@@ -1,5 +1,5 @@
-//! `schism gc`: deletes old runs. Their lines stay in the index, because the rate of a finding is computed from all
-//! runs.
+//! `schism gc`: deletes old runs. Their lines stay in the index, because all runs, even deleted ones, count for how often a
+//! finding occurs.
 
 use std::{collections::BTreeSet, io::IsTerminal};
 

@@ -1,5 +1,5 @@
-//! `schism merge`: copies the runs of several machines into one store, and joins the shards of a campaign into one
-//! suite.
+//! `schism merge`: copies the runs of several machines into one store (a folder of runs). If a campaign was split into shards, it
+//! also joins their records into one.
 
 use std::{fs, path::Path};
 

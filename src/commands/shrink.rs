@@ -162,7 +162,7 @@ impl Search<'_> {
         self.settings()
     }
 
-    /// Tries a run with only these faults.
+    /// Tries a run that injects only these faults.
     fn with(&mut self, whole: &Replay, lines: &[Line]) -> Result<bool, Stop> {
         let mut part = whole.clone();
         part.set_script(lines.to_vec())?;

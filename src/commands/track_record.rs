@@ -1,9 +1,9 @@
-//! `schism index --track-record`: writes a table of what each case of some configurations found in all runs. A case can name an
-//! earlier publication about its violation. If a case found a violation and names no publication, the command fails like a run
-//! with a violation.
+//! `schism index --track-record`: writes a table of what each test case in the given configuration files has found over all its
+//! runs. A case can cite an earlier publication of its violation (`published:`). If a case found a violation and cites none, the
+//! command exits with the same code as a run that found a violation.
 //!
-//! If a case has no run in this folder of runs, its rows in the file stay unchanged. So a machine that tests only some systems
-//! can write its part.
+//! If the folder of runs has no run of a case, the existing rows of that case stay unchanged. So a machine that tests only some
+//! systems can update its part of the table.
 
 use std::{
     collections::{BTreeMap, BTreeSet},

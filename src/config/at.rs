@@ -1,4 +1,4 @@
-//! Reads the addresses of servers that are already running.
+//! Parses the addresses that the configuration gives for servers that are already running.
 
 use std::{fmt, str::FromStr};
 

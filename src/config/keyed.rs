@@ -1,5 +1,5 @@
-//! Reads maps of the configuration whose keys are listed elsewhere in the program: options of targets, and settings and
-//! consistency levels of workloads. An unknown key is refused at its position.
+//! Reads those maps of the configuration whose valid keys other modules define: the options of targets, the settings of
+//! workloads, and their consistency levels. An unknown key causes an error that names its position in the file.
 
 use std::{collections::BTreeMap, fmt};
 
@@ -43,7 +43,7 @@ impl Visitor<'_> for OneOf {
     }
 }
 
-/// The name of a workload that can be run. Its other names are accepted, too.
+/// The name of a workload that can be run. Its aliases are accepted, too.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct WorkloadName(pub(crate) &'static str);
 

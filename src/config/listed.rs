@@ -1,4 +1,4 @@
-//! Reads lists of the configuration that may also be written as a single text, such as `a, b`.
+//! Reads configuration values that are lists, but may also be written as a single string, such as `a, b`.
 
 use std::{fmt, marker::PhantomData};
 

@@ -1,4 +1,4 @@
-//! The details of a container, as `docker inspect` prints them.
+//! Reads the details of a container, as `docker inspect` prints them, and finds the address at which clients reach it.
 
 use std::collections::BTreeMap;
 

@@ -54,7 +54,7 @@ pub(crate) struct Called {
     pub(crate) faults: String,
 }
 
-/// If true, an outdated baseline makes the run end with an exit code of its own.
+/// If true, an outdated baseline makes the run end with a distinct exit code.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Strict(pub(crate) bool);
 

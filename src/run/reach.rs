@@ -409,10 +409,11 @@ fn attached(config: &Config, ui: &Ui) -> Result<Reached, Failure> {
 }
 
 /// Returns the first key of a range that no other run uses. The keys must be new, because runs leave their data behind. They are
-/// below 2^53, because JSON keeps only such numbers exact.
+/// below 2^53, because many JSON parsers round larger integers.
 fn fresh_keys() -> i64 {
     let mut random = [0; 8];
-    // An error is ignored. Without random numbers, several runs would use the same keys, but no machine without them is known.
+    // An error is ignored. If `getrandom` failed, several runs would use the same keys, but no machine is known on which it
+    // fails.
     let _ = rustix::rand::getrandom(&mut random, rustix::rand::GetRandomFlags::empty());
     let draw = i64::try_from(u64::from_ne_bytes(random) >> 20).expect("44 bits");
     (1 << 52) + (draw << 7)

@@ -1,5 +1,6 @@
 #!/bin/bash
-# Prints an image that consists of programs of this machine and their libraries. Docker, Podman and containerd can load it.
+# Writes a container image to standard output, as a tar archive that Docker, Podman and containerd can load. The image consists of
+# programs of this machine and their libraries.
 #   image.sh NAME COMMAND PROGRAM...      COMMAND is the default command, as a JSON list
 set -euo pipefail
 name=$1 command=$2

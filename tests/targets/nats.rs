@@ -1,5 +1,5 @@
-//! Tests NATS as a cluster, and as a single server with power losses, in a lab: nodes that schism creates on this machine. Also
-//! tests a server that schism did not start. Needs Debian's package. The lab needs root.
+//! Tests NATS in a lab, which is a set of nodes that schism creates on this machine: as a cluster, and as a single server with
+//! power losses. Also tests a server that schism did not start. Needs Debian's NATS package. The lab needs root.
 
 use std::{
     net::{TcpListener, TcpStream},
@@ -12,8 +12,8 @@ use crate::{
     support::{Shell, ended, eventually},
 };
 
-/// A configuration with three faults, which all hit the server that is the leader then. The time between the faults is enough to
-/// elect a new leader.
+/// A configuration with three faults, which all hit the current leader. The time between the faults is enough to elect a new
+/// leader.
 const ONE_AFTER_THE_OTHER: &str = "
 target: nats
 cluster: { lab: 3 }

@@ -61,7 +61,8 @@ fn a_crate_of_others_adds_a_database_and_a_workload() {
         .code(1)
         .says("ticket-out-of-order");
     args.extend(["--set", "target.durable=true"]);
-    // While the only server is down, no client can read. So the run may end without a pass, but only for this reason.
+    // While the only server is down, no client can read. So the verdict may be `unknown`, but only for lack of reads during the
+    // fault.
     let durable = run(&args).says("tickets pass");
     if durable.code != Some(0) {
         durable.code(3).says("no-reads-during-fault");

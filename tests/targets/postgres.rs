@@ -1,5 +1,5 @@
-//! Tests PostgreSQL in a lab: nodes that schism creates on this machine. Also tests a server that schism did not start. Needs
-//! Debian's package. The lab needs root.
+//! Tests PostgreSQL in a lab, which is a set of nodes that schism creates on this machine. Also tests a server that schism did
+//! not start. Needs Debian's PostgreSQL package. The lab needs root.
 
 use std::{
     net::TcpListener,

@@ -1,10 +1,11 @@
-//! Reduces an impossible history to a small part that is still impossible, for any [`Object`]. This part is reported as the
-//! witness of a violation.
+//! Reduces an impossible (not linearizable) history to a small part that is still impossible, for any [`Object`]. This part is
+//! reported as the witness of a violation.
 //!
 //! Calls are removed in two ways. First, the search tells after which event the calls had no legal order. Calls that were made
 //! after this event may be removed, and calls that ended after it may lose their answers: see [`One::question`]. Second, calls
-//! may be removed if the object's [`Marks`](super::Marks) allow it. Each model gives its own proof that its marks are correct.
-//! All other calls stay.
+//! may be removed if the object's [`Marks`](super::Marks) allow it. A call makes and sees marks: for example, a write makes the
+//! mark of its value, and a read of that value sees the mark. Each model gives its own proof that its marks are correct. All
+//! other calls stay.
 //!
 //! The method is delta debugging (Zeller & Hildebrandt 2002) over *units*. A unit consists of calls that must be removed
 //! together. The reduction removes smaller and smaller ranges of units, until no single unit can be removed. A part that is too

@@ -1,5 +1,5 @@
-//! Reduces the impossible history of a register to a small part that is still impossible. This part is reported as the
-//! *witness* of a violation.
+//! Reduces an impossible (not linearizable) history of a register to a small part that is still impossible. This part is reported
+//! as the *witness* of a violation.
 //!
 //! Not every call may be removed, since a legal history could become illegal: if a write is removed, its value seems to come
 //! from nowhere. [`Removal`] decides which calls may be removed. It ensures that the whole history is impossible if the
@@ -75,7 +75,7 @@ pub(super) fn part(register: &Register1, ops: &[Op]) -> Register1 {
     }
 }
 
-/// Returns `ops` as they count once all other ops are removed: a compare-and-set becomes a write if only removed calls wrote the
+/// Returns `ops`, adjusted for the removal of all other ops: a compare-and-set becomes a write if only removed calls wrote the
 /// value that it expects.
 pub(super) fn alone(register: &Register1, ops: &[Op]) -> Vec<Op> {
     let made: BTreeSet<u32> = ops.iter().filter_map(Op::brings).collect();

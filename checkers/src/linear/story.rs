@@ -1,4 +1,5 @@
-//! Recognizes the kind of violation of a register from its *witness*: the calls that prove the violation.
+//! Classifies a register's violation of linearizability from its *witness*: the calls that prove the violation. A *mutation* is a
+//! write or a compare-and-set.
 
 use super::prepare::{FastMap, INITIAL, Kind, Op, Register1};
 

@@ -1,4 +1,5 @@
-//! Measures how far consumers lag behind: for how long a newer message had certainly existed when a consumer polled.
+//! Measures how far the consumers of a log lag behind. The lag of a poll is the time for which a message newer than the
+//! consumer's position had certainly existed when the poll began.
 
 use std::collections::BTreeMap;
 

@@ -1,4 +1,5 @@
-//! Divides the calls of one register into clusters. A cluster consists of a value, its write and its reads.
+//! Divides the calls of one register into clusters, from which the staleness of its reads is computed. A cluster consists of a
+//! value, its write and its reads.
 //!
 //! A compare-and-set counts as a read of the expected value and a write of the new value, which may happen at two different
 //! moments during the call. A write of unknown outcome counts only if another call observed its value, as in
@@ -25,7 +26,7 @@ pub(super) struct Cluster {
     /// The call that wrote the value; `None` for the initial value.
     pub(super) writer: Option<usize>,
     pub(super) start: i64,
-    /// The time from which the value was certainly written: the earliest end of its write and its reads.
+    /// The time by which the value had certainly been written: the earliest end of its write and its reads.
     pub(super) end: i64,
     pub(super) reads: Vec<Read>,
 }

@@ -1,5 +1,5 @@
-//! The checker `staleness`: measures how old the values are that reads of registers return, in versions and in seconds. If the
-//! system promises a limit, the checker decides whether the reads keep it.
+//! The checker `staleness`: measures the age of the values that reads of registers return, in versions and in seconds. If the
+//! system promises a limit, the checker decides whether the reads stay within it.
 //!
 //! It measures two numbers for each key to which no value is written twice:
 //! - The smallest k such that, in some order of the calls, every read returns one of the last k values written (k-atomicity). If

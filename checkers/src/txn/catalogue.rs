@@ -54,7 +54,8 @@ pub enum Rule {
     Serial,
 }
 
-/// The rules about the writes that a transaction should see, from the weakest level that has such a rule to the strongest.
+/// The rules that say which writes a transaction should see. They are sorted by isolation level, from the weakest to the
+/// strongest.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum View {
     /// Once a transaction has seen another transaction, it continues to see it.
@@ -91,8 +92,7 @@ impl View {
     }
 }
 
-/// The kinds of cycles, by the dependencies between their transactions. They are sorted from the weakest level that excludes
-/// them to the strongest.
+/// The kinds of cycles, classified by the dependencies between their transactions. Kinds that weaker levels exclude come first.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum CycleKind {
     /// All dependencies are between two writes of a key.

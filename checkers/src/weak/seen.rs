@@ -1,5 +1,6 @@
-//! Decides for each session whether there is an order of all writes and the session's own reads, in which each of these reads
-//! sees the last write before it. PRAM and causal consistency both use this. They differ in the constraints on the order.
+//! Decides for each session whether all writes and the session's own reads can be ordered so that each of these reads sees the
+//! last write before it. The checks of PRAM and of causal consistency both use this search. They differ in the constraints on the
+//! order.
 //!
 //! The search adds constraints in rounds, until there are no new ones. If a write to a key must come before a read of the
 //! session, it must also come before the write that the read saw. If the constraints have a cycle, or if a write must come

@@ -36,7 +36,7 @@ impl Cluster {
     pub fn nodes(&self) -> &[Node] {
         &self.nodes
     }
-    /// Returns the way to reach a node.
+    /// Returns the connection to a node.
     ///
     /// # Panics
     /// Panics if the node does not belong to this cluster.
@@ -196,8 +196,8 @@ pub trait Processes: Send + Sync {
     fn environment_file(&self, _node: &Node) -> Option<String> {
         None
     }
-    /// Returns whether the programs of the system read the clock without the C library, as programs in Go do. A library that
-    /// is loaded into such a program cannot show it another time.
+    /// Returns whether the programs of the system read the clock without the C library, as programs in Go do. A preloaded library
+    /// cannot fake the time for such a program.
     fn bypasses_libc(&self) -> bool {
         false
     }

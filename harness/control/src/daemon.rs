@@ -4,7 +4,7 @@
 //! So our pid files contain two numbers: the process ID, and the start time of the process in clock ticks since boot (field 22 of
 //! `/proc/PID/stat`, proc_pid_stat(5)). Together, they identify one process until the machine restarts.
 //!
-//! All commands are constant POSIX shell scripts. Everything that varies is an argument, so nothing needs quotes.
+//! All commands are constant POSIX shell scripts. Everything that varies is an argument, so nothing needs quoting.
 
 use std::time::Duration;
 
@@ -142,7 +142,7 @@ pub trait Daemons: Send + Sync {
     fn bypasses_libc(&self) -> bool {
         false
     }
-    /// Returns the name of the signal that asks the daemon to end: `TERM`.
+    /// Returns the name of the signal that asks the daemon to end. The default is `TERM`.
     fn ends_by(&self) -> &str {
         "TERM"
     }

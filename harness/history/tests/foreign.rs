@@ -1,5 +1,5 @@
-//! Tests the import of histories that other programs wrote. EDN must be read correctly. What schism writes must be readable.
-//! Errors must name a place in the text.
+//! Tests the import of histories that other programs wrote. EDN must be read correctly. What schism exports must be readable
+//! again. Errors must name a position in the text.
 #![expect(clippy::unwrap_used, reason = "all of this file is a test")]
 
 use std::io::Read;

@@ -88,7 +88,7 @@ pub enum LabError {
         /// The reason.
         reason: String,
     },
-    /// A program of the system failed.
+    /// An external tool failed.
     #[error("{tool}: {reason}")]
     Tool {
         /// The name of the program.

@@ -1,4 +1,5 @@
-# Sets `dir` to the directory of the dead-man's timer with the name $1. Only the user of the timer can read this directory.
+# Sets `dir` to the directory of the dead-man's timer with the name $1. This timer undoes all faults on the node if schism dies.
+# Only the user who runs the timer can read the directory. Also defines the functions `beat` and `late`.
 if [ "$(id -u)" = 0 ] && [ -d /run ]; then
     dir=/run/schism/$1
 else

@@ -1,5 +1,6 @@
-//! Plans the probes that verify a partition. While it is in force, connections across the cut must fail, and all other
-//! connections must succeed. If an attempt to connect cannot show this, the packet filters must have counted dropped packets.
+//! Plans the probes (checks on the nodes) that verify a network partition. While the partition is in force, connections across
+//! the cut must fail, and all other connections must succeed. Where a connection attempt cannot prove the cut, a probe checks
+//! that the packet filters have counted dropped packets.
 
 use control::{Manner, Node, Protocol};
 use rand::seq::SliceRandom;
@@ -36,7 +37,7 @@ pub(super) fn needs(view: &View<'_>, nodes: &[&Node]) -> Vec<String> {
 /// - If the cut rejects packets instead of dropping them, the refusal counts as an answer.
 /// - For protocols other than TCP, the receiver need not answer.
 ///
-/// The attempt then only sends packets, and the proof is the number of packets that the receiver has dropped.
+/// In these cases, the attempt only serves to send packets, and the proof is the number of packets that the receiver has dropped.
 ///
 /// If only some ports or one protocol are cut, the attempt uses the first of these ports, or this protocol. Another probe then
 /// checks that the link still works for TCP at [`PROBE_PORT`], unless that is cut too.
@@ -72,7 +73,8 @@ pub(super) fn probes(
         }
         let at_port = match port {
             Some(port) => net.reaches_port(from, to, *port),
-            // Also try the port for clients. Its packets may take another way, such as into a container, and must be stopped too.
+            // Also try the port for clients. Its packets may take another route, such as into a container, and must be stopped
+            // too.
             None => match (view.client_port)(to) {
                 0 | PROBE_PORT => None,
                 port => net.crosses(from, to, port),

@@ -37,7 +37,7 @@ echo "$least KiB free"
 "#;
 /// The default of the option `most`, in MiB.
 const MOST: u64 = 512;
-/// The largest free space with which a disk still counts as full, in KiB.
+/// A disk counts as full if at most this many KiB are free.
 const NOTHING: i64 = 63;
 
 /// A fault that leaves no free space.

@@ -1,8 +1,8 @@
 //! Delays, loses, duplicates, reorders, corrupts or slows down packets on the links between some nodes and the others.
 //!
 //! If no effect is set, each injection chooses one at random. Several effects are combined: `delay: 50ms` with `loss: 5` delays
-//! the packets that it does not lose. Delays apply to one direction, so if both are affected, a round trip is delayed by twice
-//! the time.
+//! the packets that it does not lose. A delay applies to each direction separately. So if both directions are affected, a round
+//! trip gets twice the delay.
 
 use std::time::Duration;
 
@@ -126,7 +126,7 @@ impl Packets {
     }
 }
 
-/// Chooses one effect. It is strong enough to be felt and measured, and weak enough for the system to keep working.
+/// Chooses one effect. It is strong enough to be noticed and measured, and weak enough for the system to keep working.
 fn drawn(rng: &mut Pcg64) -> Effect {
     let ms = Duration::from_millis;
     let nothing = Effect::default();

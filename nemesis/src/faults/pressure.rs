@@ -1,5 +1,5 @@
-//! Common parts of the faults that make a node short of a resource. This program runs as a daemon on the node and takes the
-//! resource (`schism node pressure`). It gives the resource back when it is stopped or when its time is over.
+//! Common parts of the faults that make a node short of a resource. A daemon on the node, `schism node pressure`, uses up the
+//! resource. The daemon releases the resource when it is stopped or when its time is over.
 
 use control::{Command, Node};
 use rand::SeedableRng;
@@ -21,7 +21,7 @@ const DIRECTORY: &str = "/run/schism/pressure";
 /// The time after which the fault ends in any case, in seconds.
 const SECONDS: u64 = 900;
 
-/// Checks what all these faults need: existing targets, root, and this program on the nodes.
+/// Checks what all these faults need: existing targets, root, and the schism executable on the nodes.
 pub(super) fn check(case: &mut Case<'_>, at: &[Aim]) {
     case.aims(at);
     case.root();

@@ -38,7 +38,7 @@ pub(super) fn shape(
         .shaper
         .as_deref()
         .ok_or_else(|| Skip("there is no means to shape packets here".into()))?;
-    // Use the same means for all links: with different ones, the fault would behave like two faults.
+    // Use the same mechanism (netem, or schism's own delayer) for all links. Otherwise, the fault would behave like two faults.
     let mut means = Means::Netem;
     for effect in effects.values() {
         let by = shaper.means(effect).ok_or_else(|| {

@@ -1,4 +1,5 @@
-//! Carries out the actions and probes of a plan. Every step has a time limit, and several nodes are handled at the same time.
+//! Runs the commands of a fault's plan: the actions that apply and undo the fault, and the probes that check its effect. Every
+//! step has a time limit, and several nodes are handled at the same time.
 
 use std::{
     net::{TcpStream, ToSocketAddrs},

@@ -1,8 +1,9 @@
-//! Checks whether a fault is in force, or gone. Every probe is repeated until it gives the expected answer or the time is up.
+//! Checks that a fault is in force after its injection, and that it is gone after healing. Each check is called a probe. Every
+//! probe is repeated until it gives the expected answer or the time is up.
 //!
 //! A probe only proves something if no other fault can explain its answer. So links that another fault also cuts are left out. If
-//! the system itself must answer, links are also left out if another fault has killed or paused a process at one end. If no probe
-//! remains, the fault counts as not verified.
+//! the system under test itself must answer the probe, links are also left out if another fault has killed or paused a process at
+//! one end. If no probe remains, the fault counts as not verified.
 
 use std::{
     collections::BTreeMap,

@@ -1,5 +1,6 @@
-//! Checks whether one node reaches another, with a TCP connection within a second. The script uses what the node has: bash, nc,
-//! python3 or perl, and ping if there is nothing else. A refused connection is also an answer, and proves that the link works.
+//! Checks whether one node reaches another, by trying a TCP connection with a timeout of one second. The script uses what the
+//! node has: bash, nc, python3 or perl, and ping if there is nothing else. A refused connection is also an answer, and proves
+//! that the link works.
 
 use std::{net::IpAddr, time::Duration};
 

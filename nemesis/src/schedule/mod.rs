@@ -31,10 +31,11 @@ pub use self::{
 };
 use crate::{Awaited, BadSpec, Carried, Faults, Nemesis, Order, TimeRange, Trigger};
 
-/// The pause after a watch that has seen nothing.
+/// The pause before a track checks again whether its trigger event has happened.
 const LOOK_AGAIN: Duration = Duration::from_millis(100);
 
-/// The tracks of a run. Each track needs its own worker to carry out its orders. With fewer workers, some orders must wait.
+/// The tracks of a run. Each track needs its own worker to carry out its orders, such as injecting or healing a fault. With fewer
+/// workers, some orders must wait.
 #[derive(Debug, Clone)]
 pub struct Schedule {
     tracks: Vec<Track>,
@@ -137,7 +138,7 @@ impl Schedule {
         Some(order)
     }
 
-    /// Handles the end of a watch.
+    /// Handles the result of watching for a track's trigger event.
     fn looked(&mut self, at: usize, now: Nanos, outcome: &Outcome<Carried>) {
         let track = &mut self.tracks[at];
         let Source::On { trigger, delay, .. } = track.source else {
@@ -267,10 +268,10 @@ impl Generator<Nemesis> for Schedule {
                     began,
                     follow: draw.follow,
                 },
-                // After a skipped fault, wait as long as it would have been in force (if the track has an `every`, at least a
-                // quarter of that time and at most all of it). So a track whose faults are all skipped does not repeat them
-                // without a pause. If other faults were in the way, the next attempt comes when they are gone, and does not
-                // collide with them every time.
+                // After a skipped fault, wait as long as it would have been in force. If the track has an `every`, limit the wait
+                // to between `every / 4` and `every`. Without this wait, a track whose faults are all skipped would retry in a
+                // busy loop. If other faults were in the way, the next attempt comes when they are gone, and does not collide
+                // with them every time.
                 Outcome::Fail(_) => match draw.follow {
                     Follow::Healed(rest) => State::Resting {
                         until: after(after(began, draw.lasting).max(now), rest),

@@ -1,5 +1,5 @@
-//! The arrangement of faults, as users write it. `faults:` lists the faults. By default, each has its own times `every` and
-//! `for`, independent of the others. `schedule:` changes that:
+//! Reads the schedule of faults from the configuration. `faults:` lists the faults. By default, each fault runs on its own
+//! *track*: it has its own times `every` and `for`, independent of the other faults. `schedule:` changes that:
 //!
 //! ```yaml
 //! schedule: overlapping                             # the default: every fault on its own track
@@ -101,10 +101,10 @@ pub struct Line {
     /// The kind of fault to heal, or `all`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub heal: Option<String>,
-    /// The length of a pause.
+    /// The length of a rest between faults.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub rest: Option<TimeRange>,
-    /// The seed from an earlier run.
+    /// The seed that the fault had in an earlier run, if this line repeats that fault.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub seed: Option<u64>,
     /// The other faults that were in force in the earlier run.

@@ -1,4 +1,4 @@
-//! Makes up runs and their reports for tests. Nothing here depends on a clock or on chance.
+//! Builds synthetic runs and their reports for tests. Nothing here depends on a clock or on random numbers.
 
 use std::time::Duration;
 

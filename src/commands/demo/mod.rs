@@ -1,5 +1,5 @@
-//! `schism demo`: makes three runs on the embedded store, which is part of this program. With a topic, it explains one idea in
-//! ten seconds instead.
+//! `schism demo`: makes three runs on the embedded store, which is part of this program. If the user names a topic, the command
+//! instead demonstrates that one idea in ten seconds.
 
 mod all;
 mod calls;

@@ -40,7 +40,7 @@ struct State {
 /// The pod of a node.
 #[derive(Debug, Clone, PartialEq, Eq)]
 struct Place {
-    /// The name of the node: that of its first pod.
+    /// The name of the node, which is the name of its first pod.
     node: String,
     /// The name of the present pod.
     pod: String,

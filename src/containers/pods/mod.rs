@@ -36,7 +36,7 @@ use crate::{config::Config, exit::Failure, nodes::PodsSpec, ui::Ui};
 /// The timeout of the first connection to a pod.
 const CONNECT: Duration = Duration::from_secs(3);
 
-/// The pods of a configuration, after all checks.
+/// The pods that a configuration names, once they have passed all checks.
 struct Checked {
     kubectl: Kubectl,
     pods: Vec<Pod>,

@@ -1,4 +1,4 @@
-//! Reads the file of an adapter, which says how to call a database and how to start it.
+//! Reads an adapter file: a YAML file in which users describe how schism calls their database and how it starts it.
 //!
 //! ```yaml
 //! adapter: mydb
@@ -29,7 +29,7 @@ use crate::{Address, Ops, Outcomes, rules::OutcomesSection, template::Template};
 /// An adapter, as its file describes it.
 #[derive(Debug, Clone)]
 pub struct AdapterFile {
-    /// The name of the adapter: small letters, digits and hyphens.
+    /// The name of the adapter: lower-case letters, digits and hyphens.
     pub name: String,
     /// The port at which nodes serve clients, or 0 if nothing listens, as with a database in a file. If the user gives the
     /// address of a node with another port, that port is used instead.
@@ -306,7 +306,7 @@ impl Launch {
     }
 }
 
-/// The way to find out whether a node leads: its own answer to an HTTP request.
+/// An HTTP request that asks a node whether it is the leader.
 #[derive(Debug, Clone, Deserialize)]
 #[serde(try_from = "PrimarySection")]
 pub struct Primary {

@@ -1,4 +1,5 @@
-//! Decides what an answer, or a missing answer, says about a call. Every verdict depends on this decision.
+//! Decides from an HTTP answer, or from the lack of one, whether a call happened, did not happen, or may have happened. Every
+//! verdict depends on this decision.
 //!
 //! The rules of the request itself come first (`absent`, `mismatch`). Then come the rules in `outcomes`, where a status has
 //! priority over its class (`409` over `4xx`). If there is no rule, the call may have happened.

@@ -21,10 +21,10 @@ use crate::{AdapterFile, AdapterTarget, Address, Launch, stdio::REGISTER};
 const PAUSE: Duration = Duration::from_millis(100);
 /// The time limit for a node to say whether it leads.
 const CLAIM: Duration = Duration::from_secs(1);
-/// The time limit for a node to answer a read while the system waits for it.
+/// The time limit for a node to answer a read while schism waits for the node to become healthy.
 const ANSWER: Duration = Duration::from_secs(2);
 
-/// The optional functions that an adapter supports. They are known after the system has waited for its nodes.
+/// The optional functions that an adapter supports. They are known once the database is healthy.
 #[derive(Debug, Clone, Default)]
 pub struct Offers(Arc<AtomicBool>);
 

@@ -1,16 +1,16 @@
-//! Creates the configuration of a broker, `broker.xml`.
+//! Creates the configuration file of an ActiveMQ Artemis broker, `broker.xml`.
 
 use control::Node;
 
 use crate::{Options, PORT};
 
-/// The port at which brokers serve each other. With a separate acceptor, brokers can talk even if all threads of the acceptor for
-/// clients wait for the journal. This can happen because a broker writes nothing to its journal while it finishes copying its
+/// The port at which brokers talk to each other. With a separate acceptor, brokers can talk even if all threads of the acceptor
+/// for clients wait for the journal. This can happen because a broker writes nothing to its journal while it finishes copying its
 /// data to a new backup.
 const BROKERS: u16 = 61617;
 
-/// The settings that all brokers share. The journal needs no library for asynchronous input and output. A message is delivered again
-/// as often as necessary, so none ever moves to the queue `DLQ`.
+/// The settings that all brokers share. The journal uses Java NIO, so it needs no native library for asynchronous I/O. A message
+/// is delivered again as often as necessary, so none ever moves to the queue `DLQ`.
 const SHARED: &str = "\
     <security-enabled>false</security-enabled>
     <journal-type>NIO</journal-type>
@@ -28,8 +28,8 @@ const SHARED: &str = "\
     </address-settings>
 ";
 
-/// The settings of the connections between brokers. A broker that is silent for five seconds is considered lost. By default, this
-/// takes a minute.
+/// The settings of the connections between brokers. A broker that is silent for five seconds is considered lost. The default
+/// timeout is a minute.
 const CONNECTIONS: &str = "\
         <check-period>1000</check-period>
         <connection-ttl>5000</connection-ttl>
@@ -121,7 +121,7 @@ pub(crate) fn text(node: &Node, all: &[Node], options: &Options) -> String {
     text
 }
 
-/// Returns the name by which the brokers know the one at this position.
+/// Returns the name by which the other brokers know the broker at this position.
 fn name(at: usize) -> String {
     format!("broker{}", at + 1)
 }

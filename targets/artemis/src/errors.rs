@@ -64,7 +64,7 @@ pub(crate) fn of_message(why: &Why, text: String) -> CallError {
     }
 }
 
-/// Creates the error of a message with this outcome, or returns nothing if the broker has accepted the message.
+/// Converts the AMQP outcome of a message into an error, or into `Ok` if the broker has accepted the message.
 pub(crate) fn of_outcome(outcome: Outcome) -> Result<(), CallError> {
     let error = match outcome {
         Outcome::Accepted(_) => return Ok(()),

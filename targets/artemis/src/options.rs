@@ -1,4 +1,4 @@
-//! The settings of the brokers and of the messages.
+//! The options of the ActiveMQ Artemis target: the settings of the brokers and of the messages.
 
 use serde::{Deserialize, Serialize};
 
@@ -12,8 +12,8 @@ pub struct Options {
     pub datasync: bool,
     /// Whether a primary that has lost its backup asks the other brokers if it may continue (`vote-on-replication-failure`).
     pub vote: bool,
-    /// The directory on the nodes that has the jars of another version, directly or in its `lib`; empty for those that Maven
-    /// downloads.
+    /// The directory on the nodes with the jars of another Artemis version. They may also be in its subdirectory `lib`. If the
+    /// setting is empty, Maven downloads the jars.
     pub binaries: String,
 }
 

@@ -35,7 +35,7 @@ impl Attachment for Others {
     }
 
     fn stays(error: &str) -> bool {
-        // The codes are for a wrong password, and for a user who may not do this.
+        // The two `AMQ` codes mean a wrong password and a missing permission.
         let told = ["SASL", "encrypted", "AMQ229031", "AMQ229032"];
         told.iter().any(|sign| error.contains(sign))
     }

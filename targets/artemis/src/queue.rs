@@ -1,5 +1,5 @@
-//! The workload `queue`. A consumer asks for one message, handles it, and then accepts it. A message that was delivered but not
-//! accepted returns to its queue when the connection ends.
+//! The queue workload on ActiveMQ Artemis. A consumer asks for one message, handles it, and then accepts it. A message that was
+//! delivered but not accepted returns to its queue when the connection ends.
 
 use std::time::{Duration, Instant};
 
@@ -19,8 +19,8 @@ use crate::{
 const SILENCE: Duration = Duration::from_millis(100);
 /// The time for which a consumer waits for messages that other consumers have received but might never accept.
 const PATIENCE: Duration = Duration::from_secs(2);
-/// The time limit for receiving a message. After that, the consumer has not accepted anything, so the message, if there was one,
-/// returns to the queue. If the run's deadline ended the call instead, this would not be certain.
+/// The time limit for receiving a message. If it expires, the consumer has not accepted anything, so the message, if there was
+/// one, returns to the queue. If the run's deadline ended the call instead, this would not be certain.
 const RECEIVED: Duration = Duration::from_secs(3);
 /// The time limit for accepting a message.
 const ACCEPTED: Duration = Duration::from_secs(1);

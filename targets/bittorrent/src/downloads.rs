@@ -1,5 +1,5 @@
-//! Makes a node download all published files. Like a user of Transmission, it adds new torrents, starts stopped ones, and adds a
-//! torrent again if it finds no peers.
+//! Makes a BitTorrent node download all published files. This module acts like a user of Transmission: it adds new torrents,
+//! starts stopped ones, and re-adds a torrent that finds no peers.
 
 use std::{
     collections::BTreeMap,

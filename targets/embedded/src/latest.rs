@@ -1,5 +1,5 @@
-//! The data of one node in the modes `quorum` and `multi-primary`, and the replication of this data to other nodes. The values
-//! can be of any type that knows how to [`Merge`].
+//! The data of one node of the embedded store in the modes `quorum` and `multi-primary`, and the replication of this data to
+//! other nodes. The values can be of any type that knows how to [`Merge`].
 //!
 //! A node sends each write to the others. A replica that missed a write receives it later by anti-entropy. Four times a second,
 //! each node compares a digest of its data with the digest of one other node. If the digests differ, the two nodes exchange
@@ -53,7 +53,7 @@ pub(crate) struct Latest<V> {
 struct Handed<V> {
     key: String,
     value: V,
-    /// The home that the replica replaces.
+    /// The home for which the receiving replica is a substitute, if it is one.
     instead_of: Option<usize>,
     stored: oneshot::Sender<()>,
 }

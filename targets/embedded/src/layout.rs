@@ -1,4 +1,5 @@
-//! The files of a cluster: its directory, and the file that every process of the cluster reads.
+//! Describes a cluster of the embedded store: its replication mode, its members, and its directory. Every process of the cluster
+//! reads this description from the file `cluster.json`.
 
 use std::{
     fmt,
@@ -128,7 +129,8 @@ impl Mode {
     /// Returns whether the mode keeps its promises only after all nodes have found each other and exchanged their writes.
     pub(crate) fn needs_agreement(self) -> bool {
         match self {
-            // A read may miss a write that its nodes do not have yet. While a node seems to be down, others replace it.
+            // A read may miss a write that has not reached the replicas that it asks. With sloppy quorums, other nodes stand in
+            // for a node that seems to be down.
             Self::Quorum {
                 conflicts, quorums, ..
             } => conflicts == Conflicts::Keep || quorums == Quorums::Sloppy,
@@ -182,7 +184,7 @@ pub(crate) struct Member {
 }
 
 impl Layout {
-    /// Returns a new layout without ports. The guard adds them.
+    /// Returns a new layout without ports. The guard, which is the parent process of all servers, adds them.
     pub(crate) fn new(mode: Mode, nodes: usize) -> io::Result<Self> {
         let mut random = [0_u8; 16];
         File::open("/dev/urandom")?.read_exact(&mut random)?;

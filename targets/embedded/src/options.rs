@@ -1,4 +1,5 @@
-//! The options of the modes. Each has a default, which promises as much as the mode can.
+//! The options of the embedded store's replication modes. Each option has a default, which is not always the safest value: by
+//! default, commits are asynchronous and the last write wins.
 
 use std::fmt;
 

@@ -1,5 +1,5 @@
-//! The entries of one node in the modes `quorum` and `multi-primary`, which have no log. The entries are kept in memory, and in a
-//! [`Journal`] to survive a restart.
+//! The keys and values of one node of the embedded store in the modes `quorum` and `multi-primary`, which have no log. The
+//! entries are kept in memory, and in a [`Journal`] to survive a restart.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -146,8 +146,8 @@ impl<V: Merge> Replica<V> {
         order
     }
 
-    /// Returns the homes of a key if this node is one of them. Otherwise, returns none: another node's copy says nothing about
-    /// what the homes should have.
+    /// Returns the homes of a key if this node is one of them. Otherwise, returns an empty list: a copy on a node that is not a
+    /// home says nothing about what the homes should have.
     fn sharing(&self, key: &str) -> Vec<usize> {
         let homes = self.homes_of(key);
         match homes.contains(&self.me) {

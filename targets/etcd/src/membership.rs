@@ -1,5 +1,6 @@
-//! Removes and adds members while the others serve. etcd identifies a member by an ID that it assigns when the member is added. A
-//! member that was removed can never use its old ID or its old data again, so it returns without them.
+//! Removes and adds members of an etcd cluster while the other members keep serving. etcd identifies a member by an ID that it
+//! assigns when the member is added. A member that was removed can never use its old ID or its old data again, so it returns
+//! without them.
 
 use std::time::Duration;
 

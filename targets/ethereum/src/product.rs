@@ -1,4 +1,4 @@
-//! The entry point of `schism run ethereum`.
+//! The entry point of `schism run ethereum`: declares the target's options and the workloads that it serves.
 
 use std::sync::Arc;
 
@@ -51,7 +51,7 @@ impl kit::Product for Product {
         let service = Service::new(ethereum)
             .serves::<Sets, _, _>(move |node| set.clone().open(node))
             .serves::<Counters, _, _>(move |node| clients.clone().open(node))
-            // Other nodes learn of a block a moment later.
+            // Counters are only eventually consistent, because a new block needs a moment to reach the other nodes.
             .promising::<Counters>("eventual")
             .with_caveat(format!(
                 "payments count after {confirmations} confirmations, but clique has no finality: after a partition, nodes can \

@@ -1,7 +1,7 @@
-//! Decides whether a call that ended with an error may have taken effect.
+//! Decides whether an HDFS call that ended with an error may have taken effect.
 //!
 //! A client prepares a change under a temporary name, and then makes it visible by a single rename. So if an error comes before
-//! the rename, nothing was changed. Only if the rename itself fails, the change may have happened.
+//! the rename, nothing was changed. The change may have happened only if the error comes from the rename itself.
 
 use Certainty::{DidNotHappen, MayHaveHappened};
 use Why::{Strange, Thrown, Unanswered, Unconnected};

@@ -1,6 +1,6 @@
 //! Sends requests over WebHDFS, the HTTP interface of HDFS (Hadoop documentation, "WebHDFS REST API"). The NameNode itself
-//! answers requests about names. For a request about the content of a file, it names a DataNode, and the client sends the request
-//! again, to that DataNode. No request is repeated after an error.
+//! answers requests for metadata. It redirects a request for the content of a file to a DataNode, and the client follows the
+//! redirect. No request is retried after an error.
 
 use std::{fmt, time::Duration};
 
@@ -186,8 +186,8 @@ impl Web {
         text(self.send(Method::GET, at, None, MOVED).await?).await
     }
 
-    /// Returns whether the NameNode knows that all replicas of a block of this file are damaged. If it knows fewer damaged
-    /// replicas than the file should have, the other replicas may be good, on DataNodes that are down.
+    /// Returns whether the NameNode knows that all replicas of a block of this file are damaged. If fewer replicas are known to
+    /// be damaged than the file should have, a DataNode that is down may still have a good replica.
     async fn is_lost(&self, path: &str) -> Result<bool, WebError> {
         let asked = self.ask(Method::GET, path, "op=GET_BLOCK_LOCATIONS");
         let answer = json(asked.await?).await?;
@@ -243,7 +243,7 @@ async fn json(answer: Response) -> Result<Value, WebError> {
     serde_json::from_str(&text).map_err(|_| WebError::strange(status, &text))
 }
 
-/// Returns the address to which the NameNode sends a client.
+/// Returns the URL to which the NameNode redirects the client.
 async fn redirected(answer: Response) -> Result<Url, WebError> {
     let to = answer.headers().get(LOCATION);
     let to = to.and_then(|to| Url::parse(to.to_str().ok()?).ok());

@@ -1,4 +1,4 @@
-//! The settings of the servers and of their clients.
+//! The options of the Kafka target: the settings of the servers and of their clients.
 
 use krafka::consumer::IsolationLevel;
 use serde::{Deserialize, Serialize};
@@ -22,8 +22,8 @@ pub struct Options {
     /// The version of the protocol for transactions (`transaction.version`). If the setting is missing, the servers use the newest
     /// version that they have.
     pub transaction_version: Option<u8>,
-    /// The directory on the nodes that has the jars of another version, in the directory itself or in its `libs`. If the setting
-    /// is empty, Maven downloads the jars.
+    /// The directory on the nodes with the jars of another Kafka version. They may also be in its subdirectory `libs`. If the
+    /// setting is empty, Maven downloads the jars.
     pub binaries: String,
     /// How clients log in to servers that other people run.
     pub mechanism: Mechanism,

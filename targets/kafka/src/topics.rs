@@ -1,5 +1,5 @@
-//! The topics of a run: one for each log and for each queue, one for all sets, and one for ids. Each has a single partition, so its
-//! messages are in order.
+//! Creates the Kafka topics of a run: one for each log and for each queue, one for all sets, and one for ids. Each has a single
+//! partition, so its messages are in order.
 
 use std::collections::BTreeSet;
 

@@ -1,4 +1,5 @@
-//! Transactions of the log workload. As in Jepsen's workload `kafka`, the steps of a transaction send messages and poll for others.
+//! Runs the transactions of the log workload on Kafka. As in Jepsen's workload `kafka`, the steps of a transaction send messages
+//! and poll for others.
 //!
 //! Either all messages of a transaction are committed, or none. The same applies to the client's position: if a transaction polls, a
 //! member of a consumer group commits the offsets of the polled messages in the same transaction. After an abort, the client
@@ -22,7 +23,7 @@ use crate::{
     features,
 };
 
-/// The time limit for sending a message, and for each question to the server that coordinates the transaction.
+/// The time limit for sending a message, and for each request to the server that coordinates the transaction.
 const ANSWERED: Duration = Duration::from_secs(2);
 /// The time after which the cluster aborts a transaction that did not end. Until then, consumers cannot go past its messages.
 const ENDED: Duration = Duration::from_secs(5);
@@ -39,7 +40,8 @@ impl KafkaClient {
         options.transactions && options.acks == Acks::All
     }
 
-    /// Opens a producer for transactions. Each one has an ID of its own. So no producer ends the transactions of another one.
+    /// Opens a producer for transactions. Each producer has its own transactional ID, so that no producer ends the transactions
+    /// of another.
     pub(crate) async fn transactional(&self) -> Result<TransactionalProducer, CallError> {
         let number = self.clients.producers.fetch_add(1, Ordering::Relaxed);
         let id = self.topic(format_args!("producer-{number}"));
@@ -52,8 +54,8 @@ impl KafkaClient {
             .metrics_push(false)
             .build_transactional(id);
         let producer = built.await.map_err(|e| unsent(&e))?;
-        // The driver also uses the old protocol if no server told it which one the cluster has. Then refuse: with the old protocol,
-        // a late request can end the wrong transaction.
+        // The driver falls back to the old transaction protocol if no server reported the cluster's version. Refuse such a
+        // producer if the cluster has the new protocol: with the old one, a late request can end the wrong transaction.
         if !producer.transaction_version().is_v2() {
             let version = features::version(&self.connection, "transaction.version").await;
             if version.map_err(|e| unsent(&e))? >= 2 {
@@ -75,7 +77,7 @@ impl KafkaClient {
         if let Some(member) = &mut self.member {
             member.commit().await;
         }
-        // A producer whose transaction did not certainly end is not used again.
+        // A producer is only reused if its last transaction has certainly ended.
         let producer = match self.transactions.take() {
             Some(producer) => producer,
             None => self.transactional().await?,

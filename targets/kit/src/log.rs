@@ -18,7 +18,7 @@ use crate::{
 
 /// A client that can send messages to logs and consume them.
 pub trait Log: Session {
-    /// The functions that this client lacks: `subscribe`, `txn`, both, or none of them.
+    /// The functions that this client lacks: `subscribe`, `txn`, both, or neither.
     const LACKS: &'static [&'static str] = &["subscribe", "txn"];
     /// Creates the objects that logs need, such as topics.
     fn create(&mut self) -> impl Future<Output = Result<(), Self::Error>> + Send {

@@ -1,4 +1,4 @@
-//! Decides whether a call that ended with an error may have taken effect.
+//! Decides whether a MariaDB call that ended with an error may have taken effect.
 //!
 //! If an error comes before `COMMIT` is sent, the transaction certainly has no effect: the client rolls it back, or the server
 //! does if it has lost the client. For an error of `COMMIT`, or of a statement that commits by itself, [`CODES`] says whether
@@ -44,7 +44,7 @@ const INNODB: &str =
 const UNSURE: &str = "it may come between a commit and its answer, so it proves nothing";
 const NOT_READY: &str = "MariaDB's documentation, Galera Cluster, Known Limitations: a node without a majority refuses it";
 
-/// The errors whose meaning was looked up. After any other error, a commit may have happened.
+/// The errors whose meaning is known. After any other error, a commit may have happened.
 pub const CODES: &[Code] = &[
     code(1020, DidNotHappen, "serialization-failure", INNODB),
     code(1040, DidNotHappen, "too-many-connections", ITSELF),
@@ -93,7 +93,7 @@ pub(crate) fn of_commit(error: &Error) -> CallError {
     }
 }
 
-/// Returns the server's own words if it answered, and otherwise the causes of the error.
+/// Returns the server's error message if the server answered, and otherwise the causes of the error.
 pub(crate) fn words(error: &Error) -> String {
     match error {
         Error::Server(server) => format!("{} [{}]", server.message, server.code),

@@ -1,5 +1,5 @@
-//! The queue workload on MariaDB, with one row for each message. Messages are taken out with `SKIP LOCKED`, as job queues on
-//! MariaDB do. Servers before MariaDB 10.6 and MySQL 8.0 do not know `SKIP LOCKED`, so their clients wait for each other.
+//! The queue workload on MariaDB, with one row for each message. Clients take messages with `SKIP LOCKED`, as job queues on
+//! MariaDB do. Servers before MariaDB 10.6 and MySQL 8.0 do not support `SKIP LOCKED`, so their clients wait for each other.
 
 use kit::{CallError, Key, Queue};
 

@@ -1,4 +1,4 @@
-//! The entry point of `schism run mongodb`.
+//! The entry point of `schism run mongodb`: declares the target's options, its workloads, and the guarantee for each workload.
 
 use std::sync::Arc;
 

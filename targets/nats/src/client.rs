@@ -37,7 +37,7 @@ pub struct NatsClient {
     pub(crate) revision: Option<i64>,
     /// The position up to which the client has read logs.
     pub(crate) position: Position,
-    /// The queues whose consumers certainly exist.
+    /// The queues for which a JetStream consumer is known to exist.
     pub(crate) consumers: BTreeSet<Key>,
 }
 

@@ -1,10 +1,10 @@
-//! Creates the configuration of a server.
+//! Creates the configuration file of a NATS server.
 
 use control::{Node, Password};
 
 use crate::{Options, PORT};
 
-/// The port at which servers serve each other.
+/// The port at which servers talk to each other.
 const ROUTES: u16 = 6222;
 /// The user name for clients and servers.
 pub(crate) const USER: &str = "schism";

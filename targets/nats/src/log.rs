@@ -80,7 +80,8 @@ impl NatsClient {
     }
 }
 
-/// Changes the class of an error, so that schism does not replace the client. A new client would not know the position.
+/// Gives a connection error another class, because schism would otherwise replace the client. A new client would not know how far
+/// this one has read.
 fn keeping(error: CallError) -> CallError {
     match error.class {
         NO_CONNECTION => CallError::unsent("not-connected", error.text),

@@ -1,5 +1,5 @@
-//! A client that sends requests to one node. The requests go through the router, the process that passes on all messages. The
-//! client has one open request at a time.
+//! A client that sends requests to one node of a user's program, in Maelstrom's protocol. The requests go through the router, the
+//! process that passes on all messages. The client has one open request at a time.
 
 use std::path::Path;
 

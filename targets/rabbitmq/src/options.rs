@@ -1,4 +1,4 @@
-//! The settings of the servers.
+//! The options of the RabbitMQ target: the type of the queues, and how nodes handle a network partition.
 
 use serde::{Deserialize, Serialize};
 
@@ -16,7 +16,7 @@ pub struct Options {
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Queues {
-    /// A majority of the nodes has the messages, by Raft.
+    /// Raft replicates the messages to a majority of the nodes.
     #[default]
     Quorum,
     /// One node has the messages, and all others have mirrors. This is a policy with `ha-mode: all`.

@@ -1,4 +1,4 @@
-//! Runs RabbitMQ on its nodes: one server, or several that find each other.
+//! Runs RabbitMQ on its nodes: one server, or several that form a cluster.
 
 use std::{sync::Arc, time::Duration};
 
@@ -191,7 +191,7 @@ impl System for Rabbitmq {
 
 impl Daemons for Rabbitmq {
     fn daemon(&self, node: &Node) -> Daemon {
-        // Erlang considers a name with a dot as long. Nodes with long names cannot talk to nodes with short ones.
+        // Erlang treats a host name with a dot as a "long name". Nodes with long names cannot talk to nodes with short ones.
         let long = self.nodes.iter().all(|node| node.address.contains('.'));
         let args = [
             HOME.to_owned(),

@@ -1,4 +1,4 @@
-//! Opens connections: selects the server and the user.
+//! Opens connections to Redis: finds the server that a client should use, and logs in to it.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -41,7 +41,7 @@ pub(crate) struct Access {
 }
 
 impl Guide {
-    /// Returns the source for clients, which depends on the topology and on the number of servers.
+    /// Returns how clients find their server, given the topology and the number of servers.
     pub(crate) fn of(topology: Topology, servers: usize) -> Self {
         match topology {
             Topology::Cluster => Self::Cluster,
@@ -75,7 +75,7 @@ impl Access {
         self.open(&node.address, self.server(node)?.port).await
     }
 
-    /// Returns which server has which keys, as a node knows it.
+    /// Returns which server has which keys, according to this node.
     pub(crate) async fn shares(&self, node: &Node) -> Result<Vec<Share>, String> {
         match self.guide {
             Guide::Nobody => {

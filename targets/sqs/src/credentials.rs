@@ -5,7 +5,7 @@ use kit::Login;
 
 use crate::signature::Signer;
 
-/// The region of requests to servers that have none, such as ElasticMQ.
+/// The region that requests name if the server has no region, such as ElasticMQ.
 const ANY: &str = "us-east-1";
 
 /// Returns whether Amazon runs the server of this name.

@@ -19,9 +19,9 @@ use crate::{
 /// The time for which a consumer waits for a message that other consumers have received but not deleted.
 const PATIENCE: Duration = Duration::from_secs(2);
 const PAUSE: Duration = Duration::from_millis(50);
-/// The time limit for receiving a message. If it expires, the consumer has not deleted anything, so any message is delivered
-/// again, and the call certainly had no effect. If the run's general time limit for calls ended the call instead, its outcome
-/// would be unknown.
+/// The time limit for receiving a message. If it expires, the call certainly had no effect: the consumer has deleted nothing, so
+/// a message that was on its way is delivered again. If the run's general time limit for calls ended the call instead, its
+/// outcome would be unknown.
 const RECEIVED: Duration = Duration::from_secs(3);
 /// The time limit for deleting a message.
 const DELETED: Duration = Duration::from_secs(1);

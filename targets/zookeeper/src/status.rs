@@ -1,4 +1,5 @@
-//! Reads the status of a server from its answer to `srvr`. `srvr` is the only four-letter command that servers allow by default.
+//! Reads the status of a ZooKeeper server from its answer to `srvr`. `srvr` is the only four-letter command that servers allow by
+//! default.
 
 use tokio::{
     io::{AsyncReadExt as _, AsyncWriteExt as _},

@@ -1,3 +1,4 @@
+# A node for the workloads `g-counter` and `pn-counter`, which test replicated counters.
 """Every node counts what it added and what it took away. Both sums only grow, so the larger of two copies is the newer one."""
 
 from node import Node

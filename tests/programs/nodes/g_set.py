@@ -1,3 +1,4 @@
+# A node for the workload `g-set`, which tests a replicated set that only grows.
 """Every node has a copy of the set, and merges the copies of the others into its own."""
 
 from node import Node

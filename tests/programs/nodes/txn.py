@@ -1,3 +1,4 @@
+# A node for the workloads `txn-list-append` and `txn-rw-register`, which test transactions.
 """The first node runs all transactions, one after the other. The others pass theirs on to it."""
 
 from node import Node

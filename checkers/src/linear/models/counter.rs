@@ -7,7 +7,7 @@ use history::{
 
 use crate::linear::{Calls, Effect, Model, Object, once};
 
-/// The value of a counter. From a witness (the calls that prove a violation), only reads may be removed, since every addition
+/// The value of a counter. Only reads may be removed from a witness (the calls that prove a violation), since every addition
 /// affects all later values.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Hash)]
 pub struct Count(i64);

@@ -10,8 +10,8 @@ use crate::linear::{Calls, Effect, Model, Object, once};
 /// The messages of a log. The first has offset 0, and there are no gaps. A poll returns any number of the messages from its
 /// offset on, but at least one if there are any.
 ///
-/// From a witness (the calls that prove a violation), only polls may be removed. Without a message, all later ones would have
-/// different offsets.
+/// Only polls may be removed from a witness (the calls that prove a violation). If a send were removed, all later messages would
+/// have different offsets.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Hash)]
 pub struct Offsets(Vec<i64>);
 

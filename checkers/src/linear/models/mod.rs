@@ -1,4 +1,5 @@
-//! The models of schism, one family in each file, and their names. These are the names for `schism check --model NAME`.
+//! The models for linearizability checks. A model is the sequential specification of an object, such as a register or a queue.
+//! Each file has one family of models. This module lists the names that `schism check --model NAME` accepts.
 //!
 //! Histories of different models have different types. So the caller of [`by_name`] passes a visitor, and the visitor gets the
 //! checker of the right type:

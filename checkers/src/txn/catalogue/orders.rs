@@ -1,5 +1,5 @@
-//! The rows of the catalogue of anomalies for histories that no order of transactions explains, although they have no certain
-//! cycle of dependencies.
+//! Part of the catalogue of anomalies. These rows describe histories that have no certain cycle of dependencies, but that no
+//! order of transactions explains.
 
 use super::{Entry, Level::*, Row, Rule, Tier, Tier::*};
 

@@ -1,5 +1,5 @@
-//! Collects the events of a history that must be put in order, the known constraints on this order, and the choices that are
-//! open.
+//! Prepares the search for an order of transactions that explains all reads. Collects the events that must be put in order, the
+//! known constraints on this order, and the choices that are still open.
 //!
 //! In a serial order, each transaction is one event. If transactions read from snapshots, each has two events: its beginning and
 //! its commit. A read of a version creates a choice for each other writer of the key: that writer comes either before the writer

@@ -74,7 +74,7 @@ impl<T> Sorted<T> {
 }
 
 impl Ties {
-    /// Records that the reader should see a writer of the key that it read.
+    /// Records that `reader` should see `writer`, a transaction that wrote the key of `read`.
     pub(super) fn note(
         &mut self,
         facts: &Facts,

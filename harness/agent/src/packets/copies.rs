@@ -1,6 +1,6 @@
-//! Sends duplicates of packets. Packets wait in a queue of the kernel, which can deliver each packet only once. So the copy is
-//! sent to this machine through a raw socket, with its original addresses. The copy arrives on the loopback device, which
-//! schism's firewall rules ignore.
+//! Sends duplicates of packets, to simulate a faulty network. The originals wait in a kernel queue (NFQUEUE), which can deliver
+//! each packet only once. So the copy is sent to this machine through a raw socket, with its original addresses. The copy arrives
+//! on the loopback device, which schism's firewall rules ignore.
 
 use std::{
     net::{IpAddr, SocketAddr},

@@ -1,6 +1,6 @@
-//! A queue of the kernel (NFQUEUE). It holds packets until this program decides about them. Each queue is controlled through its
-//! own netlink socket. When the socket closes for any reason, the kernel drops the held packets. Firewall rules with
-//! `--queue-bypass` then let all other packets pass.
+//! Controls a netfilter queue (NFQUEUE), in which the kernel holds packets until this program gives a verdict on each. Each queue
+//! is controlled through its own netlink socket. When the socket closes for any reason, the kernel drops the held packets.
+//! Firewall rules with `--queue-bypass` then let all other packets pass.
 
 use std::{
     io,
@@ -107,7 +107,7 @@ impl Queue {
         }
     }
 
-    /// Decides about a packet. Does nothing if the kernel no longer has it.
+    /// Gives the kernel the verdict on a packet. Does nothing if the kernel no longer has it.
     pub(super) fn decide(&self, id: u32, verdict: Verdict, bytes: Option<&[u8]>) -> io::Result<()> {
         let message = wire::verdict(self.number, id, verdict, bytes);
         send(&self.socket, &message, SendFlags::empty())?;

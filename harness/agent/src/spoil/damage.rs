@@ -1,5 +1,5 @@
-//! Damages files. First, the files are read and the damage is chosen. Then the record for undo is written. Only then are the
-//! files changed. So undo finds all that it needs, even after an interruption at any point.
+//! Damages files in a way that can be undone. First, the files are read and the damage is chosen. Then the record for undo is
+//! written. Only then are the files changed. So undo finds all that it needs, even after an interruption at any point.
 
 use std::{fs::File, path::PathBuf, thread, time::Duration};
 
@@ -139,7 +139,7 @@ fn candidates(request: &Request) -> Result<Vec<Candidate>, Failure> {
     Ok(candidates)
 }
 
-/// Chooses random chunks among those that this node may damage, but at least one.
+/// Chooses one or more random chunks among those that this node may damage.
 fn choose<'a>(
     request: &Request,
     candidates: &'a [Candidate],

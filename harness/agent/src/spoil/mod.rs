@@ -7,10 +7,10 @@
 //! schism node spoil status RECORD    prints how many pieces still have the damage
 //! ```
 //!
-//! **Place.** A file is divided into chunks of one size. Each node may only damage its own stripe of chunks: `index`, `index +
-//! of`, `index + 2·of` …, like the mode `helix` in Jepsen's `nemesis/file.clj`. So no chunk is ever damaged on all nodes, and a
-//! system that keeps copies can recover all lost data. Chunks with only zeros are skipped, because they contain no data (logs are
-//! often allocated in advance).
+//! **Where the damage goes.** A file is divided into chunks of one size. Each node may only damage its own stripe of chunks:
+//! `index`, `index + of`, `index + 2·of` …, like the mode `helix` in Jepsen's `nemesis/file.clj`. So no chunk is ever damaged on
+//! all nodes, and a system that keeps copies can recover all lost data. Chunks with only zeros are skipped, because they contain
+//! no data (logs are often allocated in advance).
 //!
 //! **Undo.** Before any damage, both the old and the new bytes are written to disk in `RECORD`, a directory. Undo divides the
 //! damage into pieces of 4 KiB or less, and compares each piece with the file. If the file still has the damage, undo restores

@@ -1,4 +1,4 @@
-//! Tests how a mount of the filesystem with disk faults ends: by unmounting it, or because its daemon was killed.
+//! Tests how the FUSE filesystem that injects disk faults ends: when it is unmounted, and when its daemon is killed.
 
 use std::{fs::File, io::Write};
 

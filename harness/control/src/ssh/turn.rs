@@ -19,7 +19,7 @@ static ENDED: Condvar = Condvar::new();
 pub(super) struct Turn(String);
 
 impl Turn {
-    /// Waits until a server has room for another login, or until `patience` is over.
+    /// Waits until a server has room for another login, but no longer than `patience`.
     pub(super) fn take(server: String, patience: Duration) -> Self {
         let all = UNDER_WAY.lock().unwrap_or_else(PoisonError::into_inner);
         let full = |all: &mut Vec<String>| all.iter().filter(|s| **s == server).count() >= AT_ONCE;

@@ -26,7 +26,7 @@ fn who() -> Command {
 fn a_command_is_roots_only_where_it_asks_for_that_and_its_input_is_its_own() {
     for (rules, secret) in [
         (NOT_ASKED, None),
-        // A password that sudo does not ask for must not become input.
+        // If sudo does not ask for the password, the password must not reach the command's standard input.
         (NOT_ASKED, Some("unneeded")),
         (ASKED, Some(PASSWORD)),
     ] {

@@ -1,5 +1,5 @@
-//! Reads the ops of a recorded history quickly, in EDN and JSON. Each op says that a call began, or how it ended. Almost all ops
-//! consist of integers, names, nil, and lists of these. For anything else, and for errors, the functions here return `None`.
+//! A fast parser for the ops of a recorded history in EDN or JSON. Each op says that a call began, or how it ended. Almost all
+//! ops consist of integers, names, nil, and lists of these. For anything else, and for errors, the functions here return `None`.
 //! The caller then falls back to the general parser of EDN or JSON.
 
 use std::sync::Arc;
@@ -129,7 +129,7 @@ impl<'a> Scan<'a> {
         }
     }
 
-    /// Returns the next byte without taking it.
+    /// Returns the next byte without consuming it.
     fn peek(&self) -> Option<u8> {
         self.text.get(self.at).copied()
     }
@@ -170,7 +170,7 @@ impl<'a> Scan<'a> {
         Some(true)
     }
 
-    /// Takes this byte if it comes next.
+    /// Consumes this byte if it comes next.
     fn byte(&mut self, byte: u8) -> Option<()> {
         (self.peek()? == byte).then(|| self.at += 1)
     }
@@ -203,7 +203,7 @@ impl<'a> Scan<'a> {
         Some(if negative { -n } else { n })
     }
 
-    /// Returns whether nil comes next, and takes it if so.
+    /// Returns whether nil comes next, and consumes it if so.
     #[inline]
     pub(super) fn nil(&mut self) -> bool {
         let nil: &[u8] = if self.json { b"null" } else { b"nil" };
@@ -271,7 +271,7 @@ impl<'a> Scan<'a> {
         Some(())
     }
 
-    /// Takes a value and returns its text. Strings in the value must be ASCII without escapes. The structure of a list is not
+    /// Consumes a value and returns its text. Strings in the value must be ASCII without escapes. The structure of a list is not
     /// checked here, but by the code that reads the text later.
     pub(crate) fn raw(&mut self) -> Option<&'a [u8]> {
         let start = self.at;
@@ -410,7 +410,7 @@ impl<'a> Scan<'a> {
         Some(())
     }
 
-    /// Takes this text if it comes next.
+    /// Consumes this text if it comes next.
     #[inline]
     fn literal(&mut self, literal: Literal) -> Option<()> {
         let next = self.text.get(self.at..)?.first_chunk()?;

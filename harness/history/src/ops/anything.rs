@@ -1,4 +1,5 @@
-//! Calls of any kind. They are for models that users write themselves, because schism does not know the meaning of such calls.
+//! Calls with arbitrary function names, arguments and results. Schism does not know what such calls mean, so only a model that
+//! the user has written can judge them.
 
 use std::{
     collections::BTreeSet,

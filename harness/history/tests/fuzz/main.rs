@@ -2,8 +2,8 @@
 //! out of proportion to the text, or return an overlong message. What a codec reads must stay the same when it is written and
 //! read again.
 //!
-//! The texts are valid ones (`seeds`) with changes that parsers often handle wrongly (`mutate`): numbers too large for any type,
-//! a hundred thousand nested brackets, halves of characters, pieces of other valid texts. A text depends only on
+//! Each text is made from a valid text (`seeds`) by changes that parsers often handle wrongly (`mutate`): numbers too large for
+//! any type, a hundred thousand nested brackets, halves of characters, pieces of other valid texts. A text depends only on
 //! `SCHISM_FUZZ_SEED` and the number of the case. So when a case fails, the test prints the command that repeats it:
 //!
 //! ```text
@@ -31,8 +31,8 @@ use parsers::{MESSAGE, PARSERS, Parser};
 const USUAL: u64 = 250;
 /// The bytes of memory that a parser may take for any text, in addition to `TIMES` for each byte.
 const ROOM: u64 = 48 << 20;
-/// The bytes of memory that a parser may take for each byte of a text. The number is large because two letters of text can
-/// become an event of a hundred bytes, which is in memory twice.
+/// The bytes of memory that a parser may take for each byte of a text. The number is large because two bytes of text can become
+/// an event of a hundred bytes, which is in memory twice.
 const TIMES: u64 = 400;
 
 fn setting(name: &str) -> Option<String> {

@@ -1,4 +1,5 @@
-# Tells the loop with the name $1 to end, and kills the loop if it has not ended after ten seconds.
+# Stops the crash loop with the name $1, which repeatedly kills and starts a process. Asks the loop to end, and kills it if it has
+# not ended after ten seconds.
 if [ -d "$dir" ]; then
   : >"$dir/$1.stop"
   n=0

@@ -32,7 +32,8 @@ off() {
 }
 "#;
 
-/// Adds a netem for each further argument: the addresses of a peer, separated by commas, and then the effects.
+/// Adds a netem qdisc for each argument after the second. Such an argument has the addresses of a peer, separated by commas, and
+/// then the effects.
 const ON: &str = r#"
 handle=$2
 off || exit 1

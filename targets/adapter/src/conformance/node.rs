@@ -1,4 +1,5 @@
-//! A node that the tests start on this machine, as the adapter's file says. They can kill it and pause it.
+//! Runs one database node on this machine for the conformance tests of an adapter. The adapter's file says how to start the node.
+//! The tests can also kill it and pause it.
 
 use std::{
     fs::File,

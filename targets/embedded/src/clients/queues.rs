@@ -1,4 +1,4 @@
-//! The clients for queues that do not promise to deliver each message exactly once.
+//! The embedded store's clients for queues with at-least-once or at-most-once delivery.
 
 use std::{
     collections::{BTreeMap, VecDeque},
@@ -21,7 +21,8 @@ const HANDLING: Duration = Duration::from_millis(20);
 const ACKNOWLEDGED: Duration = Duration::from_millis(400);
 /// The largest number of messages that a consumer fetches at once.
 const SEVERAL: usize = 10;
-/// How often a consumer that found a queue empty checks whether others still hold messages from it, and the pause between checks.
+/// The number of times that a consumer checks whether other consumers still hold messages from a queue that it found empty.
+/// `LOOK_AGAIN` is the pause between the checks.
 const LOOKS: usize = 5;
 const LOOK_AGAIN: Duration = Duration::from_millis(10);
 
@@ -46,7 +47,8 @@ impl Queue for Acknowledging {
         let lease = Command::Lease {
             queue: queue.clone(),
         };
-        // A lease whose answer is lost removes nothing: it ends, and the message is delivered to another consumer.
+        // If the answer to this request is lost, nothing is removed: the lease expires, and the message is delivered to another
+        // consumer.
         let leased = self.0.ask(&lease).await.map_err(only_a_read)?;
         let (message, lease) = match leased {
             Leased::Message { message, lease } => (message, lease),

@@ -1,4 +1,4 @@
-//! The clients for registers, which all modes serve.
+//! The embedded store's clients for the register workload, which all replication modes support.
 
 use history::{Outcome, RegisterCall, RegisterReturn};
 use kit::{Key, Lacks, Registers, Speaks, Via};

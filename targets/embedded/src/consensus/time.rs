@@ -1,5 +1,5 @@
-//! The time of the log, which decides when the leases of locks end. It counts the milliseconds during which the store has had a
-//! leader.
+//! The clock of the embedded store's Raft log, called the *time of the log*. It decides when the leases of locks end, and counts
+//! the milliseconds during which the store has had a leader.
 //!
 //! A leader writes the time into the entries that need it, so that all replicas make the same decisions. Wall clocks are not
 //! used, since they may be wrong or jump. Each leader starts from the latest time that it found in the log, and measures from

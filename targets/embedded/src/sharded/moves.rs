@@ -36,7 +36,7 @@ pub(crate) struct Parcel {
 }
 
 impl Sharded {
-    /// Gives slots to other nodes, for ever, whenever this node is busier than all of them.
+    /// Gives a slot to another node whenever this node is the busiest. Runs forever.
     pub(super) async fn rebalance(self: Arc<Self>) {
         // The node may have been killed while it gave a slot away.
         if let Some(parcel) = self.shard.unfinished().await {
@@ -72,7 +72,7 @@ impl Sharded {
         }
     }
 
-    /// Sends a slot to its next node, and then sends callers there.
+    /// Sends a slot to its new node, and then redirects callers to that node.
     async fn hand_over(&self, parcel: Parcel) {
         let name = |node: usize| &self.peers.members()[node].name;
         let (slot, to) = (parcel.slot, name(parcel.to.node));

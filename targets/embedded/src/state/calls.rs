@@ -1,4 +1,4 @@
-//! Calls of clients on the state: operations on registers, and commands.
+//! Applies the calls of clients to the state of the embedded store. A call is an operation on a register, or a command.
 
 use serde::{Deserialize, Serialize};
 

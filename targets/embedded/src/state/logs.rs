@@ -1,4 +1,5 @@
-//! Logs of messages. The messages stay in the log, and each consumer remembers its own position.
+//! The embedded store's logs of messages, for the log workload. Messages stay in a log after they are read, and each consumer
+//! remembers its own position.
 
 use std::collections::BTreeMap;
 
@@ -34,7 +35,7 @@ pub(crate) enum Did {
 }
 
 impl Logs {
-    /// Sends and polls. A transaction polls only messages that existed before it, never its own.
+    /// Runs the sends and polls of one transaction. A transaction polls only messages that existed before it, never its own.
     pub(super) fn run(&mut self, steps: Vec<LogStep>, mut from: Vec<Place>) -> Vec<Did> {
         let end = |log: &Key| self.0.get(log).map_or(0, Vec::len);
         let ends: Vec<usize> = from.iter().map(|(log, _)| end(log)).collect();

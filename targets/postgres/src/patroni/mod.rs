@@ -1,5 +1,5 @@
-//! Tests PostgreSQL under Patroni, which chooses the primary by itself. Each node runs a member of etcd, Patroni, and a
-//! PostgreSQL server.
+//! Tests PostgreSQL under Patroni, a cluster manager that elects the primary and fails over automatically. Each node runs a
+//! member of etcd, Patroni, and a PostgreSQL server.
 
 mod configuration;
 mod product;

@@ -14,7 +14,7 @@ use crate::{PORT, Postgres, Replication, connection::Access, system};
 pub(super) const HOME: &str = "/var/lib/schism-patroni";
 const LOG: &str = "/var/log/schism-patroni.log";
 const PID_FILE: &str = "/run/schism-patroni.pid";
-/// The port at which the members of etcd serve each other.
+/// The port at which the members of etcd talk to each other.
 const PEERS: u16 = 2380;
 
 /// Creates the directory of a node. The script reads Patroni's configuration from its standard input.

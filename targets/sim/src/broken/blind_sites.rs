@@ -1,9 +1,9 @@
-//! A simulated store with a bug: it promises parallel snapshot isolation, but its sites do not ask each other before they
-//! commit. If two sites update one key, both updates remain, although one of them has not seen the other.
+//! A simulated store with a bug: it promises parallel snapshot isolation, but its sites do not check for write conflicts with
+//! each other before they commit. If two sites update one key, both updates commit, although neither has seen the other.
 
 use crate::txn::replicas::{Parallel, Past, Rules, Set};
 
-/// The rules of sites that do not ask each other.
+/// The rules of sites that do not check for write conflicts.
 pub(crate) struct Blind;
 
 impl Rules for Blind {

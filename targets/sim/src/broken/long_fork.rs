@@ -1,5 +1,5 @@
-//! A simulated store with a bug: it promises snapshot isolation, but its sites send each other their commits later. Each site
-//! has its own order of independent commits, so two readers may see two writes in opposite orders.
+//! A simulated store with a bug: it promises snapshot isolation, but its sites replicate their commits to each other
+//! asynchronously. Each site has its own order of independent commits, so two readers may see two writes in opposite orders.
 
 use crate::txn::replicas::{Parallel, Past, Rules, Set};
 

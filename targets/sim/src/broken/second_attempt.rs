@@ -1,5 +1,5 @@
-//! A simulated store with a bug: if its driver does not hear of a commit, it runs the transaction again, and returns what the
-//! second attempt read. So a transaction may read values that it only writes later.
+//! A simulated store with a bug: if its client driver gets no answer to a commit, the driver runs the transaction again, and
+//! returns what the second attempt read. So a transaction may read values that it only writes later.
 
 use std::collections::BTreeMap;
 

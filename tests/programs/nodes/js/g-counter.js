@@ -1,4 +1,5 @@
-// A counter that only grows: every node has a sum of its own, and the larger of two copies of a sum is the newer one.
+// A node for the workload `g-counter`, a counter that only grows. Every node keeps the sum of its own increments. The larger of
+// two copies of a sum is the newer one.
 "use strict";
 
 const { Node } = require("./node.js");

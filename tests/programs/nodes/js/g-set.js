@@ -1,4 +1,5 @@
-// A set that becomes the same on all nodes: every node has a copy, and merges the copies of the others into its own.
+// A node for the workload `g-set`, a grow-only set. Every node has a copy of the set, and merges the copies of the others into
+// its own.
 "use strict";
 
 const { Node } = require("./node.js");

@@ -1,4 +1,5 @@
-// A counter that goes up and down: every node has one sum for each direction. Both only grow, so the larger copy is the newer one.
+// A node for the workload `pn-counter`, a counter that goes up and down. Every node keeps one sum of its increments and one of
+// its decrements. Both sums only grow, so the larger of two copies of a sum is the newer one.
 "use strict";
 
 const { Node } = require("./node.js");

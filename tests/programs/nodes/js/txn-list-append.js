@@ -1,4 +1,5 @@
-// Transactions on lists: the first node runs all of them, one after the other. The others pass theirs on to it.
+// A node for the workload `txn-list-append`. The first node runs all transactions, one after the other. The other nodes forward
+// their transactions to it.
 "use strict";
 
 const { Node } = require("./node.js");
