@@ -2,8 +2,8 @@
 //! file names a program that makes the calls, the program is copied, too. Readers can then see how the database was called, and
 //! how its answers were interpreted.
 //!
-//! Secrets should be in variables, which the file refers to as `${env:NAME}`. Everything else in the file that looks like a
-//! secret is replaced in the copies.
+//! Secrets should be in environment variables, which the file refers to as `${env:NAME}`. Everything else in the file that looks
+//! like a secret is replaced in the copies.
 
 use std::{collections::BTreeSet, fs, path::Path};
 
@@ -35,7 +35,7 @@ const HARMLESS: [&str; 2] = ["key", "keys"];
 /// replaced.
 const SHORTEST: usize = 4;
 
-/// Copies the adapter's file and its program to the run's directory. Returns a message for each file that could not be kept.
+/// Copies the adapter's file and its program to the run's directory. Returns a message for each file that could not be copied.
 pub(crate) fn adapter(dir: &RunDir, path: &Path, file: &AdapterFile) -> Vec<String> {
     let text = match fs::read_to_string(path) {
         Ok(text) => text,

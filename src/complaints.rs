@@ -1,4 +1,4 @@
-//! Shows what adapter programs, which call a user's own database, write to standard error during a run. Their output goes to
+//! Shows the standard error of adapter programs during a run. An adapter program calls a user's own database. The output goes to
 //! files in the run's directory. This module reads these files as they grow.
 
 use std::{

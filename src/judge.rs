@@ -25,7 +25,7 @@ pub(crate) struct Circumstances {
     pub(crate) judged: Option<Vec<Check>>,
 }
 
-/// What the checkers that apply to every run need to know about the calls of a workload.
+/// Facts about the calls of a workload, for the checkers that apply to every run.
 pub(crate) struct Looks<O: Operation> {
     /// Returns true if a call is a read. It is a plain function, because it runs for millions of calls.
     pub(crate) is_read: fn(&O::Call) -> bool,

@@ -1,4 +1,4 @@
-//! The system's allocator, with large pages for large blocks.
+//! A global allocator that wraps the system's allocator, and requests large pages (transparent huge pages) for large blocks.
 //!
 //! A history of a million calls fills more than a hundred megabytes. When memory is first used, the kernel clears it page by
 //! page. With pages of 2 MiB instead of 4 KiB, it does this 512 times less often. On most distributions,

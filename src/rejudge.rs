@@ -18,14 +18,14 @@ use crate::{
     ui::Ui,
 };
 
-/// The end of a run that broke before its first call to the target.
+/// The result of a run that failed with an error before its first call to the target.
 #[derive(Deserialize)]
 pub(crate) struct Ended {
     /// The error that ended the run.
     pub(crate) error: String,
 }
 
-/// Returns the error of a run that broke before its first call to the target.
+/// Returns the error of a run that failed before its first call to the target.
 pub(crate) fn broken(dir: &RunDir) -> Option<Ended> {
     if dir.path().join(HISTORY).exists() {
         return None;

@@ -1,6 +1,6 @@
-//! The data that runs store on servers that were already running. A run keeps all of it under one name. The name is
-//! recorded before anything is created, and the record is deleted after the data is. If a run was killed, `schism heal`
-//! or the next run against the same servers removes its data.
+//! Tracks and removes the data that a run stores on existing servers, which schism did not start. A run keeps all its data under
+//! one name. The name is recorded before anything is created, and the record is deleted only after the data has been removed. If
+//! a run was killed, `schism heal` or the next run against the same servers removes its data.
 
 use std::{path::Path, sync::Arc};
 
@@ -44,8 +44,7 @@ impl Space {
     /// Creates a space for a run, with a new name.
     pub(crate) fn new(target: &TargetConfig) -> Self {
         let mut random = [0; 8];
-        // An error is ignored. Without random numbers, several runs would use the same name, but no machine without them is
-        // known.
+        // Ignore an error. If `getrandom` failed, several runs would use the same name, but it fails on no known machine.
         let _ = rustix::rand::getrandom(&mut random, rustix::rand::GetRandomFlags::empty());
         Self {
             target: target.adapter.clone(),

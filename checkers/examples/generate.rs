@@ -11,8 +11,8 @@
 //! a new key takes its place.
 //!
 //! The options, with their defaults, are `ops=10000 clients=10 keys=1 values=0 info=0 plant=0 seed=1`. `values=0` makes all
-//! values distinct. `info` is the number of mutations, out of a thousand, with an unknown outcome. `plant=1` makes one read in
-//! the last tenth of the history so stale that no order explains it.
+//! values distinct. `info` says how many of every thousand mutations have an unknown outcome. `plant=1` makes one read in the
+//! last tenth of the history so stale that no order explains it.
 //!
 //! Each call takes effect on an object in memory, at one moment between its start and its end. If the outcome of a call is
 //! lost, the call may also never take effect.

@@ -5,8 +5,8 @@
 //! this read began at least two seconds after the last message was sent. It reports
 //! - `forgotten-message`: the last read of a node lacks a message that an earlier read of this node had;
 //! - `missing-message`: a known message is in no read of a node;
-//! - `phantom-value` and `aborted-read`: a read, whether it is the last one or not, has a message that nobody sent, or that
-//!   only failed calls sent.
+//! - `phantom-value` and `aborted-read`: a read, whether it is the last one or not, has a message that nobody sent, or whose
+//!   sends all failed.
 //!
 //! **Sound** (all reported violations are real) if messages spread within two seconds, and all faults were healed at least two
 //! seconds before the last reads. **Incomplete**: if a node is not read again at the end, its missing messages are not noticed.
@@ -156,7 +156,8 @@ impl Sent {
             }
         }
         failed.retain(|v| !possible.contains(v));
-        // Nodes need not have a message that nobody sent, or that only failed calls sent. `judge_origin` reports such messages.
+        // Do not require nodes to have a message that nobody sent, or whose sends all failed. `judge_origin` reports such
+        // messages.
         seen.retain(|v, _| tried.contains_key(v) && !failed.contains(v));
         Self {
             known: seen,
@@ -166,7 +167,7 @@ impl Sent {
         }
     }
 
-    /// Reports the messages in a read that nobody sent, or that only failed calls sent.
+    /// Reports the messages in a read that nobody sent, or whose sends all failed.
     fn judge_origin(
         &self,
         history: &History<Set>,

@@ -89,7 +89,7 @@ impl Checker<Election> for OneLeaderPerTerm {
 /// An answer: the position of its end, its term, and its call.
 type Answer = (Index, i64, usize);
 
-/// Compares the term in each answer with the highest term that the same node had named before the call began.
+/// Compares the term in each answer with the highest term that the same node had reported before the call began.
 fn judge_terms(history: &History<Election>, findings: &mut Findings<'_, Election>) {
     let words = Words(history);
     let mut nodes: BTreeMap<_, Vec<Answer>> = BTreeMap::new();

@@ -8,7 +8,7 @@ use rand::{Rng, RngExt};
 
 use crate::Verdict;
 
-/// Returns the number of histories to test a property with. `SCHISM_PROPERTY_CASES` overrides it.
+/// Returns how many histories a property test generates: `usual`, unless `SCHISM_PROPERTY_CASES` overrides it.
 pub(crate) fn cases(usual: u64) -> u64 {
     let more = std::env::var("SCHISM_PROPERTY_CASES").ok();
     more.and_then(|n| n.parse().ok()).unwrap_or(usual)

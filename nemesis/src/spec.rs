@@ -46,7 +46,7 @@ pub enum BadSpec {
         kind: Kind,
         /// The time from one injection to the next.
         every: TimeRange,
-        /// The time in force.
+        /// How long each injection lasts.
         lasting: TimeRange,
     },
 }
@@ -85,13 +85,13 @@ pub struct TrackSpec {
     pub fault: FaultSpec,
     /// The time from one injection to the next. The default depends on the length of the run.
     pub every: Option<TimeRange>,
-    /// The time in force. The default depends on `every`.
+    /// How long each injection lasts. The default depends on `every`.
     pub lasting: Option<TimeRange>,
     /// Whether the fault is left out if it is impossible. Otherwise the run is refused.
     pub optional: bool,
 }
 
-/// All faults of a run, each on its own track.
+/// All faults of a run. Each has its own track: a schedule of injections.
 #[derive(Debug, Clone, Default, PartialEq)]
 pub struct Faults(pub Vec<TrackSpec>);
 
@@ -106,7 +106,7 @@ impl TrackSpec {
         }
     }
 
-    /// Adds a possible target, if there is one.
+    /// Adds `at` to the possible targets of the fault. Does nothing if `at` is `None`.
     fn strike(&mut self, at: Option<&str>) -> Result<(), BadSpec> {
         let kind = self.fault.kind();
         match at {
@@ -123,8 +123,8 @@ impl TrackSpec {
     /// injected about five times in a run, and every 30 seconds in a long run. Each time, it is in force for a third to a half
     /// of the time between injections, so that the cluster can recover.
     ///
-    /// If the user sets neither `every` nor `for`, injections are at least two seconds apart, because a probe across a cut needs
-    /// up to a second to fail.
+    /// If the user sets neither `every` nor `for`, injections are at least two seconds apart, because the probe that verifies a
+    /// cut link needs up to a second to time out.
     pub fn timing(&self, run: Duration) -> Result<(TimeRange, TimeRange), BadSpec> {
         let every = self.every.unwrap_or_else(|| match self.lasting {
             Some(lasting) => TimeRange::exactly((lasting.max * 2).max(run / 5)),
@@ -236,7 +236,7 @@ impl FromStr for Faults {
     }
 }
 
-/// Writes the same map that is read, with all options of each track.
+/// Serializes the faults as the map that a configuration uses, with all options of each track.
 impl Serialize for Faults {
     fn serialize<S: Serializer>(&self, to: S) -> Result<S::Ok, S::Error> {
         let mut map = to.serialize_map(Some(self.0.len()))?;

@@ -1,5 +1,5 @@
-//! Tests orders that repeat earlier faults, and orders that watch for events. The orders are carried out on a small model of a
-//! system, which consists of files.
+//! Tests two kinds of `Order`, the commands that the fault injector carries out: those that repeat earlier faults, and those that
+//! watch for events. The tests use a toy system whose state is kept in files.
 #![expect(clippy::unwrap_used, reason = "a test that cannot go on has failed")]
 
 mod support;

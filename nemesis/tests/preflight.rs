@@ -1,4 +1,4 @@
-//! Tests that impossible faults are refused before anything is deployed. All refusals come together, each with advice.
+//! Tests that impossible faults are refused before anything is deployed. All refusals are reported at once, each with advice.
 #![expect(clippy::unwrap_used, reason = "a test that cannot go on has failed")]
 
 mod support;

@@ -84,7 +84,8 @@ pub struct During {
 pub struct FindingView {
     /// The number of the finding in this report, from 1.
     pub number: usize,
-    /// The finding as the checker described it. All text in it is inert (see [`escape`](crate::escape)).
+    /// The finding as the checker described it. Its texts contain no invisible or control characters (see
+    /// [`escape`](crate::escape)).
     pub finding: Finding,
     /// The time of the finding, in a sentence.
     pub when: String,
@@ -94,8 +95,8 @@ pub struct FindingView {
     pub missing: u64,
     /// The faults that may have been in force during the finding.
     pub during: Vec<During>,
-    /// The answers to the question whether the test itself could be wrong. Each line is computed from the record of the
-    /// run.
+    /// The reasons to trust or to doubt the finding, since the test itself could be wrong. Each reason is computed from the
+    /// record of the run.
     pub doubts: Vec<Doubt>,
     /// The commands that show or repeat the finding, each with what it does.
     pub again: Vec<(String, String)>,

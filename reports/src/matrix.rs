@@ -1,9 +1,9 @@
 //! The consistency matrix: a row for each consistency model, a column for each kind of fault, and in each cell what was
 //! found. It is an observation, not a proof.
 //!
-//! A violation counts for every kind of fault that may have been in force while it came about. It counts for "no fault" only if
-//! no fault was in force. A checker reports the clearest violation of a kind and only counts the others. The times of the others
-//! are not known. So if a model has violations that were only counted, none of its cells says that no violation was found.
+//! A violation counts for every kind of fault that may have been in force while it happened. It counts for "no fault" only if no
+//! fault was in force. A checker reports the clearest violation of a kind and only counts the others. The times of the others are
+//! not known. So if a model has violations that were only counted, none of its cells says that no violation was found.
 
 use std::collections::BTreeSet;
 
@@ -69,7 +69,7 @@ pub enum Cell {
 }
 
 impl Cell {
-    /// Returns the sign of the cell.
+    /// Returns the symbol that the cell shows.
     pub fn glyph(&self) -> &'static str {
         match self {
             Self::Broken(_) | Self::Implied(_) => "✗",
@@ -79,7 +79,7 @@ impl Cell {
         }
     }
 
-    /// Returns the findings that speak against the model, each as its number in the report.
+    /// Returns the findings that violate the model or rule it out, each as its number in the report.
     pub fn findings(&self) -> &[usize] {
         match self {
             Self::Broken(n) | Self::Implied(n) => n,
@@ -87,7 +87,7 @@ impl Cell {
         }
     }
 
-    /// Returns the meaning of the sign, for readers who cannot see it.
+    /// Returns the meaning of the symbol, for screen readers.
     pub fn words(&self) -> &'static str {
         match self {
             Self::Broken(_) => "violated",
@@ -312,7 +312,7 @@ impl<'a> Judged<'a> {
 
     /// Returns the conclusion of the checks that say something about a model, or `None` if there are none. If the checks have
     /// different conclusions, the best one counts. A failed check of linearizability says nothing about weaker models, because
-    /// it does not go on to check them.
+    /// that checker does not check them.
     fn judging(&self, model: &str) -> Option<Conclusion> {
         let family = self.known.family;
         let speaks = |check: &CheckView| match (family, check.name.as_str()) {

@@ -113,7 +113,7 @@ impl Family {
         (those(Says::Broken), those(Says::Implied))
     }
 
-    /// Returns the strongest models that a finding does not speak against.
+    /// Returns the strongest models that a finding does not rule out.
     pub(crate) fn left_open(self, finding: &Finding) -> Vec<&'static str> {
         let mut open = self.models();
         open.retain(|m| self.says(finding, m) == Says::Nothing);

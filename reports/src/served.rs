@@ -1,4 +1,5 @@
-//! The two pages that need a server: one shows a run in progress, and the other shows parts of a run's history.
+//! The two HTML pages that only work with `schism serve`: one shows a run in progress, and the other shows parts of a run's
+//! history.
 //!
 //! Each page has static markup and one script. The content security policy of the page names the script by its hash. The script
 //! may send requests only to the server that sent the page, and it inserts what it receives as text only. All links are relative,
@@ -30,7 +31,7 @@ pub struct Run {
     pub id: String,
     /// The case, which is the name of the directory two levels above.
     pub case: String,
-    /// The kinds of fault, which are the name of the directory above.
+    /// The kinds of fault, as in the name of the run's parent directory.
     pub faults: String,
     /// Whether the run has a report.
     pub report: bool,

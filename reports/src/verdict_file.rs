@@ -80,7 +80,7 @@ pub struct FindingEntry {
     pub more: u64,
     /// The faults that may have been in force during the finding.
     pub during: Vec<String>,
-    /// The circle in the proof, if there is one: the reasons why each call must come before the next.
+    /// The cycle in the proof, if there is one: the reasons why each call must come before the next.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub order: Vec<Precedence>,
 }

@@ -1,7 +1,8 @@
-//! Runs a campaign: each run is a process of this program (`schism case`).
+//! Runs a campaign, which is a set of test runs. Each run is a child process (`schism case`).
 //!
-//! Each run is a process of its own, for three reasons. A run may enter the network of its own lab, and only a whole process can
-//! do that. A crash or a lack of memory in one run does not affect the others. And runs need no knowledge of each other.
+//! There are three reasons for separate processes. A run may enter the network namespace of its own lab (a local cluster), and
+//! only a whole process can do that. A crash or a lack of memory in one run does not affect the others. And runs need no
+//! knowledge of each other.
 //!
 //! Each run also has its own process group, so that an interrupt from the terminal reaches only the campaign's process, which
 //! passes it on. At the first interrupt, a run stops, heals its cluster and checks its record. At the second one, it skips the
@@ -36,8 +37,8 @@ use crate::{
     terminal::Terminal,
 };
 
-/// How long to read the output of a process after its end. There must be a limit, because children of the process may hold the
-/// streams open.
+/// How long to keep reading the output of a process after it has exited. There must be a limit, because children of the process
+/// may hold the streams open.
 const LAST_WORDS: Duration = Duration::from_secs(5);
 
 /// The options that all runs of a campaign share: what they print, and how their exit codes are chosen.

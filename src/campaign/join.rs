@@ -1,4 +1,5 @@
-//! Joins the shards of a campaign. Each shard ran a part of the campaign, and has a record (a suite) of its own.
+//! Joins the shards of a campaign, which is a set of runs. Each shard made a part of the runs, and has its own record, called a
+//! suite.
 
 use std::collections::BTreeMap;
 

@@ -264,7 +264,7 @@ fn meant(
     at: Option<&Address>,
 ) -> Result<&'static Spoken, Failure> {
     let served = served(file, at)?;
-    // Every workload has the function `prepare`. So the names of the given settings decide which workload is meant.
+    // Every workload has the function `prepare`. So for this call, choose the workload that has all the settings given.
     let names = |settings: &Value| {
         let mut words = args.with.iter().filter_map(|word| word.split_once('='));
         words.all(|(name, _)| settings.get(name).is_some())

@@ -1,4 +1,4 @@
-//! `schism run` for campaigns: chooses the cases, runs them, and reports how they ended.
+//! `schism run` for a campaign, which is a set of runs: chooses the cases, runs them, and reports how they ended.
 
 use chrono::Utc;
 use serde_json::json;

@@ -94,7 +94,7 @@ pub(crate) fn decided(expect: &str) -> Vec<String> {
         let Some(expect) = expects.into_iter().find(|e| *e == expect) else {
             continue;
         };
-        // The error can be ignored: asking for checkers uses an empty history, and that cannot fail.
+        // The error can be ignored: the checkers are created for an empty history, which cannot fail.
         let own = subject.checkers(expect).map_or(Vec::new(), |(own, _)| own);
         for about in own {
             if !all.contains(&about.decides) {

@@ -29,10 +29,10 @@ pub(crate) struct CaseConfig {
     pub(crate) faults: Sets,
     /// The seeds.
     pub(crate) seeds: Seeds,
-    /// The publication that already describes the violation that the case finds. The track record shows it.
+    /// A publication that already describes the violation that this case finds. `schism index --track-record` cites it.
     pub(crate) published: Option<String>,
-    // The values of the fields below are not used. Reading them here finds errors, with their position. These keys take effect
-    // when the entry is merged into the configuration.
+    // The values of the fields below are not used. They are parsed here only to report errors with their position in the file.
+    // These keys take effect when the entry is merged into the configuration.
     target: TargetConfig,
     cluster: ClusterConfig,
     workloads: Workloads,

@@ -1,4 +1,4 @@
-//! The replication modes of the embedded store, and the options that only one of them has.
+//! The replication modes of the embedded store, and the options that apply to only one mode.
 
 use embedded::{Conflicts, Delivery, Quorums, Reshard, Sharding};
 use serde::Deserialize;

@@ -1,4 +1,4 @@
-//! Values with a format of their own: seeds and secrets.
+//! Parses the configuration values that have a syntax of their own: seeds and secrets.
 
 use std::{fmt, path::PathBuf, str::FromStr};
 
@@ -45,8 +45,8 @@ impl fmt::Display for SeedChoice {
 /// The beginning of the error about a secret in plain text.
 pub(super) const SECRET: &str = "a secret must not be written in plain text";
 
-/// The place of a secret: `${env:NAME}` or `${file:PATH}`. The secret's text is never part of a configuration, so no
-/// printed or stored configuration can reveal it.
+/// A reference to a secret: `${env:NAME}` or `${file:PATH}`. The secret's text is never part of a configuration, so no printed or
+/// stored configuration can reveal it.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum Secret {
     /// The secret is in an environment variable.

@@ -67,8 +67,8 @@ fn engine_of(cluster: &ClusterConfig) -> &'static str {
     }
 }
 
-/// Checks that the program that runs the containers answers, and returns its name. Also checks pods, and the faults for them.
-/// `usual` is the port at which the system usually serves clients.
+/// Checks that the container engine or Kubernetes answers, and returns the name of its program. For Kubernetes, also checks the
+/// pods and the faults that are requested for them. `usual` is the port at which the system usually serves clients.
 pub(crate) fn answers(config: &Config, usual: u16) -> Result<&'static str, Failure> {
     if let Some(pods) = &config.cluster.pods {
         return pods::answers(config, pods, usual);

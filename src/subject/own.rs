@@ -1,13 +1,13 @@
-//! A model that the user wrote. It is a program that says which results of a call are possible in a state. It reads a line of
-//! JSON (on the left), and answers with a line of JSON (on the right):
+//! Lets `schism check --model PROGRAM` use a model that the user wrote. The model is a program that says which states are
+//! possible after a call. It reads a line of JSON (on the left), and answers with a line of JSON (on the right):
 //!
 //! ```text
 //! {"begin":{}}                                                       {"states":[null],"observes":["read"]}
 //! {"state":null,"call":{"f":"write","value":3,"returned":3}}         {"states":[3]}
 //! {"state":3,"call":{"f":"read","value":null,"returned":4}}          {"states":[]}
 //! ```
-//! If several states are possible, all are kept. An order of calls is valid if at least one state is left at its end. Answers
-//! are remembered, so that no question is asked twice.
+//! If several states are possible, all are kept. An order of calls is valid if at least one state is left at its end. Answers are
+//! cached, so that no question is asked twice.
 
 use std::{
     collections::{BTreeSet, HashMap},
@@ -236,7 +236,7 @@ pub(super) fn subject(name: &str) -> Result<&'static Subject, Failure> {
     Ok(Box::leak(Box::new(subject)))
 }
 
-/// Returns an error if the model's program gave an invalid answer. Then no verdict counts.
+/// Returns an error if the model's program gave an invalid answer. The verdict of the check must then be discarded.
 pub(super) fn sound() -> Result<(), Failure> {
     if PROGRAM.get().is_none() {
         return Ok(());

@@ -96,8 +96,8 @@ fn lines(shell: &Shell, runs: &str) -> Vec<String> {
 }
 
 /// Returns what an index says about each run, so that two indexes can be compared. Ids and times are left out, because they
-/// always differ. Of the findings, the result only says whether there is a stale read: every `loose` run has one, but its other
-/// findings depend on timing.
+/// always differ. The findings are reduced to whether there is a stale read: every `loose` run has one, but its other findings
+/// depend on timing.
 fn index(shell: &Shell, runs: &str) -> Vec<(String, String, String, String, bool)> {
     let mut index: Vec<_> = lines(shell, runs)
         .iter()

@@ -264,7 +264,7 @@ fn a_gate_that_is_broken_ends_with_1_and_one_that_holds_with_0() {
         std::fs::create_dir_all(&run).expect("created");
         let mut lines = String::new();
         for n in 0..6_000_u64 {
-            // Add a little noise, because the comparison needs it.
+            // Vary the latencies a little, because the comparison measures differences against their noise.
             let (start, took) = (n * 10_000_000, latency + (n * 7919) % 100_000);
             let write = |index: u64, time: u64, kind: &str| {
                 format!(

@@ -1,4 +1,4 @@
-//! Tests the output for terminals that can show little: without colours, in a pipe, in 60 columns, and in ASCII.
+//! Tests the output for limited terminals: without colours, in a pipe, in 60 columns, and in ASCII.
 
 use super::{NOTHING, Shell, support};
 

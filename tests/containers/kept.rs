@@ -1,4 +1,4 @@
-//! Tests runs against etcd in containers: what they find, and that no fault is left.
+//! Runs schism against etcd in containers. Checks what the runs find, and that they leave no fault behind.
 
 use std::{process::Stdio, thread, time::Duration};
 

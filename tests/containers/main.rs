@@ -1,4 +1,4 @@
-//! Tests runs whose nodes are containers.
+//! Tests schism on clusters whose nodes are containers.
 //!
 //! For Docker containers, the tests start a private Docker engine with its own processes, networks and mounts (`engine.sh`). The
 //! containers consist of files of this machine, so nothing is downloaded. Needs root, Docker, docker-compose, nftables and etcd.

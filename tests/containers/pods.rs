@@ -1,5 +1,5 @@
-//! Tests which Kubernetes pods and which faults on them are refused. There is no cluster: a stand-in for `kubectl` gives recorded
-//! answers, and refuses every other call (`kubectl/README.md`).
+//! Tests that schism refuses Kubernetes pods that it cannot use, and faults that are impossible on pods. There is no cluster: a
+//! stand-in for `kubectl` gives recorded answers, and refuses every other call (`kubectl/README.md`).
 
 use std::{
     fs,

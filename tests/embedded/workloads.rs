@@ -1,5 +1,5 @@
-//! Tests every workload that the embedded store serves. If the store uses consensus, the workloads pass under faults. If the
-//! answer of a single node is enough, they fail.
+//! Tests every workload that the embedded store serves. If the store uses consensus, the workloads pass under faults. If it uses
+//! quorums of a single node, they fail.
 
 use std::sync::{Mutex, PoisonError};
 

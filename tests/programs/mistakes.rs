@@ -1,5 +1,5 @@
-//! Tests mistakes that beginners make when they write a node. For each mistake, the message must quote the output of the
-//! program.
+//! Tests mistakes that beginners make when they write a node program for the target `program`. For each mistake, schism's error
+//! message must quote the output of the program.
 
 use crate::{run, shell, support::Shell};
 

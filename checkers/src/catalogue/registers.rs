@@ -1,4 +1,4 @@
-//! The anomalies of a single object that should be linearizable, as rows of the catalogue. `schism explain CODE` prints them.
+//! The rows of the catalogue of anomalies for single objects that should be linearizable. `schism explain CODE` prints them.
 
 use super::Row;
 

@@ -1,5 +1,5 @@
-//! The anomalies of registers that may be stale, but only within a promised limit, as rows of the catalogue. `schism explain
-//! CODE` prints them.
+//! The rows of the catalogue of anomalies for bounded staleness: registers whose reads may be stale, but only within a promised
+//! limit. `schism explain CODE` prints them.
 
 use super::Row;
 

@@ -1,6 +1,6 @@
-//! Writes the finding about an object whose calls have no legal order. The finding shows a *witness*: a few of the calls, which
-//! have no legal order on their own. Before a small witness is reported, the oracle [`brute`] checks it again by trying every
-//! order. If the oracle finds a legal order, the violation is not reported, and the verdict is `unknown`.
+//! Creates the finding (the report of a violation) for an object whose calls have no legal order. The finding shows a *witness*:
+//! a few of the calls, which have no legal order on their own. Before a small witness is reported, the oracle [`brute`] checks it
+//! again by trying every order. If the oracle finds a legal order, the violation is not reported, and the verdict is `unknown`.
 
 use history::{History, Index};
 

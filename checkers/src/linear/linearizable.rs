@@ -36,10 +36,10 @@ const EFFORT: usize = 100_000;
 /// To reduce a witness, the checker judges parts of the history. The budget for each part is the whole budget divided by this
 /// number.
 const SHRINKING: u64 = 20;
-/// The checker first guesses that the latest calls alone are impossible. The budget for each test of this guess is the whole
-/// budget divided by this number.
+/// The checker first guesses that the last few calls before the search got stuck have no legal order on their own. The budget for
+/// each test of this guess is the whole budget divided by this number.
 const GUESSING: u64 = 400;
-/// The largest number of calls in a witness that the oracle also checks.
+/// The largest number of calls in a witness that the oracle also checks, by trying every order.
 const ORACLE: usize = 12;
 /// The number of registers that must have lost their data before the whole system counts as having lost its data.
 const WIPED_KEYS: usize = 3;

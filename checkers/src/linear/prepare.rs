@@ -196,7 +196,7 @@ pub(super) fn prepare(
     }
 }
 
-/// Returns these ops as a question for the search. They may be a part of the register's ops.
+/// Converts these ops into the input of the search. They may be a part of the register's ops.
 pub(super) fn problem<'a>(
     register: &Register1,
     ops: impl IntoIterator<Item = &'a Op>,

@@ -1,5 +1,5 @@
-//! Describes the calls that prove a violation (the *witness*) in words, for any kind of object. The kind of violation is
-//! unknown, so the description lists the calls.
+//! Describes the calls that prove a violation (the *witness*) in words, for any kind of object. The violation matches no named
+//! anomaly, so the description simply lists the calls.
 
 use history::{Codec, History, Index, Key, Outcome};
 

@@ -1,9 +1,10 @@
 //! Reduces a history to some of its transactions. This is used to find a small set of transactions that proves a violation.
 //!
-//! If a transaction is removed but its writes remain in the results of others, these results look like violations. So the writes
-//! are removed, too. The result of a read of a list loses the elements that only removed transactions appended. If a read of a
-//! register saw a value of a removed transaction, the whole read is removed. Values that were written more than once are removed
-//! everywhere: otherwise, if one of two writers were removed, the other would look wrong. Values that were never written stay.
+//! If a transaction is removed but its writes remain in the results of other transactions, these results look like violations. So
+//! the writes are removed, too. An element is deleted from every read of its list if all transactions that appended it are
+//! removed. If a read of a register saw a value of a removed transaction, the whole read is removed. Values that were written
+//! more than once are removed everywhere: otherwise, if one of two writers were removed, the other would look wrong. Values that
+//! were never written stay.
 //!
 //! **A legal history stays legal** at every level that is defined by an order of events. For lists, monotonic atomic view and
 //! read atomic are exceptions (see below). The proof begins with the order that explains the history. It is an order of
@@ -66,7 +67,7 @@ pub(super) fn onto(table: &Table<'_>, keep: &[u32]) -> History<Txn> {
     History::new(table.history.nodes().clone(), events).expect("a part of a history is one")
 }
 
-/// The writers of the values in the keys concerned.
+/// The writer of each value, for the keys that the remaining transactions use.
 struct Writers(BTreeMap<(u32, i64), Writer>);
 
 /// The writer of a value.

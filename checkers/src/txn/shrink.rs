@@ -45,7 +45,7 @@ pub(super) enum Shows {
 }
 
 impl Witness {
-    /// Returns the witness of an incident, without reducing it.
+    /// Returns the witness of an incident (an anomaly that is proved without a cycle), without reducing it.
     pub(super) fn incident(incident: &Incident) -> Self {
         let mut incident = incident.clone();
         incident.txns.retain(|txn| *txn != NOBODY);
@@ -271,7 +271,7 @@ fn chains(table: &Table<'_>, versions: &Versions, accesses: &[Access], all: &mut
     }
 }
 
-/// Returns how some transactions show an anomaly if they are judged alone; `None` if they do not show it.
+/// Judges some transactions alone, and returns the instance of the anomaly that they show; `None` if they do not show it.
 fn shows(
     isolation: &Isolation,
     table: &Table<'_>,

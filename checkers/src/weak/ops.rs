@@ -1,4 +1,5 @@
-//! Turns the calls on registers into the ops of sessions. An op is a write, or a read whose writer is known.
+//! Turns the calls on registers into ops, grouped by session, for checking session guarantees. An op is a write, or a read whose
+//! writer is known.
 //!
 //! A session is a process. It ends with its first call of unknown outcome. The client then continues under a new process number.
 //! This begins another session, and the guarantees do not apply across the two. Failed calls did not happen. A write of unknown
@@ -35,7 +36,7 @@ pub(super) struct Op {
 
 type Fast = foldhash::fast::FixedState;
 
-/// All ops of a history, in the order of their calls. The ops of each session are therefore in its order.
+/// All ops of a history, in the order of their calls. So the ops of each session are in session order.
 pub(super) struct Ops<'h> {
     pub(super) all: Vec<Op>,
     pub(super) keys: Vec<&'h Key>,

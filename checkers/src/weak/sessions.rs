@@ -316,7 +316,8 @@ fn judge(
     Some(findings.or_else(|| unreachable!("something was found")))
 }
 
-/// Describes the calls of each session in its order: `Process 0 called write x=1 at 0:00.001, then read x → 2 at 0:00.004.`
+/// Describes the calls of each session, in the order in which the session made them:
+/// `Process 0 called write x=1 at 0:00.001, then read x → 2 at 0:00.004.`
 fn story(history: &History<Register>, calls: &[usize]) -> String {
     let spans = || calls.iter().map(|at| &history.spans()[*at]);
     let mut processes: Vec<u32> = spans().map(|span| span.process.0).collect();
@@ -343,7 +344,8 @@ fn story(history: &History<Register>, calls: &[usize]) -> String {
     told.collect::<Vec<String>>().join(" ")
 }
 
-/// Adds the calls that show that a call of unknown outcome happened. Without them, that call would be ignored.
+/// For each call of unknown outcome in `calls`, adds a call that read its write and so proves that it happened. Without such a
+/// read, the call would be ignored.
 fn observe(history: &History<Register>, known: &Known<'_>, calls: &mut Vec<usize>) {
     let unknown = |at: usize| matches!(history.spans()[at].outcome, Outcome::Info(_));
     let at = |op: usize| known.ops[op].at as usize;

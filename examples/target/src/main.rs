@@ -1,4 +1,4 @@
-//! Starts schism with an additional database and an additional workload.
+//! An example program that extends schism with a database (`dispenser`) and a workload (`tickets`).
 //!
 //! To try them: `tickets run dispenser --lab 1 --workload tickets`.
 

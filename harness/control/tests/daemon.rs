@@ -1,5 +1,5 @@
-//! Tests daemons without an init system: they are started, paused, asked to end, and killed, with all processes that they
-//! started.
+//! Tests how daemons are managed without an init system: starting, pausing, terminating and killing them, together with all their
+//! child processes.
 #![expect(clippy::unwrap_used, reason = "a test that cannot go on has failed")]
 
 use std::process::Command as Process;

@@ -25,7 +25,8 @@ use crate::{
     sshd,
 };
 
-/// How long to wait for a lab to end after its supervisor was killed. All processes of the lab end with the supervisor.
+/// How long to wait for a lab to end after its supervisor (the process that runs the lab) was killed. All processes of the lab
+/// end with the supervisor.
 pub(crate) const GONE: Duration = Duration::from_secs(10);
 /// The timeout of a request to the supervisor. The slowest request boots a node, perhaps after waiting for a crash of the same
 /// node.
@@ -329,7 +330,7 @@ impl Lab {
 impl Drop for Lab {
     fn drop(&mut self) {
         if self.lifeline.is_some() {
-            // If this fails, closing the lifeline ends the lab.
+            // If this fails, the lab still ends when the pipe `lifeline` closes.
             let _ = self.destroy();
         }
     }

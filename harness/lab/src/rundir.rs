@@ -15,8 +15,8 @@ use serde::{Deserialize, Serialize, de::DeserializeOwned};
 
 use crate::{LabConfig, LabError, Storage, process::Identity};
 
-/// The name of a file in each store, which is the directory on disk for the data of a lab's nodes. The file contains the path of
-/// the lab's run directory. A store without this file is never removed.
+/// The name of the marker file in each store. A store is the directory on disk with the data of a lab's nodes. The file contains
+/// the path of the lab's run directory. A store without this file is never removed.
 pub(crate) const MARKER: &str = ".schism-lab";
 /// The name of the file with the [`Charter`]. A directory with such a file is the run directory of a lab.
 pub(crate) const CHARTER: &str = "charter.json";
@@ -105,7 +105,8 @@ impl RunDir {
         self.read(CHARTER)
     }
 
-    /// Records the identity of the supervisor, so that others can find out whether it is alive.
+    /// Records the identity of the supervisor, the process that runs the lab. Other processes can then find out whether it is
+    /// alive.
     pub(crate) fn sign(&self, identity: &Identity) -> Result<(), LabError> {
         let (draft, path) = (
             self.0.join("supervisor.new"),

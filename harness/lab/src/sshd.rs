@@ -1,6 +1,6 @@
 //! The sshd on the nodes of a lab, which is a cluster of namespaces on this machine. Every lab has new keys. The configuration
-//! is the same on every node and independent of the host's. Logins must be quick, and must never be refused because there are
-//! many. A new login takes about 0.15 s with curve25519 and 0.4 s with OpenSSH's default key exchange, whose post-quantum half
+//! is the same on every node and independent of the host's. Logins must be quick, and sshd must not refuse any when many arrive
+//! at once. A new login takes about 0.15 s with curve25519 and 0.4 s with OpenSSH's default key exchange, whose post-quantum half
 //! is not needed here.
 
 use std::{
@@ -115,8 +115,8 @@ fn parse_version(said: &str) -> Option<(u32, u32)> {
 }
 
 fn config(version: (u32, u32)) -> String {
-    // From this version on, sshd locks out clients after a few broken connections. Tests break connections on purpose, so switch
-    // this off.
+    // From this version on, sshd locks out clients after a few broken connections. Tests break connections on purpose, so disable
+    // these penalties.
     let patience = if version >= (9, 8) {
         "PerSourcePenalties no\n"
     } else {

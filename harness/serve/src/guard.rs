@@ -1,22 +1,21 @@
-//! Decides which requests are answered, and adds security headers to every answer.
+//! Decides which HTTP requests `schism serve` answers, and adds security headers to every response.
 //!
 //! The server must be safe from pages of other sites that are open in the same browser, because they can send requests
 //! to it:
 //!
 //! - Such a page cannot read the answers, because this server allows no other origins. But the owner of the other site
-//!   could make a name of that site resolve to this machine (DNS rebinding). Browsers would then take this server for
-//!   the other site. So a server that only this machine can reach accepts a request only if its `Host` is a name of
-//!   this machine.
+//!   could make a name of that site resolve to this machine (DNS rebinding). Browsers would then treat this server as part of the
+//!   other site. So a server that only this machine can reach accepts a request only if its `Host` is a name of this machine.
 //! - The page could request hundreds of archives or streams. So other sites may only link to pages of this server
 //!   (`Sec-Fetch-Site`; W3C, "Fetch Metadata Request Headers").
 //! - The page could show a page of this server in a frame, and trick the user into clicking there. So no page of this
 //!   server can be shown in a frame.
 //!
-//! A browser sends the token once, as `?token=` in the URL. The server stores it in a cookie that no script can read,
-//! and redirects to the URL without the token. So the token does not stay in the address bar and the history. The
-//! cookie is `SameSite=Lax`, so that links from other sites, for example in a chat, work. Browsers send a cookie to all
-//! ports of a machine. The cookie's name therefore contains the port, so that two servers on one machine do not
-//! overwrite each other's cookies.
+//! If the server requires an access token, a browser sends it once, as `?token=` in the URL. The server stores it in a cookie
+//! that no script can read, and redirects to the URL without the token. So the token does not stay in the address bar and the
+//! history. The cookie is `SameSite=Lax`, so that links from other sites, for example in a chat, work. Browsers send a cookie to
+//! all ports of a machine. The cookie's name therefore contains the port, so that two servers on one machine do not overwrite
+//! each other's cookies.
 
 use std::{net::IpAddr, sync::Arc};
 
@@ -167,8 +166,8 @@ fn text<'a>(headers: &'a HeaderMap, name: &str) -> Option<&'a str> {
 }
 
 /// Returns true if the browser says, in the header `Sec-Fetch-Site`, that another site caused the request. The value
-/// `same-site` counts as another site, because browsers take all ports of a machine for the same site. Requests without
-/// this header do not come from modern browsers, and are accepted.
+/// `same-site` counts as another site, because browsers treat all ports of a machine as the same site. Requests without this
+/// header do not come from modern browsers, and are accepted.
 fn comes_from_elsewhere(headers: &HeaderMap) -> bool {
     text(headers, "sec-fetch-site").is_some_and(|site| !matches!(site, "same-origin" | "none"))
 }

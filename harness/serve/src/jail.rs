@@ -1,4 +1,4 @@
-//! Opens the file that a request names, and guarantees that it lies in the folder of runs.
+//! Opens the file that an HTTP request names, and guarantees that it lies in the folder of runs.
 //!
 //! There are three safeguards:
 //!

@@ -31,8 +31,8 @@ pub(super) fn places<P: Place>(at: &[P]) -> String {
     at.iter().map(Place::write).collect::<Vec<_>>().join(" or ")
 }
 
-/// Chooses one of the possible targets, or one of the defaults if there are none. Every plan makes this random choice first. So a
-/// caller can make the same choice before the fault is planned, to find out whether the plan will need the leader.
+/// Chooses one of the possible targets, or one of the defaults if there are none. This is the first random choice in the planning
+/// of every fault. So a caller with the same seed can make it in advance, to find out whether the plan will need the leader.
 pub(super) fn draw<P: Place>(at: &[P], defaults: &[P], rng: &mut Pcg64) -> P {
     let at = if at.is_empty() { defaults } else { at };
     at.choose(rng)

@@ -1,9 +1,9 @@
-//! The distances between regions of the world, as round-trip times.
+//! The round-trip times between regions of the world, for simulating a wide-area network.
 //!
-//! `cloud` has typical times between the data centres of a large provider, rounded to five milliseconds. Real times vary by a
-//! tenth from month to month. `fibre` is computed from the length of cables, in which signals have two thirds of the speed of
-//! light. A cable is taken to be 1.5 times as long as the great circle, because cables follow coasts and rights of way (Bozkurt
-//! et al., *Why Is the Internet So Slow?!*, PAM 2017).
+//! The preset `cloud` has typical times between the data centres of a large provider, rounded to five milliseconds. Real times
+//! vary by a tenth from month to month. The preset `fibre` is computed from the length of cables, in which signals travel at two
+//! thirds of the speed of light. A cable is taken to be 1.5 times as long as the great circle, because cables follow coasts and
+//! rights of way (Bozkurt et al., *Why Is the Internet So Slow?!*, PAM 2017).
 
 use std::time::Duration;
 

@@ -1,5 +1,6 @@
-//! Links that fail and return repeatedly: a shell loop on the node cuts and heals them, each for the same time. The loop has its
-//! own process group, so ending it also ends the commands that it runs. After the end of the loop, the links are healed.
+//! Makes network links flap: a shell loop on the node cuts and heals them in turn, and they stay down as long as they stay up.
+//! The loop has its own process group, so ending it also ends the commands that it runs. After the end of the loop, the links are
+//! healed.
 
 use std::time::Duration;
 

@@ -1,5 +1,5 @@
-//! The campaigns: runs that were made together. The index page has one row for each campaign, however many cases the
-//! campaign has.
+//! Builds the table of campaigns on the index page. A campaign is a set of runs that one command started. Each campaign has one
+//! row, however many cases it has.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -36,7 +36,7 @@ pub struct Campaign {
 pub struct Planned {
     /// The id of the run, if it got far enough to have one.
     pub id: Option<String>,
-    /// The ending of the run, if it has ended. A run that was refused has an ending, but no id.
+    /// The result of the run, if it has ended. A run that was refused has a result, but no id.
     pub ending: Option<Ending>,
 }
 
@@ -61,7 +61,7 @@ pub struct CampaignRow {
     /// The number of findings, and the number of runs with a finding that no earlier run had:
     /// `3 findings, 1 run with a new one`.
     pub findings: String,
-    /// The worst ending of a run; `None` while no run has ended.
+    /// The worst result among the runs; `None` while no run has ended.
     pub worst: Option<Ending>,
     /// The runs that have ended, the worst first.
     pub cells: Vec<Cell>,

@@ -1,9 +1,9 @@
 //! The fingerprint of a finding: a name that is the same in every run that shows the finding.
 //!
-//! The fingerprint is a hash of the case (target, its mode, the workload), the property, the anomaly, and the kinds of fault
-//! that probes saw take effect while the violation came about. It does not depend on values, times, nodes or seeds, because
-//! those differ from run to run. For a cycle of transactions, the anomaly also tells the shape of the cycle: `G0`, `G1c`,
-//! `G-single` and `G2` differ in their edges.
+//! The fingerprint is a hash of the case (target, its mode, the workload), the property, the anomaly, and the kinds of fault that
+//! were in force during the violation. A fault counts only if a probe saw it take effect. It does not depend on values, times,
+//! nodes or seeds, because those differ from run to run. For a cycle of transactions, the anomaly also identifies the shape of
+//! the cycle: `G0`, `G1c`, `G-single` and `G2` differ in their edges.
 
 use std::{fmt, str::FromStr};
 

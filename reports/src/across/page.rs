@@ -12,9 +12,9 @@ use crate::{
 
 /// The largest number of runs in the list.
 const MAX_RUNS: usize = 200;
-/// The largest number of findings on the board.
+/// The largest number of findings that the page lists.
 const MAX_FINDINGS: usize = 500;
-/// At most this many reasons why runs broke or had no conclusion are named.
+/// The largest number of reasons that the page lists for runs that ended with an error or without a conclusion.
 const MAX_REASONS: usize = 20;
 
 /// The content security policy of the page: nothing is loaded, and nothing runs. The page contains this policy, and a
@@ -233,8 +233,8 @@ impl Page<'_> {
         }
     }
 
-    /// Returns the points of a line through these values. The line is 90 wide and 18 high, and its vertical axis starts
-    /// at zero.
+    /// Returns the points of a sparkline through these values. The line is 90 wide and 18 high, and its vertical axis starts at
+    /// zero.
     fn spark(&self, values: &[f64]) -> Option<String> {
         let top = values.iter().copied().fold(0.0, f64::max);
         if values.len() < 2 || top <= 0.0 {

@@ -282,7 +282,7 @@ fn hostile_text_does_nothing() {
             json!("undefined"),
             "{attack:?}"
         );
-        // Text that the script puts into the page must be inert, too.
+        // Text that the script puts into the page must not be interpreted as markup either.
         browser.eval("document.getElementById('x-list').open = true, document.getElementById('x-canvas').focus()");
         browser.press("Enter");
         browser.until("schism.picked() === 0 && document.getElementById('x-body').rows.length > 0");
@@ -333,7 +333,7 @@ fn the_keyboard_reaches_a_finding_and_walks_its_calls() {
     }
     browser.press("[");
     assert_eq!(index(&mut browser), rows[rows.len() - 2].index);
-    // The address opens the same view again.
+    // The URL opens the same view again.
     let picked = rows[rows.len() - 2].index;
     browser.until(&format!("location.hash.endsWith('op={picked}')"));
     let hash = browser.eval("location.hash");

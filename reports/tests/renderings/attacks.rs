@@ -1,4 +1,4 @@
-//! Tests that text from a system under test is inert in every output, wherever it enters.
+//! Tests that text from a system under test cannot inject markup or control characters into any output, whichever field it is in.
 
 use schism_reports::{html, junit, summary};
 

@@ -114,7 +114,7 @@ pub(super) fn within(fault: &FaultSpan, call: &Call) -> bool {
     from && call.end.is_some_and(|end| end < until)
 }
 
-/// Returns true if one of these nodes was asked.
+/// Returns true if the call was sent to one of these nodes.
 pub(super) fn asked(history: &History<Register>, call: &Call, nodes: &[String]) -> bool {
     nodes.iter().any(|node| node == history.node_name(call))
 }

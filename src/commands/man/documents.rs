@@ -1,4 +1,4 @@
-//! Tests that the commands and files in the documents are accepted by the current program.
+//! Tests that the current program accepts the example commands and files in the documentation.
 
 use std::path::{Path, PathBuf};
 

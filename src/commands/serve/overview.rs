@@ -1,7 +1,8 @@
 //! The first page of `schism serve`, which lists all runs, including those in progress.
 //!
 //! Most runs have a line in the index. This module reads the index and never changes it. A run without such a line, such as a
-//! copied run, is read from its folder. Its speed is left out, because measuring the speed would need the whole history.
+//! copied run, is read from its folder. Its performance figures are left out, because computing them would need the whole
+//! history.
 
 use std::{
     collections::{BTreeMap, BTreeSet},

@@ -1,8 +1,8 @@
 //! Carries out faults on Kubernetes pods. All commands run on this machine, because they call `kubectl`, and none of them needs
 //! root.
 //!
-//! Kubernetes itself deletes a pod, and recreates it. To cut links, a container in the pod changes the packet filter of the pod's
-//! own network. To pause processes, the container must see them.
+//! To kill a node, schism has Kubernetes delete its pod, which Kubernetes then recreates. To cut links, a container in the pod
+//! changes the packet filter of the pod's own network. To pause processes, this container must share their process namespace.
 
 use std::{collections::BTreeMap, net::SocketAddr, sync::Arc, time::Duration};
 
@@ -95,7 +95,7 @@ fn columns(part: &str) -> String {
 }
 
 impl Pods {
-    /// Returns the nodes, with the way to run commands for them.
+    /// Returns the nodes, each with the `Remote` that runs its commands.
     pub(crate) fn cluster(self: &Arc<Self>) -> Cluster {
         let remote = |one: &Container| {
             let pods = Arc::clone(self);
@@ -105,7 +105,7 @@ impl Pods {
         Cluster::new(self.nodes.iter().map(remote).collect(), Vec::new())
     }
 
-    /// Returns the present addresses of the pods, at which they serve clients.
+    /// Returns the current addresses of the pods, at which they serve clients.
     pub(crate) fn addresses(&self) -> Vec<SocketAddr> {
         let all = (0..self.nodes.len()).filter_map(|node| self.known.address(node));
         all.map(|address| SocketAddr::new(address, self.port))

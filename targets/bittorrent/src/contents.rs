@@ -29,7 +29,8 @@ impl Right {
     }
 }
 
-/// Returns those of these files whose content on the node is right. A file that the same daemon had before is not read again.
+/// Returns the given files that have the right content on the node. A file is not read again if it was already verified since the
+/// daemon last started.
 pub(crate) async fn right(
     swarm: &Swarm,
     node: &Node,

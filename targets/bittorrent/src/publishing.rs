@@ -1,5 +1,5 @@
-//! Publishes messages on a node, as files with torrents. A daemon is not made for hundreds of new torrents a minute, so the node
-//! pauses between two files. All messages that arrive during a pause go into the same file.
+//! Publishes messages on a node, as files with torrents. A BitTorrent daemon is not designed for hundreds of new torrents a
+//! minute, so the node pauses between two files. All messages that arrive during a pause go into the same file.
 
 use std::{sync::Arc, time::Instant};
 

@@ -1,4 +1,4 @@
-//! Decides whether a call that ended with an error may have taken effect.
+//! Decides whether a Cassandra call that ended with an error may have taken effect.
 
 use Certainty::{DidNotHappen, MayHaveHappened};
 use kit::{CallError, Certainty, NO_CONNECTION};
@@ -122,7 +122,7 @@ fn why(error: &ExecutionError) -> Why {
     }
 }
 
-/// Returns the server's own words, or those of the driver if the server said nothing.
+/// Returns the server's error message, or the driver's if the server sent none.
 pub(crate) fn words(error: &ExecutionError) -> String {
     match error {
         ExecutionError::LastAttemptError(RequestAttemptError::DbError(_, said))

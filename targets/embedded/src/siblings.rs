@@ -1,6 +1,7 @@
-//! Values that replace only what their writer has read. If several clients write a key at the same time, the store cannot know
-//! which value is right. It keeps all of them as *siblings*. A read returns all siblings, together with a *context* that says
-//! which writes the reader now knows. When the reader writes a joined value with this context, it replaces exactly these writes.
+//! Keeps concurrent writes to a key side by side: a write replaces only the values that its writer has read. If several clients
+//! write a key at the same time, the store cannot know which value is right. It keeps all of them as *siblings*. A read returns
+//! all siblings, together with a *context* that says which writes the reader now knows. When the reader writes a merged value
+//! with this context, it replaces exactly these writes.
 //!
 //! The store counts the writes of each node, so a context is a version vector: for each node, the number of its writes that the
 //! client knows. A vector for each value would not be enough: the second of two clients that write through one node would seem to
@@ -117,7 +118,7 @@ mod tests {
     #[test]
     fn a_write_replaces_only_what_its_client_has_read() {
         let mut at_0 = Siblings::default();
-        // Two clients that know nothing write through the same node.
+        // Two clients with empty contexts write through the same node.
         at_0.write(0, Value::Number(1), &Context::new());
         let first = at_0.read().context;
         at_0.write(0, Value::Number(2), &Context::new());

@@ -2,7 +2,8 @@
 //!
 //! A change certainly did not happen if there was no connection, or if etcd refused it before applying it. After any other
 //! error, the change may have happened: etcd can commit a proposal after its client has given up. The list of refusals contains
-//! only messages whose meaning was looked up. The comments in the list name source files of etcd 3.4, under `etcdserver/`.
+//! only messages whose meaning was checked in etcd's source code. The comments in the list name source files of etcd 3.4, under
+//! `etcdserver/`.
 
 use Certainty::{DidNotHappen, MayHaveHappened};
 use kit::{Certainty, NO_CONNECTION};
@@ -24,7 +25,7 @@ pub enum GatewayError {
         /// The message from etcd.
         message: String,
     },
-    /// The answer does not have the gateway's format.
+    /// The answer does not have the format of etcd's JSON gateway for gRPC.
     #[error("unexpected answer, HTTP {status}: {body}")]
     Strange {
         /// The HTTP status.
@@ -93,8 +94,8 @@ impl GatewayError {
         match self {
             Self::Connect(_) => (DidNotHappen, NO_CONNECTION),
             Self::Lost(_) => (MayHaveHappened, "connection-lost"),
-            // An answer with HTTP 202 is strange, too. It says that the request was accepted, but not that it was carried out
-            // (RFC 9110, section 15.3.3).
+            // This includes an answer with HTTP 202. It says that the request was accepted, but not that it was carried out (RFC
+            // 9110, section 15.3.3).
             Self::Strange { .. } => (MayHaveHappened, "strange-answer"),
             Self::Refused { message, .. } => judge(message),
         }

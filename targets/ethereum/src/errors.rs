@@ -1,4 +1,4 @@
-//! Decides whether a payment may have been made although its request ended with an error.
+//! Decides whether a payment (an Ethereum transaction) may have been made although its request ended with an error.
 
 use Certainty::{DidNotHappen, MayHaveHappened};
 use Why::{Refused, Strange, Unanswered, Unconnected};
@@ -13,7 +13,7 @@ pub enum Why {
     Unconnected,
     /// The request was sent, perhaps only in part, but there was no complete answer.
     Unanswered,
-    /// The answer is not one that a node gives.
+    /// The answer does not have the format of a node's answers.
     Strange,
     /// The node answered with an error whose text begins with these words.
     Refused(&'static str),
@@ -33,7 +33,7 @@ const TAKEN: &str = "core/txpool/legacypool/legacypool.go, add: the pool keeps t
 const FULL: &str =
     "core/txpool/legacypool/legacypool.go, add: the pool returns before it takes the payment";
 
-/// The errors of `eth_sendTransaction`. After an error of geth that is not here, the payment may be made.
+/// The errors of `eth_sendTransaction`. If geth returns an error that is not listed here, the payment may still be made.
 pub const ROWS: &[Row] = &[
     Row::new(Unconnected, DidNotHappen, NO_CONNECTION, NOT_SENT),
     Row::new(Unanswered, MayHaveHappened, "connection-lost", LATE),

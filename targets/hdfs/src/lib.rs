@@ -2,7 +2,7 @@
 //!
 //! - [`Product`] is the entry point of `schism run hdfs`, and [`Options`] are its settings.
 //! - [`Hdfs`] manages the servers on their nodes: it installs, starts and kills them, and collects logs.
-//! - [`HdfsClient`] makes the calls. The calls of each workload are in a file with the name of the workload.
+//! - [`HdfsClient`] makes the calls. The calls of each workload are in a file named after the workload.
 //! - [`errors`] says for each error whether the failed call may have taken effect.
 
 mod above;

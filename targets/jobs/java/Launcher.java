@@ -62,7 +62,8 @@ abstract class Launcher {
       String state = state(job, id.get().substring(3));
       if (!state.equals(RUNNING)) job.mark(state);
     } else if (marks.contains("submitting")) {
-      // The system may have the job. A second submission could count records twice, which would not be the system's fault.
+      // An earlier submission was interrupted, and may have reached the system. A second one could count records twice, which
+      // would not be the system's fault.
       job.mark(FAILED);
     } else if (marks.contains("input") || marks.contains("early")) {
       job.mark("submitting");

@@ -56,7 +56,7 @@ public class OnSpark extends Launcher {
     return answer.path("submissionId").asText();
   }
 
-  /** Looks at the drivers of the master instead of the ID, because a driver that starts on another worker gets a new ID. */
+  /** Checks the master's list of active drivers. The ID is ignored, because a driver that restarts elsewhere gets a new one. */
   String state(Folder job, String id) throws IOException {
     JsonNode cluster = ask("GET", ":8080/json/", null);
     if (job.names().contains("done")) return SUCCEEDED;
@@ -78,7 +78,8 @@ public class OnSpark extends Launcher {
         if (args[2].equals("direct")) {
           records.foreach(job::count);
         } else {
-          // A driver that is cut off may still run beside its successor. So each has its own folder, and the first one wins.
+          // A driver that is cut off may still run beside its successor. So each driver writes to its own folder, and the first
+          // to rename its folder to `output` wins.
           Path own = new Path(job.uri("attempt-" + UUID.randomUUID()));
           counts.saveAsTextFile(own.toString());
           try {

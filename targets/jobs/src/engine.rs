@@ -1,4 +1,5 @@
-//! Describes a system that runs jobs, and turns such a description into a target.
+//! Describes a system that runs jobs (Spark, MapReduce or Storm), and turns such a description into a target that schism can
+//! test.
 
 use std::time::Duration;
 
@@ -16,7 +17,7 @@ pub(crate) const DEFAULTS: &[(&str, &str)] = &[
     ("run.concurrency", "1n"),
 ];
 
-/// The facts in which Spark, MapReduce and Storm differ.
+/// Everything that differs between Spark, MapReduce and Storm.
 pub(crate) struct Engine {
     /// The name of the target.
     pub(crate) name: &'static str,
@@ -58,12 +59,12 @@ pub(crate) const HDFS_CLIENT: &[(&str, &str)] = &[
     ("dfs.blocksize", "1048576"),
     ("ipc.client.connect.timeout", "3000"),
     ("ipc.client.connect.max.retries.on.timeouts", "3"),
-    // Version 2 publishes the files of each task before the job is done.
+    // Use version 1, because version 2 publishes the files of each task before the job is done.
     ("mapreduce.fileoutputcommitter.algorithm.version", "1"),
 ];
 
 impl Engine {
-    /// Returns the system on these nodes. The launcher gets the word `variant`.
+    /// Returns the system on these nodes. `variant` names the variant of the job, and is passed to the launcher.
     pub(crate) fn service(
         &'static self,
         nodes: Vec<Node>,

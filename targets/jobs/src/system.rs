@@ -1,5 +1,6 @@
-//! Runs a system for jobs, and the HDFS below it. The first node has the NameNode, the master and the launcher. Each other node
-//! has a DataNode and a worker. A fault hits all servers of a node, with the drivers and tasks that they have started.
+//! Runs a system for jobs (Spark, MapReduce or Storm), and the HDFS that stores its data. The first node has the NameNode, the
+//! master and the launcher. Each other node has a DataNode and a worker. A fault hits all servers of a node, with the drivers and
+//! tasks that they have started.
 
 use std::time::Duration;
 
@@ -42,7 +43,7 @@ impl JobCluster {
         binaries: &str,
         variant: &'static str,
     ) -> Result<Self, String> {
-        // HDFS must keep what it has closed, or the system above it would be blamed for the loss.
+        // HDFS must sync each file when it is closed. Otherwise, the system for jobs would be blamed for data that HDFS lost.
         let safe = hdfs::Options {
             synconclose: true,
             ..hdfs::Options::default()

@@ -2,7 +2,7 @@
 //!
 //! - [`Product`] is the entry point of `schism run kafka`, and [`Options`] are its settings.
 //! - [`Kafka`] manages the servers on their nodes: it installs, starts and kills them, finds the leader, and collects logs.
-//! - [`KafkaClient`] makes the calls. The calls of each workload are in a file with the name of the workload.
+//! - [`KafkaClient`] makes the calls. The calls of each workload are in a file named after the workload.
 //! - [`errors`] says for each error whether the failed call may have taken effect.
 
 mod client;

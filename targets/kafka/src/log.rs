@@ -74,12 +74,12 @@ impl Log for KafkaClient {
 }
 
 impl KafkaClient {
-    /// Returns the name of the topic that is a log.
+    /// Returns the name of the topic that stores a log.
     pub(crate) fn log_topic(&self, log: &Key) -> String {
         self.topic(format_args!("log-{log}"))
     }
 
-    /// Returns the topics that are these logs. Creates those that do not exist.
+    /// Returns the topics that store these logs. Creates those that do not exist.
     async fn log_topics(&self, logs: &[Key]) -> Result<Vec<String>, CallError> {
         let topics: Vec<String> = logs.iter().map(|log| self.log_topic(log)).collect();
         for topic in &topics {
@@ -129,7 +129,8 @@ pub(crate) fn number(record: &ConsumerRecord) -> Result<i64, CallError> {
     })
 }
 
-/// A client for the log workload. It has transactions only with some settings, while [`Log::LACKS`] is the same for all settings.
+/// A client for the log workload. This wrapper reports at run time whether the settings allow transactions, which the constant
+/// [`Log::LACKS`] cannot do.
 pub(crate) struct LogClient(pub(crate) Via<KafkaClient>);
 
 impl Client<ops::Log> for LogClient {

@@ -1,4 +1,4 @@
-//! Reads topics that a client chose itself. The client remembers its own position, so it needs no consumer group.
+//! Reads Kafka topics that a client assigns to itself. The client remembers its own position, so it needs no consumer group.
 
 use std::{collections::BTreeMap, time::Duration};
 
@@ -60,7 +60,7 @@ impl Reader {
         self.consumer = None;
     }
 
-    /// Returns the next messages, in the order of each topic. The list is empty if there are none yet.
+    /// Returns the next messages. The messages of each topic are in order. The list is empty if there are none yet.
     pub(crate) async fn poll(
         &mut self,
         connection: &Connection,

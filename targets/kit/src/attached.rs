@@ -12,7 +12,7 @@ use crate::{Server, block_on, within};
 
 /// The longest time for a server to answer.
 const ANSWER: Duration = Duration::from_secs(5);
-/// The longest time until the first server answers for the first time. This is short, because the server should already run.
+/// How long to wait for the first server until it has answered once. This is short, because the server should already be running.
 const FIRST: Duration = Duration::from_secs(10);
 /// The longest time to remove the data of a run.
 const REMOVAL: Duration = Duration::from_secs(60);
@@ -29,7 +29,7 @@ pub trait Attachment: Send + Sync + 'static {
     fn remove(&self, node: &Node) -> impl Future<Output = Result<(), String>>;
     /// Names the data that the run created, in case a user must remove it by hand.
     fn made(&self) -> String;
-    /// Returns the capability to tell which server leads, if the system has a leader and the servers name it.
+    /// Returns the interface for finding the leader, if the system has a leader and the servers report it.
     fn primaries(&self) -> Option<&dyn Primaries> {
         None
     }

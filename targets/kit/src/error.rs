@@ -1,5 +1,5 @@
-//! An error that also says whether the failed call may have happened. It is for databases whose own error type does not show
-//! this.
+//! An error type for database clients. It also says whether the failed call may have taken effect, for databases whose own error
+//! type does not.
 
 use std::fmt;
 

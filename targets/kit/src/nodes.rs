@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 use control::{Cluster, Command, Daemons, Error, Node, RemoteExt as _};
 
 /// The shell function `quietly PACKAGE…`. It installs Debian's packages, but prevents them from starting a service, now or at the
-/// next boot. Before that, it calls the function `prepare`, which a script may replace by its own.
+/// next boot. Before it installs them, it calls the shell function `prepare`, which a script may redefine.
 pub const QUIETLY: &str = include_str!("install/quietly.sh");
 
 /// Installs packages on a node that lacks a program.
@@ -25,7 +25,7 @@ printf '%s\n' "$said" | grep -v 'old ones used instead' | tail -n 3 >&2
 exit 1
 "#;
 
-/// Returns the command that installs Debian's packages of a system on a node that lacks the system's program.
+/// Returns the command that installs the Debian `packages` of a system, unless the node already has `program`.
 pub fn install(system: &str, program: &str, packages: &[&str]) -> Command {
     let args = [system, program]
         .into_iter()
@@ -36,7 +36,7 @@ pub fn install(system: &str, program: &str, packages: &[&str]) -> Command {
         .deadline(Duration::from_secs(300))
 }
 
-/// How many health checks must fail before [`await_healthy`] checks whether the system runs at all. Then the count starts again.
+/// [`await_healthy`] checks whether the system runs at all each time that this many health checks have failed.
 const LOOKS: u32 = 10;
 
 /// Waits until `healthy` succeeds. If this takes too long, the error has the last reason that `healthy` returned, and names the

@@ -1,9 +1,9 @@
-//! Tests MariaDB: one server or a Galera cluster that is started over SSH, or servers that others run. These may also be MySQL,
-//! which uses the same protocol.
+//! Tests MariaDB: one server or a Galera cluster that is started over SSH, or servers that other people run. Such servers may
+//! also run MySQL, which uses the same protocol.
 //!
 //! - [`Product`] is the entry point of `schism run mariadb`, and [`Options`] are its settings.
 //! - [`Mariadb`] manages the servers on their nodes: it installs, starts and kills them, and collects logs.
-//! - [`MariadbClient`] makes the calls to one server. The calls of each workload are in a file with the name of the workload.
+//! - [`MariadbClient`] makes the calls to one server. The calls of each workload are in a file named after the workload.
 //! - [`errors`] says what each error means for the call that it ended.
 
 mod bank;

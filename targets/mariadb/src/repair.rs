@@ -12,8 +12,8 @@ use crate::{connection::Access, errors::words};
 
 /// The time that nodes have to find each other before one of them is told to continue. They normally need up to eight seconds.
 const PATIENCE: Duration = Duration::from_secs(15);
-/// The time after which a cluster is started again. Nodes that have just been started are silent until they have met another one,
-/// and they need up to ten seconds to read their data.
+/// The time to wait before the whole cluster is restarted. Nodes that have just been started are silent until they have met
+/// another one, and they need up to ten seconds to read their data.
 const LONG: Duration = Duration::from_secs(25);
 /// The time within which a node must answer.
 const ANSWER: Duration = Duration::from_secs(2);
@@ -90,8 +90,9 @@ fn repair<E>(answers: Vec<(Node, Result<State, E>)>) -> Option<(Repair, Duration
         let left: Vec<Node> = left().map(|(node, _)| node.clone()).collect();
         return (!left.is_empty()).then_some((Repair::Restart(left), PATIENCE));
     }
-    // One node of three or more may be silent, because a node that starts answers only once another one has given it data.
-    // Nothing is lost without it: at least two nodes took part in the last commit, and they had the same commits.
+    // In a cluster of three or more nodes, one may be silent: a starting node does not answer until another node has sent it the
+    // data. Ignoring the silent node loses nothing: at least two nodes took part in the last commit, and they had the same
+    // commits.
     let enough = answers.len() == nodes || nodes > 2 && answers.len() == nodes - 1;
     let waiting = answers.iter().filter_map(|(node, state)| match state {
         State::Waits(commit) => Some((*commit, node)),

@@ -1,5 +1,5 @@
-//! The write-skew workload on PostgreSQL, with groups that may contain only one row. Write skew happens if two transactions both
-//! find a group empty, and both insert a row.
+//! The write-skew workload on PostgreSQL, with groups of rows. Each group is allowed to contain at most one row. Write skew
+//! happens if two transactions both find a group empty, and both insert a row.
 
 use kit::{Groups, Key};
 use tokio_postgres::types::Type;

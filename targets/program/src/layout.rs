@@ -1,5 +1,5 @@
-//! Defines the directory of a cluster and its file `cluster.json`. This file names the program and the nodes for the router, the
-//! process that starts the nodes.
+//! Defines the directory of a cluster and its file `cluster.json`. The router, which is the process that starts the nodes, reads
+//! the program and the names of the nodes from `cluster.json`.
 
 use std::{
     fs::{self, File},

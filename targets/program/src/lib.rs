@@ -3,9 +3,9 @@
 //!
 //! A program reads messages from standard input and writes messages to standard output, one JSON object per line. Every message
 //! passes through a router, which is a process of schism's own binary. The router delays, loses and duplicates messages at
-//! random, from a seed that makes a run repeatable. It also drops messages while a partition lasts. Besides, it provides the
-//! services `lin-kv`, `seq-kv`, `lww-kv` and `lin-tso`. Programs are killed and paused with real signals. None of this needs
-//! root.
+//! random, from a seed that makes a run repeatable. It drops messages between the sides while a partition lasts. The router also
+//! provides the services `lin-kv`, `seq-kv`, `lww-kv` and `lin-tso`. Programs are killed and paused with real signals. None of
+//! this needs root.
 //!
 //! ```text
 //! schism ──spawns──► router ──spawns──► n1 … n5     a pipe from schism ends with it, and then the router kills all programs

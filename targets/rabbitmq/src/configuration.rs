@@ -1,10 +1,10 @@
-//! Creates the configuration of the nodes, `rabbitmq.conf`.
+//! Creates the configuration of the RabbitMQ nodes, `rabbitmq.conf`.
 
 use control::{Node, Password};
 
 use crate::{Options, system::PORT};
 
-/// The user of the clients.
+/// The user name with which clients log in.
 pub(crate) const USER: &str = "schism";
 
 /// Returns the name by which Erlang knows a node.

@@ -10,7 +10,7 @@ use crate::{
     connection::{Access, words},
 };
 
-/// The access to servers that other people run.
+/// A handle to servers that other people run.
 pub(crate) struct Others {
     pub(crate) access: Arc<Access>,
     pub(crate) declared: Arc<Declared>,

@@ -1,5 +1,5 @@
-//! The connections of one client. A client has one connection to the primary. In a Redis Cluster, it has one connection to each
-//! server whose keys it uses.
+//! The connections of one Redis client. A client has one connection to the primary. In a Redis Cluster, it has one connection to
+//! each server whose keys it uses.
 
 use std::{collections::BTreeMap, sync::Arc};
 
@@ -34,14 +34,14 @@ pub(crate) enum Failure {
 /// The connections of a client, and its knowledge of which server has which keys.
 pub(crate) struct Lines {
     access: Arc<Access>,
-    /// The node that knows which servers lead.
+    /// The node that the client asks which servers are primaries.
     node: Node,
     shares: Vec<Share>,
     open: BTreeMap<Place, MultiplexedConnection>,
 }
 
 impl Lines {
-    /// Asks a node which servers lead. If only one server leads, connects to it.
+    /// Asks a node which servers are primaries. If there is only one, connects to it.
     pub(crate) async fn open(access: Arc<Access>, node: Node) -> Result<Self, String> {
         let shares = access.shares(&node).await?;
         let mut lines = Self {
@@ -84,7 +84,7 @@ impl Lines {
                         continue;
                     }
                 }
-                // This server no longer leads.
+                // This server is no longer a primary.
                 Some("CLUSTERDOWN" | "READONLY") => self.shares.clear(),
                 Some(_) => {}
                 None => {

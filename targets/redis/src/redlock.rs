@@ -26,7 +26,7 @@ use crate::{
 /// The time limit for an answer. It is much shorter than [`LEASE`], so that the lock does not expire while the client waits for
 /// a lost server.
 const ANSWER: Duration = Duration::from_millis(300);
-/// The difference that may arise between the clocks of servers during the lifetime of a lock.
+/// The allowance for clock drift between the servers during the lifetime of a lock.
 const DRIFT: Duration = Duration::from_millis(20);
 
 /// Raises a counter to this number, if it is lower.

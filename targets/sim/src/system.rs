@@ -3,7 +3,7 @@
 use history::{Operation, Outcome, Process};
 use rand_pcg::Pcg64Mcg;
 
-/// The random numbers that every choice depends on.
+/// The random number generator for all choices of the simulation.
 pub(crate) type Rng = Pcg64Mcg;
 
 /// The number of a call that a system is working on.
@@ -20,7 +20,7 @@ pub(crate) trait System<O: Operation> {
     /// Gives up a call. If it has not taken effect yet, it never will.
     fn give_up(&mut self, ticket: Ticket);
 
-    /// Handles a client that has lost a call, and its session with it. The client may come back as another process.
+    /// Handles a client whose call got no answer, which also ends its session. The client may come back as another process.
     fn gone(&mut self, _: Process) {}
 
     /// Does work that no client asked for, such as replication and expiry.

@@ -1,5 +1,5 @@
-//! Tests the simulated services of single objects: no checker reports a violation in an honest service, which has no bug, and
-//! the bug of each broken service is found by its name.
+//! Runs the checkers on simulated services of single objects, such as registers and sets. They must report no violation for an
+//! honest service, which has no bug. For each broken service, they must report the anomaly that its bug causes.
 
 mod cases;
 
@@ -60,7 +60,7 @@ fn besides(name: &str) -> &'static [&'static str] {
     }
 }
 
-/// Judges the runs of each system with the checker of its promise.
+/// Judges the runs of each system with the checker for the property that the system promises.
 fn judged<O: Operation>(systems: Vec<Simulated<O>>, checker: impl Fn(&str) -> Box<dyn Checker<O>>) {
     for system in systems {
         match system.promise {

@@ -25,7 +25,8 @@ pub(crate) struct Numbers {
 }
 
 impl Numbers {
-    /// Returns a table whose numbers begin at the smallest integer, because few histories contain integers near it.
+    /// Returns a table whose numbers begin at the smallest integer, so that they are unlikely to collide with the integers in a
+    /// history.
     pub(crate) fn beside_integers() -> Self {
         Self {
             first: i64::MIN,

@@ -33,7 +33,7 @@ pub struct ZookeeperClient {
     pub(crate) revision: Option<i64>,
     /// The znodes through which the client holds its locks.
     pub(crate) locks: BTreeMap<Key, String>,
-    /// The znode through which the client stands for election.
+    /// The znode that makes the client a candidate in an election.
     pub(crate) candidate: Option<String>,
 }
 
@@ -69,8 +69,8 @@ impl Session for ZookeeperClient {
 }
 
 impl ZookeeperClient {
-    /// Returns the session, or an error if the session is not connected. Without this check, the driver would keep a request
-    /// until the session is connected again, and send the request late.
+    /// Returns the session, or an error if the session is not connected. Without this check, the client library would queue a
+    /// request until the session is connected again, and send the request late.
     pub(crate) fn session(&mut self) -> Result<&Client, CallError> {
         self.revision = None;
         match self.session.state() {
@@ -131,7 +131,7 @@ impl ZookeeperClient {
         self.session()?.sync(&space).await.map_err(of_read)
     }
 
-    /// Reads a znode in the state that this server has. Returns `None` if it does not exist.
+    /// Reads a znode from this server's copy, which may be stale. Returns `None` if it does not exist.
     pub(crate) async fn get(&mut self, path: &str) -> Result<Option<(String, Stat)>, CallError> {
         let found = self.session()?.get_data(path).await;
         match found {
@@ -146,8 +146,8 @@ impl ZookeeperClient {
         }
     }
 
-    /// Reads a znode that contains a number, in the state that this server has. Returns the number, and the version of the
-    /// znode.
+    /// Reads a znode that contains a number. The read uses this server's copy, which may be stale. Returns the number, and the
+    /// version of the znode.
     pub(crate) async fn number(&mut self, path: &str) -> Result<Option<(i64, i32)>, CallError> {
         let Some((data, stat)) = self.get(path).await? else {
             return Ok(None);
@@ -156,7 +156,7 @@ impl ZookeeperClient {
         Ok(Some((number, stat.version)))
     }
 
-    /// Returns the sorted names of a znode's children, in the state that this server has.
+    /// Returns the sorted names of a znode's children from this server's copy, which may be stale.
     pub(crate) async fn children(&mut self, path: &str) -> Result<Vec<String>, CallError> {
         let found = self.session()?.get_children(path).await;
         match found {

@@ -1,4 +1,4 @@
-//! Decides whether a call that ended with an error may have taken effect.
+//! Decides whether a ZooKeeper call that ended with an error may have taken effect.
 
 use Certainty::{DidNotHappen, MayHaveHappened};
 use kit::{CallError, Certainty, NO_CONNECTION};
@@ -29,8 +29,8 @@ const CHANGE: &str =
     "server/PrepRequestProcessor.java, pRequest2Txn: looked at before there is a transaction";
 
 /// The errors that prove that nothing was changed. After any other error, a change may have happened. Two errors are missing on
-/// purpose. A server reports "marshalling error" both before and after a change. When a session ends, the driver returns the
-/// same error for all its calls, whether or not they changed something.
+/// purpose. A server reports "marshalling error" both before and after a change. When a session ends, the client library returns
+/// the same error for all its calls, whether or not they changed something.
 pub static REFUSALS: &[Refusal] = &[
     refusal(Error::BadVersion, "cas-mismatch", CHANGE),
     refusal(Error::InvalidAcl, "refused", CREATE),

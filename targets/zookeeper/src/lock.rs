@@ -2,8 +2,8 @@
 //! disappears with the client's session. The client with the lowest number holds the lock. The fencing token is the ID (`zxid`)
 //! of the change that created the znode of this client.
 //!
-//! The driver sends heartbeats, so an idle client keeps its locks. A client that loses its connection loses its locks after
-//! [`SESSION`](crate::connection::SESSION), without being told.
+//! The ZooKeeper client library sends heartbeats, so an idle client keeps its locks. A client that loses its connection loses its
+//! locks after [`SESSION`](crate::connection::SESSION), and is not notified.
 //!
 //! The resource that a lock protects is a separate znode with a list of tokens. The resource knows nothing about sessions. If a
 //! client continues to write after its lock has passed to another client, only tokens can protect the resource: a token that is
@@ -92,7 +92,7 @@ fn unknown(error: CallError) -> CallError {
 }
 
 impl ZookeeperClient {
-    /// Reads the tokens of a resource in the state that this server has, and the version of the znode.
+    /// Reads the tokens of a resource and the version of its znode from this server's copy, which may be stale.
     async fn written(&mut self, path: &str) -> Result<Option<(Vec<i64>, i32)>, CallError> {
         let Some((data, stat)) = self.get(path).await? else {
             return Ok(None);

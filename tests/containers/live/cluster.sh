@@ -1,4 +1,4 @@
-# Starts a Kubernetes cluster with one node, and points kubectl at it. `kubernetes.sh` reads this file inside its namespaces.
+# Starts a Kubernetes cluster with one node, and points kubectl at it. `kubernetes.sh` sources this file inside its namespaces.
 needs kube-apiserver kube-controller-manager kube-scheduler kubelet kubectl containerd ctr runc etcd dnsmasq openssl /usr/lib/cni/bridge
 state=/run/kubernetes node=10.76.0.1
 mkdir -p $state/{cni,names}
@@ -7,7 +7,8 @@ mkdir -p $state/{cni,names}
 mount -t tmpfs none /var/lib
 mount -t tmpfs none /var/log
 mount --make-rshared /
-# The kubelet wants these settings, which count for the whole machine. It reads them from files, so the machine keeps its own.
+# The kubelet requires these sysctl values, which apply to the whole machine. Bind-mount files with them over /proc/sys, so that
+# the real values stay unchanged.
 for setting in vm/overcommit_memory=1 vm/panic_on_oom=0 kernel/panic=10 kernel/panic_on_oops=1; do
   echo "${setting#*=}" >"$state/${setting#*/}"
   mount --bind "$state/${setting#*/}" "/proc/sys/${setting%=*}"
@@ -92,7 +93,7 @@ names() {
 }
 names >names.log 2>&1 &
 
-# Nothing here makes volumes on demand.
+# This cluster has no dynamic provisioner, so create the volumes in advance.
 for volume in 0 1 2; do
   kubectl create -f - >/dev/null <<END
 apiVersion: v1

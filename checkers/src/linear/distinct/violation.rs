@@ -55,8 +55,8 @@ pub struct Violation {
     /// The positions of the calls among the judged calls, in order of their starts. These calls are impossible on their own. If
     /// all calls about one of the values are removed, the other calls are possible.
     pub calls: Vec<usize>,
-    /// How far the times of the calls are from a possible history, in positions of the record; `u32::MAX` if the calls are
-    /// impossible whatever their times are. A violation with a wide margin is easier to believe.
+    /// How far the starts and ends of the calls would have to move to make the calls possible, in positions of the record;
+    /// `u32::MAX` if the calls are impossible whatever their times are. A violation with a wide margin is easier to believe.
     pub margin: u32,
 }
 
@@ -87,8 +87,8 @@ impl Violation {
         found
     }
 
-    /// Returns whether the violation needs all of its elements. This is only unknown for violations with more than 256
-    /// elements, since these are not reduced.
+    /// Returns whether the violation needs all of its elements. Returns false for violations with more than 256 elements: they
+    /// are not reduced, so the answer is unknown.
     pub fn is_minimal(&self) -> bool {
         self.values.len() <= SHRINKABLE
     }

@@ -8,8 +8,8 @@ use history::{
 
 use crate::linear::{Calls, CasRegister, Effect, Model, Object, once};
 
-/// There are no rules here for removing calls from a witness of registers, since [`Linearizable`](crate::Linearizable) has its
-/// own.
+/// Defines no rules for reducing a witness (the calls that prove a violation), since [`Linearizable`](crate::Linearizable)
+/// reduces the witnesses of registers itself.
 impl Object for CasRegister {
     const NAME: &'static str = "cas-register";
     type Recorded = Register;
@@ -25,8 +25,8 @@ impl Object for CasRegister {
 
 /// A register whose version is the number of its writes. If an answer states a version, the version must be correct.
 ///
-/// From a witness (the calls that prove a violation), only reads may be removed, since each mutation counts in all later
-/// versions.
+/// Only reads may be removed from a witness (the calls that prove a violation), since removing a write would change all later
+/// version numbers.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Hash)]
 pub struct VersionedRegister {
     version: u64,

@@ -1,10 +1,10 @@
 //! Decides linearizability for anything with a [`Model`]. The search is sound and complete until its budget is used up.
 //!
 //! The method is just-in-time linearization (Lowe, "Testing for linearizability", 2017, section 5). The search goes through the
-//! record and keeps every *configuration* that is still possible: a state of the model, and the set of open calls that took
-//! effect. Decisions are postponed as long as possible: the search decides which open calls took effect only when a call
-//! returns. If the returning call has not taken effect in a configuration, the search lets open calls take effect there, in all
-//! orders that end with the returning call. If no configuration is left, the calls have no legal order.
+//! events of the history and keeps every *configuration* that is still possible: a state of the model, and the set of open calls
+//! that took effect. Decisions are postponed as long as possible: the search decides which open calls took effect only when a
+//! call returns. If the returning call has not taken effect in a configuration, the search applies open calls to this
+//! configuration, in all orders that end with the returning call. If no configuration is left, the calls have no legal order.
 //!
 //! In the worst case, the number of configurations is exponential in the number of open calls. The following rules keep it
 //! small. In each configuration, an open call is in one of three conditions:
@@ -100,7 +100,7 @@ pub(super) fn ordered<M: Model>(problem: &Problem<M>, budget: Budget) -> Option<
     None
 }
 
-/// The effects of the open calls in one state. They are valid for one epoch, which ends when a call is opened or returns.
+/// The effects of the open calls in one state. They are valid for one epoch, which ends when any call begins or returns.
 #[derive(Clone, Default)]
 struct Reach {
     epoch: u32,

@@ -1,5 +1,5 @@
-//! Numbers the states of a model and caches the transitions between them. So the model computes each transition only once per
-//! state and class of equal calls.
+//! Numbers the states of a model and caches the transitions between them. Equal calls form a class, and the model computes the
+//! transition only once for each state and class.
 
 use hashbrown::HashMap;
 

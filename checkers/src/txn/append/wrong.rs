@@ -1,6 +1,6 @@
-//! Finds violations that the reads of one list show without a cycle of transactions: reads that contradict the order of the
-//! elements, reads that show only a part of a transaction, reads that show later appends of the reader itself, and two updates
-//! of the same version.
+//! Finds violations in the reads of one list that can be proved without a cycle of transactions: reads that contradict the order
+//! of the elements, reads that show only a part of a transaction, reads that show later appends of the reader itself, and two
+//! updates of the same version.
 
 use super::{
     super::{
@@ -12,7 +12,8 @@ use super::{
 };
 
 impl<'h> Lists<'h> {
-    /// Returns for each read whether it contradicts the longest read, and records the violations in those that do.
+    /// Returns for each read whether it contradicts the longest read, that is, whether it is not a prefix of it. Also records the
+    /// violations in the contradicting reads.
     pub(super) fn stray(
         &mut self,
         table: &Table<'h>,

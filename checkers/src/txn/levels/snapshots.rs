@@ -1,8 +1,8 @@
-//! Searches for an order of beginnings and commits that explains a history under snapshot isolation.
+//! Searches for an order of the starts and commits of transactions that explains a history under snapshot isolation.
 
 use super::{Does, Small, Store, put};
 
-/// A search for an order of beginnings and commits.
+/// A search for an order of starts and commits.
 struct Snapshots<'a> {
     txns: &'a [Option<Small>],
     lists: bool,
@@ -76,7 +76,7 @@ fn reads_fit(txn: &Small, store: &Store, lists: bool) -> bool {
     })
 }
 
-/// Returns whether some order of beginnings and commits explains the transactions.
+/// Returns whether some order of starts and commits explains the transactions.
 pub(super) fn snapshot(
     txns: &[Option<Small>],
     lists: bool,

@@ -1,5 +1,6 @@
 //! Judges the isolation levels that require an order of transactions: snapshot isolation, serializability and their variants.
-//! This is needed if the graph of transactions cannot decide a level, because it has only the dependencies that are certain.
+//! The dependency graph of the transactions cannot always decide these levels, because it has only the dependencies that are
+//! certain.
 //!
 //! A cycle in the graph proves that there is no order. But there may be no order even without a cycle. The reason is that the
 //! graph does not have the complete order of a register's versions, and every possible order of them may lead to a cycle. So
@@ -62,7 +63,7 @@ impl Disorder {
         level(self.rule, self.tier)
     }
 
-    /// Returns the same result for another history, in which transactions and keys have other numbers.
+    /// Returns a copy in which transactions and keys are renumbered for another history.
     pub(super) fn renamed(&self, txn: &dyn Fn(u32) -> u32, key: &dyn Fn(u32) -> u32) -> Self {
         Self {
             txns: self.txns.iter().map(|t| txn(*t)).collect(),

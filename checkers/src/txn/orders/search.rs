@@ -1,8 +1,8 @@
 //! Searches for an order of events that keeps the known constraints and satisfies every choice. A choice has two options, and at
 //! least one of them must hold (see `events`). An option is a constraint, also called an arc: one event comes before another.
 //!
-//! The search begins with an order that is close to the order of the record. Key by key, it looks for choices that the order
-//! does not satisfy:
+//! The search begins with an order that is close to the order in the recorded history. Key by key, it looks for choices that the
+//! order does not satisfy:
 //! - If one option would close a cycle, the other option must hold.
 //! - If both options are possible, the search takes the one that moves fewer events. It records this decision, and which
 //!   constraints depend on it.
@@ -63,7 +63,7 @@ struct Added {
     reason: Rc<Reason>,
 }
 
-/// An option that was taken although the other one was possible, too.
+/// A choice for which both options were possible, so that the search had to pick one.
 struct Decision {
     /// The number of arcs that had been added before.
     added: usize,
@@ -86,9 +86,9 @@ pub(super) struct Search<'e> {
     /// The keys that still need to be checked.
     keys: Vec<u32>,
     waiting: Vec<bool>,
-    /// For each event, the number of the search that met it last.
+    /// For each event, the number of the last graph traversal that visited it.
     stamps: Vec<u32>,
-    /// For each event that a search met, the previous event and the arc between the two.
+    /// For each event that a traversal visited, the previous event and the arc between the two.
     parents: Vec<(u32, u32)>,
     stamp: u32,
     steps: u64,

@@ -1,11 +1,12 @@
-//! Finds more of the order of a register's versions, for snapshot isolation and stronger levels. At these levels, no transaction
-//! replaces a version that it did not see. So if a transaction read a version and then wrote, its new version comes directly
-//! after the one that it read. Such versions form a chain, and no other version comes between the links of a chain.
+//! Infers additional constraints on the order of a register's versions, for snapshot isolation and stronger levels. At these
+//! levels, no transaction replaces a version that it did not see. So if a transaction read a version and then wrote, its new
+//! version comes directly after the one that it read. Such versions form a chain, and no other version comes between the links of
+//! a chain.
 //!
-//! The chain that begins with the initial value comes before all others. If a session or real time puts a link of one chain
-//! before a link of another, the whole first chain comes before the whole second one. The edges lead from the transactions that
-//! wrote or read the last link of the first chain to the writer of the first link of the second. O(links), plus for each chain
-//! the chains that overlap it.
+//! The chain that begins with the initial value comes before all others. If session order or real time puts a link of one chain
+//! before a link of another, the whole first chain comes before the whole second one. This adds edges to the dependency graph.
+//! They lead from the transactions that wrote or read the last link of the first chain to the writer of the first link of the
+//! second. The cost is O(links), plus one step for each pair of chains that overlap.
 
 use super::{Assumed, FIRST, Registers};
 use crate::txn::{

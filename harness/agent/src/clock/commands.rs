@@ -1,4 +1,4 @@
-//! The subcommands of `schism node clock`, which makes the clocks of single processes wrong and right again.
+//! The subcommands of `schism node clock`, which skews the clocks of individual processes and restores them.
 //!
 //! For each fault, a daemon keeps the clocks of the affected processes wrong. This daemon is called the *keeper*. A *strobe* is
 //! a fault that switches the clocks back and forth between two offsets.
@@ -244,7 +244,7 @@ fn apply(options: &Options) -> Result<String, String> {
 fn applied(asked: &Asked, done: &Done) -> Result<String, String> {
     if !done.troubles.is_empty() {
         // The keeper has failed to change some clocks, but may have changed others. So it continues to run, until `undo` ends it
-        // and makes the changed clocks right again.
+        // and restores the changed clocks.
         return Err(done.troubles.join("; "));
     }
     let pause = done.pauses.iter().max().copied().unwrap_or(0);
@@ -346,8 +346,8 @@ fn read(options: &Options) -> Result<String, String> {
 }
 
 /// Returns `5000 ms, give or take 0.3 µs (3 processes)` if all processes have the requested clock error. Returns `0 ms (3
-/// processes)` if the fault has changed none of their clocks. Any other result describes the first process whose clock is not as
-/// requested.
+/// processes)` if the fault has changed none of their clocks. Otherwise, the result describes the first process whose clock is
+/// not as requested.
 fn probe(options: &Options) -> Result<String, String> {
     let wanted = options.name()?;
     let until = Instant::now() + other_half(wanted);

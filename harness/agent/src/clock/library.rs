@@ -15,7 +15,7 @@
 //! files.
 //!
 //! libfaketime has two builds, with and without a lock. Schism prefers the build with the lock. Without the lock, threads
-//! disturb each other's reads, and one in a thousand readings in a Java virtual machine shows the true time.
+//! disturb each other's reads, and in a Java virtual machine, one clock reading in a thousand shows the true time.
 //!
 //! libfaketime reads the clock file whenever a process asks for the wall time (`FAKETIME_NO_CACHE`). So a new offset takes
 //! effect as soon as the new file is renamed into place. Without the file, processes see the true time. The monotonic clock and

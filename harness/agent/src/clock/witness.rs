@@ -1,5 +1,5 @@
 //! Checks whether the clocks of processes can be changed on this machine, by trying it. The check starts a child process, the
-//! *witness*, which prints its time on request. The clock of the witness is made wrong, and then right again.
+//! *witness*, which prints its time on request. The check shifts the clock of the witness, and then restores it.
 
 use std::{
     io::{self, BufRead, BufReader, Write},
@@ -56,7 +56,7 @@ impl Witness {
         let mut line = String::new();
         self.answer.read_line(&mut line)?;
         let shown: i64 = line.trim().parse().map_err(io::Error::other)?;
-        // A right clock shows a time between the question and the answer.
+        // A correct clock shows a time between the request and the answer.
         Ok(if shown < before {
             (shown - before) / 1_000_000
         } else {

@@ -1,5 +1,5 @@
-//! Controls the filesystem with disk faults while it is mounted. A client sends one line of JSON to the socket of the mount, and
-//! gets one line back.
+//! Controls the FUSE filesystem that injects disk faults, while it is mounted. A client sends one line of JSON to the socket of
+//! the mount, and gets one line back.
 
 use std::{
     io::{self, BufRead, BufReader, Write},
@@ -29,7 +29,7 @@ pub(super) enum Request {
     Lose {
         /// The unsynced changes that survive.
         survive: Survive,
-        /// The seed of the random choice between them.
+        /// The seed for choosing the surviving changes at random.
         seed: u64,
     },
     /// Add a rule, which makes operations fail or slow.

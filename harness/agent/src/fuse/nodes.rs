@@ -1,6 +1,6 @@
-//! The inode table of the filesystem with disk faults. It maps the inode numbers that the kernel uses to files on the disk. Every
-//! file that was looked up has an open descriptor (`O_PATH`, open(2)), which stays valid after renames and removals. virtiofsd
-//! works in the same way.
+//! The inode table of the FUSE filesystem that injects disk faults. It maps the inode numbers that the kernel uses to files on
+//! the disk. Every file that was looked up has an open descriptor (`O_PATH`, open(2)), which stays valid after renames and
+//! removals. virtiofsd works in the same way.
 
 use std::{
     collections::HashMap,
@@ -21,7 +21,7 @@ use rustix::{
 
 use super::file::Content;
 
-/// The number of the top directory.
+/// The inode number of the root directory.
 const TOP: u64 = 1;
 /// The first inode number that this filesystem assigns itself. A file usually keeps its inode number from the disk. It only gets
 /// a new number if its number from the disk is already in use or reserved.
@@ -148,7 +148,7 @@ impl Nodes {
     }
 
     /// Records that the kernel has dropped `times` references to a file. If no reference is left, removes the file from the
-    /// table, unless it has changes that the disk does not have. Such changes do not keep a deleted file in the table, since
+    /// table, unless it has changes that the disk does not have. A deleted file is removed even if it has such changes, since
     /// nobody can see them any more. Returns the number of unsynced bytes that were freed.
     pub(super) fn forget(&self, id: INodeNo, times: u64) -> u64 {
         let mut table = self.table();

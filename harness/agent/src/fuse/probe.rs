@@ -16,8 +16,8 @@ const BYTES: [u8; 512] = [0x5c; 512];
 
 /// Repeats an operation on the file `name` until it fails. The number of attempts is limited: it is large enough that a failure
 /// with this `probability` almost certainly shows, but never above [`TRIES`]. So a failure may not show if its probability is
-/// below 0.7 %. Returns the error, or `well` if there was none. With `time`, returns the time of the slowest attempt instead of
-/// `well`. Removes the file afterwards.
+/// below 0.7 %. Returns the error, or the word `well` if there was none. With `time`, returns the time of the slowest attempt
+/// instead of `well`. Removes the file afterwards.
 pub(super) fn probe(dir: &Path, name: &str, op: Op, probability: f64, time: bool) -> String {
     let path = dir.join(name);
     let met = tries(&path, op, probability);
@@ -36,9 +36,9 @@ pub(super) fn probe(dir: &Path, name: &str, op: Op, probability: f64, time: bool
 }
 
 fn tries(path: &Path, op: Op, probability: f64) -> io::Result<u128> {
-    // With this many attempts, the probability that none fails is less than one in a million. For a failure with a probability
-    // below 0.7 %, this would be more than `TRIES`, which would take too long for syncs. So the probe can miss such a failure:
-    // with a probability of 0.1 %, it does so in 14 % of cases.
+    // With this many attempts, the probability that none fails is less than one in a million. A failure rate below 0.7 % would
+    // need more than `TRIES` attempts, and so many syncs would take too long. So the probe can miss such failures: at a rate of
+    // 0.1 %, it misses them in 14 % of cases.
     let enough = (-14.0 / (1.0 - probability.clamp(0.001, 0.999)).ln()).ceil();
     let mut slowest = 0;
     for _ in 0..(enough as u32).clamp(1, TRIES) {

@@ -1,5 +1,5 @@
-//! The state of the filesystem with disk faults, and the operations on this state. The module `filesystem` calls them for
-//! processes, and the module `control` calls them for schism.
+//! The state of the FUSE filesystem that injects disk faults, and the operations on this state. The module `filesystem` calls
+//! them for the system calls of processes, and the module `control` for the requests of schism.
 
 use std::{
     io,
@@ -29,7 +29,7 @@ pub(super) struct State {
     /// The largest number of unsynced bytes to hold in memory. When there are more, all of them are written to the disk, as an
     /// operating system does when memory is scarce.
     most: u64,
-    /// Whether changes are written to the disk immediately, because the mount will end.
+    /// Whether changes are written to the disk immediately, because the filesystem is about to be unmounted.
     through: AtomicBool,
     counts: Counts,
 }

@@ -21,8 +21,7 @@ use crate::answer::Failure;
 const LOOK: Duration = Duration::from_millis(200);
 
 /// How long to wait before the limit of a restarted process is lowered. The time starts again whenever the process opens another
-/// file. Without this wait, the process could not open the files that it needs to start. So a process that another fault had
-/// killed could not be restarted.
+/// file. Without this wait, a process that another fault had killed could not open the files that it needs to start again.
 const SETTLE: Duration = Duration::from_secs(3);
 
 /// The old limit of a process, and the lowered one.

@@ -1,4 +1,4 @@
-//! Tests wrong clocks of real processes. Each process itself reports its time: a database in the answer to a query, a server in
+//! Tests clock faults on real processes. Each process itself reports its time: a database in the answer to a query, a server in
 //! its log, a Java virtual machine on its output.
 //!
 //! The tests need root, because they trace processes. The tests of whole systems also need `redis-server`, `etcd-server`,

@@ -1,5 +1,5 @@
-# Starts the daemon, unless it runs. The arguments are its working directory, the file that adds variables to its environment,
-# and its command.
+# Starts the daemon, unless it is already running. The arguments are its working directory, the file that adds variables to its
+# environment, and its command.
 dir=$1 environment=$2
 shift 2
 mkdir -p "$dir" "${pid_file%/*}" "${log%/*}" && cd "$dir" || exit 1

@@ -5,8 +5,8 @@ leader=${leader:-none}
 n=0 alone=0 all=
 while left; do
   case " $left " in *" $leader "*) ;; *) alone=$((alone + 1)) ;; esac
-  # The daemon may be a script that started the server. Some scripts end without telling the server. Others wait for the server
-  # and ignore the signal. So after some time, all processes get the signal.
+  # The daemon may be a script that started the server. Some scripts exit without passing the signal on to the server. Others wait
+  # for the server and ignore the signal. So after some time, all processes get the signal.
   if [ -z "$all" ] && { [ $alone -gt 20 ] || [ $n -ge 200 ]; }; then
     all=yes n=0
     family 0

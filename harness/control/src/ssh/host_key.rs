@@ -33,8 +33,8 @@ pub(super) struct Trusted {
 }
 
 impl Trusted {
-    /// Reads the keys that are trusted for a host. The functions of libssh2 for `known_hosts` need a session, and `session`
-    /// serves only for this.
+    /// Reads the keys that are trusted for a host. `session` is only needed because libssh2's functions for `known_hosts` require
+    /// one.
     pub(super) fn read(session: &Session, to: &Endpoint) -> Result<Self, Error> {
         match &to.host_keys {
             HostKeys::Pinned(line) => Ok(Self {

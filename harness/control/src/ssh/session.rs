@@ -1,8 +1,8 @@
-//! One SSH session. Only one thread at a time uses it.
+//! An SSH session that runs commands on a node. Only one thread at a time uses it.
 //!
-//! libssh2 runs without blocking here. An operation that cannot continue returns at once, and the thread then sleeps in
-//! poll(2) until the socket is ready or the time is up. The thread reads both output streams in turn while it writes the input,
-//! so one full stream cannot block the others.
+//! libssh2 is in non-blocking mode here. An operation that cannot continue returns at once, and the thread then sleeps in poll(2)
+//! until the socket is ready or the time is up. The thread reads both output streams in turn while it writes the input, so one
+//! full stream cannot block the others.
 //!
 //! If libssh2 has sent only a part of a packet, it must send the rest before it does anything else. This never takes long,
 //! because the packet fits into the window that the other side has granted.
@@ -21,7 +21,7 @@ use crate::{Command, Error, Output, remote::OUTPUT_LIMIT};
 
 /// The error code of libssh2 for an operation that would block.
 const EAGAIN: i32 = -37;
-/// The error code of libssh2 for a request of a channel that the server denied.
+/// The error code of libssh2 for a channel request that the server denied.
 const REQUEST_DENIED: i32 = -22;
 /// The time that schism waits for a command after its deadline. By then, the command's own timer has ended it.
 const GRACE: Duration = Duration::from_secs(5);
@@ -79,7 +79,7 @@ impl Session {
         input: &[u8],
         command: &Command,
     ) -> Result<Output, Broken> {
-        // The command is not sent yet. If the session died while it was idle, this step shows it.
+        // The command is not sent yet. If the session died while it was idle, opening the channel fails.
         let opening = Instant::now() + self.patience;
         let mut channel = self
             .wait(opening, || self.inner.channel_session())

@@ -2,7 +2,7 @@
 //! with the test, however the test ends.
 //!
 //! If the tests run as root, the sshd runs in its own mount and PID namespaces. The mount namespace has the directory in `/run`
-//! that sshd needs, and a user and rules for sudo that the machine itself never sees. When the PID namespace ends, all
+//! that sshd needs. It also has a test user and sudo rules, which the machine itself never sees. When the PID namespace ends, all
 //! processes that a test has started or stopped in it end, too. Process IDs on the node are therefore valid only in this
 //! namespace, so tests look for processes and send signals through SSH.
 
@@ -188,7 +188,7 @@ for file in passwd shadow sudoers; do
 done
 exec "$@"
 "#;
-    // This also kills the sshd if the thread of the test ends without dropping anything.
+    // With `--pdeathsig`, the kernel kills the sshd even if the thread of the test ends without running destructors.
     let leash = "setpriv --pdeathsig KILL";
     let private = "unshare --mount --pid --fork --kill-child=KILL --mount-proc --propagation private /bin/sh -c";
     let mut words: Vec<String> = leash.split(' ').map(str::to_owned).collect();

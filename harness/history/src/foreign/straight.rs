@@ -1,5 +1,5 @@
-//! Reads the ops of a recorded history in blocks of text, and converts them directly to calls. Each op says that a call began,
-//! or how it ended. Only ops that are written in an unusual way need an intermediate form.
+//! Reads another tool's history in blocks of text, and converts its ops directly to calls. An op is an entry that says that a
+//! call began, or how it ended. Only ops that are written in an unusual way need an intermediate form.
 
 use std::io::Read;
 
@@ -53,8 +53,8 @@ impl<S: Straight> Default for Ops<S> {
 }
 
 impl<R: Read> Reader<R> {
-    /// Reads the text in blocks, until a block does not end where an op ends. `take` gets each op. If `take` returns an error,
-    /// the place of the op is added to it.
+    /// Reads the text block by block, and passes each op to `take`. Stops at the first block that does not end at the end of an
+    /// op. If `take` returns an error, adds the position of the op to the error.
     pub(super) fn straight<S: Straight>(
         &mut self,
         mut take: impl FnMut(&S, Found<S::Said>) -> Result<(), ForeignError>,

@@ -68,12 +68,12 @@ pub fn transactions(
     Ok(builder.finish())
 }
 
-/// Reads a history of transactions from a text. The result is the same as that of `transactions`. Plume's transactions are
-/// converted directly, and not to ops first.
+/// Reads a history of transactions from a text. The result is the same as that of `transactions`. Transactions in the format of
+/// the checker Plume are converted directly, and not to ops first.
 pub fn read_transactions<R: Read>(mut text: Reader<R>) -> Result<Imported<Txn>, ForeignError> {
     let mut builder = Builder::default();
     loop {
-        // Read the first op on its own. The text before it shows whether all ops are in a list.
+        // Read the first op separately, because the text before it shows whether the ops are enclosed in a list.
         match text.pull()? {
             Pulled::Op(op) => take(&mut builder, &op)?,
             Pulled::Txn(ended, place) => match plain(&ended) {
@@ -93,8 +93,8 @@ pub fn read_transactions<R: Read>(mut text: Reader<R>) -> Result<Imported<Txn>, 
     }
 }
 
-/// The transactions of a block that are written in the usual form, stored one after the other. So the threads that read blocks
-/// need not allocate memory for each single call. Only the thread that builds the history allocates this memory.
+/// The transactions of a block that are written in the usual form, stored one after the other. With this layout, the threads that
+/// read blocks need not allocate memory for each call. Only the thread that builds the history allocates this memory.
 #[derive(Default)]
 struct Usual {
     steps: Vec<TxnStep>,

@@ -101,7 +101,7 @@ impl Codec for Job {
     }
 }
 
-/// An output as it stands in a history: `{"state":"succeeded","records":[1,2]}`.
+/// An output as it is written in a history: `{"state":"succeeded","records":[1,2]}`.
 #[derive(Serialize, Deserialize)]
 struct Written<Records> {
     state: JobState,

@@ -8,7 +8,7 @@ use super::Error;
 const LONGEST: usize = 100;
 const TIME: &str = "%Y%m%dT%H%M%SZ";
 
-/// Returns the nearest safe name: each character that is not allowed becomes `-`.
+/// Turns a text into a safe name: each character that is not allowed becomes `-`.
 pub fn safe_name(text: &str) -> String {
     let mut name: String = text
         .chars()
@@ -22,9 +22,9 @@ pub fn safe_name(text: &str) -> String {
     name
 }
 
-/// Returns the suffix of a run id: five characters that distinguish runs started in the same second. The suffix of a run that
-/// started in an earlier millisecond comes first in the alphabet. The first two characters come from the fraction of the second
-/// in which the run started, and the other three from `entropy`.
+/// Returns the suffix of a run id: five characters that distinguish runs started in the same second. Suffixes sort in the order
+/// of the milliseconds in which their runs started. The first two characters come from the fraction of the second in which the
+/// run started, and the other three from `entropy`.
 pub fn run_suffix(started: DateTime<Utc>, entropy: u64) -> String {
     // The digits are in the order of their character codes, since names are sorted in that order.
     const DIGITS: &[u8; 32] = b"23456789abcdefghijkmnpqrstuvwxyz";

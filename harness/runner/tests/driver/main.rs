@@ -1,4 +1,5 @@
-//! Tests the driver with targets in memory: what it records, and that nothing keeps it waiting.
+//! Tests the driver, which makes the calls of a run, against fake targets in memory. Checks what it records, and that it never
+//! hangs.
 
 #![expect(clippy::unwrap_used, reason = "a test that cannot go on has failed")]
 

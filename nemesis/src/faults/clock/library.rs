@@ -1,7 +1,7 @@
-//! Changes the clocks of processes that were started with libfaketime, a library that shows them another time. This is done if
-//! the clocks of running processes cannot be changed, or if the user asks for it. Such clocks can jump, but not drift, because
-//! libfaketime counts a drift from the start of each process. So when the fault begins, the clock of each process would first
-//! jump by a different amount.
+//! Changes the clocks of processes that were started with libfaketime, a preloaded library that fakes the time. The fault uses
+//! libfaketime if the clocks of running processes cannot be changed, or if the user asks for it. Such clocks can jump, but not
+//! drift, because libfaketime counts a drift from the start of each process. A drift that begins later would first make the clock
+//! of each process jump, each by a different amount.
 
 use std::time::Duration;
 

@@ -1,6 +1,6 @@
 //! Changes the machine's own clock, for nodes that are whole machines. First, the services that correct the clock (chrony and
-//! others) are stopped, and then `date` sets it. To restore the clock, the right time is computed from the time since the
-//! machine's start, which does not depend on the clock.
+//! others) are stopped, and then `date` sets it. To restore the clock, the right time is computed from the machine's uptime,
+//! which does not depend on the clock.
 //!
 //! All containers on a kernel share its clock. So this fault is refused if a node is a container, if two nodes run on the same
 //! kernel, or if a node runs on the same kernel as schism. The tests examine the commands and never run them, so no test sets a
@@ -21,7 +21,7 @@ const NOW: &str = include_str!("now.sh");
 const SET: &str = include_str!("set.sh");
 const RESTORE: &str = include_str!("restore.sh");
 const WRONG_BY: &str = include_str!("wrong_by.sh");
-/// The tolerance of a measurement, in milliseconds: the kernel counts the time since the start in hundredths of a second.
+/// The tolerance of a measurement, in milliseconds: the kernel reports the uptime in hundredths of a second.
 const STEP: i64 = 20;
 
 /// Refuses the fault if nodes share a clock, or if root on a node cannot set the clock.

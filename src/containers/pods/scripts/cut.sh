@@ -1,5 +1,5 @@
 # Makes the pod drop all packets from the pods of other nodes. $1 is the name of the cut, and the other arguments are these nodes.
-# The addresses are looked up here, because they change when pods are made anew.
+# The addresses are looked up here, because they change when pods are recreated.
 table=schism_$1
 shift
 list

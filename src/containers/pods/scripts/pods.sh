@@ -1,17 +1,17 @@
 # The functions that all scripts for pods share. The first six arguments of every script are the command line of kubectl, the
 # command line that lists the pods, the container with the tools for faults, the image of this container if schism adds it, the
-# directory with the present names of pods, and the node.
+# directory with the current names of pods, and the node.
 kubectl=$1 list=$2 tools=$3 image=$4 names=$5 node=$6
 shift 6
-# The file that says that the pod of the node has ended, until `state.sh` has reported this.
+# A marker file that says that the pod of the node has ended. `state.sh` removes it when it reports the end.
 ended=$names/ended_$node
 # The longest time for one call of kubectl, in seconds.
 patience=20
 kubectl() { eval "timeout -s KILL $patience $kubectl \"\$@\""; }
 # Asks for all pods. Without an answer, nothing is known about them, and the script ends with 127.
 list() { pods=$(eval "timeout -s KILL $patience $list") || exit 127; }
-# Sets `pod` to the present name of a node's pod. There is a file with the name only if the pod was replaced by one with another
-# name.
+# Sets `pod` to the current name of a node's pod. This is the name of the node, unless the pod was replaced by one with another
+# name, which is then stored in a file.
 called() {
     pod=$1
     [ ! -r "$names/$1" ] || read -r pod <"$names/$1"
@@ -34,7 +34,7 @@ PODS
     runs='' added='' addresses=''
     return 1
 }
-# Waits until the system runs in the pod of a node, because the pod may be made anew at this moment. Fails after 20 seconds.
+# Waits until the system runs in the pod of a node, because Kubernetes may be recreating the pod. Fails after 20 seconds.
 await() {
     looks=0
     until look "$1" && [ -n "$runs" ]; do
@@ -44,8 +44,8 @@ await() {
         list
     done
 }
-# Returns whether the pod has a container with the tools for faults. A pod that was made anew does not have the added one. Such a
-# pod has a new network, too, and none of its processes was ever stopped.
+# Returns whether the pod has a container with the tools for faults. A recreated pod does not have the container that schism
+# added. Such a pod has a new network, too, and none of its processes was ever stopped.
 equipped() { [ "$tools" != schism ] || [ -n "$added" ]; }
 # Makes sure that the pod has the tools. Kubernetes can add a container to a running pod, but cannot remove it again.
 equip() {

@@ -1,5 +1,5 @@
-//! Checks whether an adapter for registers can be trusted in a run: it must report the truth, keep deadlines and find its node
-//! again. An adapter tells schism how to call a database.
+//! Checks whether an adapter for registers can be trusted in a run: it must report outcomes truthfully, meet deadlines, and
+//! reconnect to its node. An adapter tells schism how to call a database.
 
 use std::time::{Duration, Instant};
 
@@ -30,7 +30,8 @@ pub(super) const NAMES: [&str; 12] = [
     "throughput",
 ];
 
-/// How often the check of independent workers is tried. It fails if one worker seems to wait for another each time.
+/// The number of attempts of the check that workers do not block each other. The check fails only if a worker seems blocked in
+/// every attempt.
 const TRIES: usize = 3;
 /// The time within which an adapter must reach its node again after a failure of the connection.
 const RECONNECTS: Duration = Duration::from_secs(10);
@@ -393,7 +394,8 @@ async fn finds_it_again(worker: &mut Worker, key: i64) -> Seen {
 }
 
 /// Checks whether the worker `free` can continue while the worker `stuck` waits for an answer. The call of `free` must end
-/// before `stuck` gives up. On a busy machine, the call may be late for another reason, but hardly [`TRIES`] times in a row.
+/// before `stuck` gives up. On a busy machine, the call may be late for another reason, but this is unlikely to happen [`TRIES`]
+/// times in a row.
 async fn independent(bench: &Bench) -> Seen {
     let mut seen = String::new();
     for _ in 0..TRIES {

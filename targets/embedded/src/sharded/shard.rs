@@ -1,5 +1,6 @@
 //! The data of one node in the sharded store. Only one transaction uses the data at a time. After the node has promised to
-//! perform a part of a transaction, the data stays locked until the coordinator of the transaction has decided.
+//! perform a part of a transaction, the data stays locked until the coordinator of the transaction has decided (two-phase
+//! commit). Keys are grouped into slots, which can move between nodes.
 
 use std::{
     collections::{BTreeMap, BTreeSet},

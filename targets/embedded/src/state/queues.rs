@@ -1,10 +1,11 @@
-//! Queues of messages. There are three ways to take a message out:
+//! The message queues that the embedded store keeps. There are three ways to take a message out:
 //!
 //! - [`Queues::dequeue`] removes and returns it, so it is delivered once.
 //! - [`Queues::lease`] gives it to a consumer for a while, as the visibility timeout of Amazon SQS does. The consumer acknowledges
-//!   the message after it has handled it, and only this removes the message. If the consumer is late, the next one gets it, too.
-//! - [`Queues::fetch`] removes and returns several messages at once. The store knows nothing of those that their consumer has not
-//!   handled yet, as with the automatic acknowledgements of RabbitMQ.
+//!   the message after it has handled it, and only this removes the message. If the lease ends first, another consumer gets the
+//!   message, too.
+//! - [`Queues::fetch`] removes and returns several messages at once. The store forgets them even if the consumer has not handled
+//!   them yet, as with the automatic acknowledgements of RabbitMQ.
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -37,7 +38,7 @@ pub(crate) enum Leased {
         message: i64,
         lease: i64,
     },
-    /// Other consumers have leased all messages that are left. They may come back.
+    /// Other consumers have leased all messages that are left. These messages become available again if their leases end.
     Busy,
     Empty,
 }
@@ -62,7 +63,8 @@ impl Queues {
         waiting.drain(..most.min(waiting.len())).collect()
     }
 
-    /// Leases a message to a consumer: one whose last lease has ended, or else the first that waits.
+    /// Leases a message to a consumer. Takes a message whose lease has ended if there is one, and otherwise the first in the
+    /// queue.
     pub(super) fn lease(&mut self, queue: &Key, now: u64) -> Leased {
         let Some(Queue { waiting, leased }) = self.queues.get_mut(queue) else {
             return Leased::Empty;

@@ -1,4 +1,4 @@
-//! The sets in the state of the store. They only grow.
+//! The sets that the embedded store keeps. Elements can be added, but never removed.
 
 use std::collections::{BTreeMap, BTreeSet};
 

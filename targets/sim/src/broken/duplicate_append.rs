@@ -1,5 +1,5 @@
-//! A simulated store with a bug: if its coordinator does not hear of a commit in time, it sends the writes again. The store
-//! cannot tell the repetition from the first attempt, so it appends the values twice.
+//! A simulated store with a bug: if its coordinator gets no confirmation of a commit in time, it sends the writes again. The
+//! store cannot tell the retry from the first attempt, so it appends the values twice.
 
 use std::collections::BTreeMap;
 

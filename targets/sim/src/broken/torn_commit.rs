@@ -2,7 +2,7 @@
 
 use crate::txn::sharded::{Rules, ShardByShard};
 
-/// The rules of a store that informs the shards one after the other.
+/// The rules of a store that applies a commit to one shard after the other.
 pub(crate) struct OneAfterTheOther;
 
 impl Rules for OneAfterTheOther {

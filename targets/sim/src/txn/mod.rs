@@ -1,5 +1,6 @@
-//! Simulated stores for transactions, with one file for each kind of concurrency control. A few rules decide which level a store
-//! keeps. A broken store is the same store with one wrong rule, or with an additional layer that contains the bug.
+//! Simulated stores for transactions, with one file for each kind of concurrency control. A few rules decide which isolation
+//! level a store provides. A broken store is the same store with one wrong rule, or with an additional layer that contains the
+//! bug.
 
 pub(crate) mod engine;
 pub(crate) mod eventual;

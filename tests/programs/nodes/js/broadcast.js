@@ -1,4 +1,4 @@
-// A broadcast that reaches every node: each node tells its neighbours what they have not confirmed yet, until they confirm it.
+// A broadcast that reaches every node: each node resends every message to its neighbours until they confirm it.
 "use strict";
 
 const { Node } = require("./node.js");

@@ -1,4 +1,4 @@
-// Logs that lose no message and have one order: each log is a value of the service lin-kv, which changes only from one known state.
+// A node with Kafka-style logs that lose no message. Each log is one value in the service lin-kv, updated by compare-and-set.
 "use strict";
 
 const { Node } = require("./node.js");
