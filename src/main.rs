@@ -1,4 +1,4 @@
-//! The program `schism`.
+//! The entry point of the program `schism`: sets the memory allocator, and calls the library's `main`.
 
 use std::process::ExitCode;
 

@@ -1,5 +1,5 @@
-//! The settings of any workload. Other code can pass them on without knowing their type. They are read from YAML directly into
-//! the workload's own struct, so that errors keep their line and column.
+//! A type-erased container for the settings of a workload, so that other code can pass them on without knowing their type. The
+//! settings are read from YAML directly into the workload's own struct, so that errors keep their line and column.
 
 use std::{any::Any, fmt, marker::PhantomData, sync::Arc};
 

@@ -1,5 +1,5 @@
-//! The checker `atomic-commit`: a read sees a write to all rows of a table as a whole or not at all, and never sees a failed
-//! write.
+//! The checker `atomic-commit`: a read must see either all rows that a transaction wrote or none of them, and must never see a
+//! failed write.
 //!
 //! Each write sets all rows of a table to one value in one transaction, and each read reads all rows in one transaction. So a
 //! read proves a violation if it returns one of these:

@@ -1,4 +1,5 @@
-//! The checkers: pure functions that derive verdicts from histories.
+//! The checkers: pure functions that read a history (the recorded calls of a test and their outcomes) and decide whether the
+//! system under test kept a guarantee, such as linearizability.
 
 mod atomic_commit;
 mod bank;

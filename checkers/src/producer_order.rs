@@ -139,7 +139,7 @@ fn split(history: &History<Queue>) -> BTreeMap<Option<&Key>, One> {
 }
 
 /// Compares each message of a producer with one earlier message of this producer: the one whose first receiving call began last.
-/// If a message came out before any earlier one, it also came out before this one.
+/// One comparison is enough: a message that overtook any earlier message also overtook that one.
 fn judge_calls(
     history: &History<Queue>,
     key: Option<&Key>,

@@ -33,7 +33,8 @@ impl<O: Operation> Stats<O> {
         }
     }
 
-    /// Accepts a kind without a successful call, as long as other calls succeeded. The evidence then has a note about this kind.
+    /// Makes the checker pass even if all calls of one kind failed, as long as other calls succeeded. The evidence then has a
+    /// note about this kind.
     pub fn of_any_kind(mut self) -> Self {
         self.each = false;
         self

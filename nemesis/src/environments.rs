@@ -1,7 +1,7 @@
 //! Creates files with environment variables, which make the processes of the system under test load libfaketime. This library
 //! can show a process a wrong time. It is used if the clocks of the processes cannot be changed in another way, or if the user
 //! asks for it. The files are created before the system starts and removed when the run ends, for whatever reason. Before each
-//! file is created, the command that removes it is written to the ledger, which is the run's journal of such commands. A timer
+//! file is created, the command that removes it is written to the ledger, which is the run's journal of undo commands. A timer
 //! on the node also gets the command, and runs it if schism dies.
 
 use control::{Cluster, Command, Node, Processes, RemoteExt, System};

@@ -1,5 +1,5 @@
-//! Injects faults into the nodes of a cluster, and heals them. Faults are planned as data, and their undos are on disk before
-//! anything is applied. Probes verify that a fault takes effect, and that it is gone after healing.
+//! Injects faults into the nodes of a cluster, and heals them. Faults are planned as data, and the commands that undo them are
+//! written to disk before anything is applied. Probes verify that a fault takes effect, and that it is gone after healing.
 //!
 //! The user requests faults (`spec`), and the schedule decides when each starts and ends (`schedule`). The schedule gives orders
 //! to inject and heal them (`order`). The scheduler that drives the clients also drives this schedule. The faults of a run can

@@ -1,5 +1,6 @@
-//! A plan: the actions of a fault, as data. A plan can be shown before it is carried out. It is written to the ledger with
-//! everything that its undo needs, and can be carried out again from a file. Only `inject` runs commands.
+//! A plan: the actions of a fault, as data. A plan can be shown before it is carried out. It is written to the ledger (a journal
+//! on disk) with everything that is needed to undo it, and can be replayed from a file. Planning runs no commands: only the
+//! module `inject` does.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -141,7 +142,7 @@ pub enum Expect {
     Anything,
 }
 
-/// The information for planning a fault.
+/// The state of the cluster that a fault is planned from.
 pub struct View<'a> {
     /// The number of the planned fault.
     pub fault: FaultId,

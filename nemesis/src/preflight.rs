@@ -65,7 +65,7 @@ impl fmt::Display for Refusal {
     }
 }
 
-/// The port that probes of links try, since SSH listens on every node.
+/// The port to which probes connect to test a link. It is the SSH port, since SSH listens on every node.
 pub const PROBE_PORT: u16 = 22;
 
 /// Checks whether all faults are possible on this cluster with this system, and finds the means for them. Returns all refusals
@@ -367,8 +367,8 @@ impl Case<'_> {
         }
     }
 
-    /// Refuses names that do not belong to any node. Such a name may also be a mistyped word, such as `minority`, so the advice
-    /// lists these words.
+    /// Refuses names that do not belong to any node. An unknown name may also be a mistyped keyword, such as `minority`, so the
+    /// advice lists the keywords in `words`.
     fn names<P>(&mut self, names: &[String], words: &[(&'static str, P)]) {
         let nodes: Vec<&str> = self
             .cluster

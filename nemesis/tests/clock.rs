@@ -1,5 +1,5 @@
-//! Tests the plans of faults that make clocks wrong. Some systems change their own clocks, and for others the clocks of the
-//! processes are changed. Also tests which requests are refused.
+//! Tests the plans of faults that make clocks wrong. Some systems can change their own clocks on request. For the other systems,
+//! schism changes the clocks of their processes. Also tests which requests are refused.
 #![expect(clippy::unwrap_used, reason = "a test that cannot go on has failed")]
 
 mod support;

@@ -19,7 +19,7 @@ use history::{Outcome, fault::FaultId};
 use schism_nemesis::{Capabilities, Carried, DeadMan, Faults, Injector, Ledger, Order, preflight};
 use support::{Steps, cluster, eventually, limits, nodes};
 
-/// Processes that are always busy, each with a child that is too.
+/// Processes that use the processor all the time. Each has a child that does the same.
 struct Busy(PathBuf);
 
 impl Busy {
@@ -161,7 +161,7 @@ fn a_frozen_process_uses_no_time_nor_do_its_children_and_thaws_where_it_was() {
     assert_eq!(all.map(|(node, kind)| busy.groups(node, kind)), before);
 
     // A frozen process is moved to the control group of the fault. Its old group may be gone when the fault is healed: systemd
-    // removes the group of a login as soon as it has no processes. The test does the same.
+    // removes the group of a login as soon as it has no processes. The test simulates this by removing the old group.
     let scope = Scope::new();
     for kind in ["pid", "child"] {
         fs::write(

@@ -56,7 +56,7 @@ impl Scene {
         let mut toy = Toy::new(dir.path(), nodes);
         toy.with_net = false;
         let faults: Faults = serde_yaml::from_str(faults).unwrap();
-        // These rules represent those of other programs, which faults must not change.
+        // These rules stand in for the firewall rules of other programs. Faults must not change them.
         for space in &world.spaces {
             for (tool, from) in [("iptables", "192.0.2.1"), ("ip6tables", "2001:db8::1")] {
                 for table in ["raw", "mangle", "filter"] {

@@ -1,5 +1,4 @@
-//! The page `report.html`: a single file that opens from anywhere. It contains everything that it needs and loads
-//! nothing.
+//! Renders `report.html`, the report of one run. The page is a single self-contained file, and loads nothing else.
 //!
 //! Everything except the timeline explorer is static. The content security policy of the page forbids all loading, and
 //! all scripts except the one whose hash it names. So hostile text could not do anything, even if the escaping missed
@@ -109,7 +108,7 @@ struct Card<'a> {
     view: &'a FindingView,
     drawing: Option<String>,
     circle: Option<String>,
-    /// The steps of the circle, each with the order (`T1 before T2`), the kind of the dependency (`ww`) and the reason.
+    /// The steps of the dependency cycle, each with the order (`T1 before T2`), the kind of the dependency (`ww`) and the reason.
     steps: Vec<(String, &'static str, &'a str)>,
     size: String,
 }
@@ -309,7 +308,7 @@ impl Page<'_> {
             .join(" · ")
     }
 
-    /// Returns the length of time that a bar covers in the chart of the sides of partitions.
+    /// Returns the length of time that one bar covers in the chart that shows each side of a partition.
     fn step(&self) -> &Nanos {
         self.r.sides.first().map_or(&Nanos(0), |side| &side.width)
     }

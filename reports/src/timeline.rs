@@ -1,4 +1,4 @@
-//! Draws the calls of a finding in real time: which process asked what and when, and which faults were in force.
+//! Draws the calls that prove a violation on a time axis: which process asked what and when, and which faults were in force.
 //!
 //! Each process has a lane. A call is a box from its sending to its answer. A call with the outcome `info` is open at
 //! its right end, because it may still take effect. Long idle times would leave too little room for the calls, so they

@@ -1,4 +1,5 @@
-//! A finished run, as reports to CI services describe it. Either the run was judged, or it broke before that.
+//! The description of a finished run from which the reports for CI services are written. Either the run was judged, or an error
+//! ended it before that.
 
 use crate::{
     Conclusion, Report, RunMeta,
@@ -18,7 +19,8 @@ pub enum Told<'a> {
 /// A run that broke before it could be judged. The cause is the cluster, our access to the cluster, or schism itself.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Broken {
-    /// The description of the run, as far as it was known. All text in it is inert (see [`escape`](crate::escape)).
+    /// The description of the run, as far as it was known. All text in it is inert, which means safe to display (see
+    /// [`escape`](crate::escape)).
     pub meta: RunMeta,
     /// The class of the problem: `infrastructure`, `bug`.
     pub class: String,

@@ -1,4 +1,5 @@
-//! Expands a configuration into the cases of a campaign: each entry of `cases` with each of its fault sets and each of its seeds.
+//! Expands a configuration into the cases of a campaign (a batch of test runs). Each entry of `cases` is combined with each of
+//! its fault sets and each of its seeds.
 
 use std::{collections::BTreeMap, fmt};
 
@@ -71,7 +72,7 @@ impl Case {
         format!("{}/{}", self.case, self.faults)
     }
 
-    /// Returns true if the case creates its own cluster, so that others can run at the same time.
+    /// Returns true if the case creates its own cluster, so that other cases can run at the same time.
     pub(crate) fn has_own_cluster(&self) -> bool {
         let embedded =
             registry::find(&self.config.target.adapter).is_some_and(|t| !t.needs_cluster);

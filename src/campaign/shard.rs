@@ -1,9 +1,9 @@
-//! Divides a campaign into shards, so that several machines can each run a part of it.
+//! Divides a campaign (a batch of test runs) into shards, so that several machines can each run a part of it.
 //!
 //! The shard of a run depends only on the name of its case, on the position of its seed in the case, and on which repetition it
 //! is. If the configuration gives the seed itself, the seed is used instead of its position. The shard does not depend on the
-//! order of the runs, on which cases are selected, or on the campaign's seed. So all machines agree on the shard of a run. A
-//! hash decides, so shards are of similar size, but not equal.
+//! order of the runs, on which cases are selected, or on the campaign's seed. So all machines agree on the shard of a run. Runs
+//! are assigned by a hash, so shards have similar but not equal sizes.
 
 use std::fmt;
 

@@ -1,4 +1,4 @@
-//! `schism report`: writes the pages of finished runs again, from their stored results. A run is checked again only if its
+//! `schism report`: regenerates the report pages of finished runs from their stored results. A run is checked again only if its
 //! results come from an older version of schism that stored too little.
 
 use reports::VerdictFile;

@@ -455,7 +455,7 @@ fn join(path: &str, key: &str) -> String {
     }
 }
 
-/// The keys of `cluster` that select the nodes.
+/// The keys of the section `cluster` that each select the nodes in a different way.
 const WAYS: [&str; 6] = ["lab", "nodes", "docker", "podman", "compose", "pods"];
 
 /// The keys in [`WAYS`] that use a container engine. Setting any other key of `WAYS` removes `engine_host`.

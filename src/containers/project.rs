@@ -1,5 +1,5 @@
-//! The containers of a Compose file. If none of them is running, schism starts them before its test run, and ends them
-//! afterwards.
+//! Finds the containers of a Docker Compose file. If none of them is running, schism starts them before its test run, and stops
+//! them afterwards.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -34,7 +34,7 @@ impl Drop for Started {
 /// The containers of a Compose file, and the value that ends them if they were started for the run.
 pub(super) type Project = (Vec<Found>, Option<Started>);
 
-/// Finds the containers of a Compose file. If none of them is running, it starts all.
+/// Finds the containers of a Compose file. Starts all of them if none is running.
 pub(super) fn find(
     machine: &Machine,
     engine: &Engine,

@@ -13,8 +13,8 @@ use crate::ui::Ui;
 
 /// How long all calls may fail before the run is stopped. A system that may take longer than this to recover gets more time.
 const ENOUGH: Duration = Duration::from_secs(10);
-/// How long calls must have failed before the first fault. If a fault came earlier, it could be the cause, and the run
-/// continues.
+/// How long calls must have been failing before the first fault, for the run to be stopped. If a fault came earlier, it could be
+/// the cause, and the run continues.
 const UNHARMED: Duration = Duration::from_secs(2);
 /// How often the counters are read.
 const BEAT: Duration = Duration::from_millis(200);

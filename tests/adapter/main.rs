@@ -1,7 +1,7 @@
 //! Tests adapters, the files and programs that tell schism how to call a database. They call a real etcd, a real Redis, and a
 //! mock of Couchbase. Correct adapters pass their checks. Each wrong adapter tells one lie, and the check for this lie must
-//! fail. The tests need no root. If a database is not installed, the test prints a clear message. It fails instead if CI has set
-//! `SCHISM_REQUIRE_ETCD`.
+//! fail. The tests need no root. If a database is not installed, its tests print a message and are skipped. They fail instead if
+//! CI has set `SCHISM_REQUIRE_ETCD`.
 
 mod couchbase;
 mod lies;

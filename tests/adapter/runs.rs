@@ -11,7 +11,7 @@ use serde_json::Value;
 
 use super::{Shell, have, support::eventually, tested, with};
 
-/// A Redis server that the test starts, and not schism.
+/// A Redis server that is started by the test, not by schism.
 pub(super) struct Redis {
     child: Child,
     pub(super) at: String,

@@ -8,7 +8,7 @@ use serde_yaml::Value;
 
 use crate::{index, support::Shell};
 
-/// Six runs of two cases.
+/// A configuration with two cases and six runs in all.
 const CONFIG: &str = "
 target: { nodes: 3 }
 workloads: { register: { keys: 2, rate: 40/s, concurrency: 3 } }

@@ -1,4 +1,4 @@
-//! Tests the lists of `schism list`, except the list of runs: the texts for people and the JSON for scripts.
+//! Tests the output of `schism list`, both as text and as JSON. The list of runs is not tested here.
 
 use serde_json::Value;
 
@@ -92,7 +92,7 @@ fn targets_say_what_they_serve_and_promise_and_how_they_are_set() {
     };
     assert_eq!(served("embedded", "register"), "linearizable");
     assert_eq!(served("postgres", "list-append"), "serializable");
-    // The list says which targets are built in. For the tests, these are all targets.
+    // The list says which targets are built in. The test build includes all targets.
     assert!(all.iter().all(|target| target["built"] == true));
     shell
         .schism(&["list", "targets"])
@@ -141,7 +141,8 @@ cases:
     );
     assert_eq!(row("never"), None);
 
-    // A system without runs on this machine keeps its table, and a file that is not a track record is not overwritten.
+    // The track record keeps the table of a system that has no runs on this machine. A file that is not a track record is not
+    // overwritten.
     let elsewhere = "\n## other 1.2\n\n| Case |\n|---|\n| theirs |\n";
     shell.write("record.md", &format!("{page}{elsewhere}"));
     shell.schism(&record).code(0);

@@ -1,4 +1,5 @@
-//! Tests schism's own histories. Each has a drawing, the journal that the drawing describes, and the complete verdict.
+//! Tests `schism check` on the example histories that were written for schism. Each has a text drawing of its calls, the journal
+//! that the drawing describes, and the complete verdict.
 //!
 //! The file `tests/histories/WORKLOAD/NAME.txt` has up to three parts: a comment about the history, then the options for `schism
 //! check`, if it needs any, and then the drawing. Each column of the drawing stands for ten milliseconds. In the same folder,

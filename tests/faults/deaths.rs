@@ -1,5 +1,5 @@
 //! Tests that nodes return to their earlier state if schism is killed by SIGKILL, at any moment and under every kind of fault.
-//! The nodes do this by themselves within the lease (a time limit without contact to schism), or `schism heal` does it.
+//! Either the nodes heal themselves when their lease expires (a timeout for contact with schism), or `schism heal` heals them.
 
 use std::{
     process::{Child, Stdio},
@@ -11,7 +11,7 @@ use crate::{
     support::{Shell, eventually},
 };
 
-/// The lease in these tests: if a node has no contact to schism for this time, it heals its faults. The default is longer.
+/// The lease in these tests: if a node has no contact with schism for this time, it heals its faults. The default is longer.
 const LEASE: &str = "3s";
 
 /// A script that prints everything on a node that faults can change: packet filter, packet queues, mounts, processes (without
@@ -63,8 +63,8 @@ fn kill(mut child: Child) {
     child.wait().expect("it ends");
 }
 
-/// Returns a state without the line for schism's own folder. The folder may remain on a node, but it must be empty. So the lines
-/// for the files in it are kept.
+/// Returns a state without the line for schism's own folder. The folder may remain on a node if it is empty, so the lines for any
+/// files in it are kept.
 fn without_folder(state: &str) -> String {
     state
         .lines()

@@ -1,5 +1,6 @@
 //! Tests two different faults at the same time on one node with a real etcd. The second fault begins while the first is in
-//! force, and they are healed in either order. The tests measure whether a fault is in force without the code that injects it.
+//! force, and they are healed in either order. The tests use their own scripts, independent of the injecting code, to measure
+//! whether a fault is in force.
 
 use crate::{
     nodes::{World, apart, soon},
@@ -70,7 +71,7 @@ impl World {
     }
 
     /// Returns everything that these faults may leave on the nodes, except the timers with which nodes heal themselves. Copies
-    /// of schism's program count, too, because the nodes of a lab need none.
+    /// of schism's program count as leftovers, too, because the nodes of a lab already have the program.
     fn leftovers(&self) -> Vec<String> {
         let mut all = self.all_traces();
         all.extend(self.on_each(

@@ -1,6 +1,6 @@
-//! Tests nodes that people write themselves, as for Maelstrom's exercises. Correct programs must pass. For broken programs, the
-//! report must explain the violation. Mistakes in the protocol must be named. The programs are in Python, JavaScript and Go, and
-//! were written from the description of the protocol.
+//! Tests runs against node programs that users write themselves, like those for Maelstrom's exercises. Correct programs must
+//! pass. For broken programs, the report must explain the violation. If a program breaks the protocol, the error must name the
+//! mistake. The programs are in Python, JavaScript and Go, and were written from the description of the protocol.
 
 mod deaths;
 mod documents;

@@ -45,8 +45,8 @@ fn drawn(drawing: &str) -> History<Register> {
     dsl::parse(drawing).expect("a drawing")
 }
 
-/// Returns the card of a history that is judged for linearizability. The time is the column in the drawing, and a pause of more
-/// than twenty columns counts as an outage.
+/// Judges a history for linearizability, and returns its card: the report of what the system gave up during partitions. The time
+/// is the column in the drawing, and a pause of more than twenty columns counts as an outage.
 fn card(drawing: &str, faults: Vec<FaultSpan>) -> Card {
     let history = drawn(drawing);
     let verdict = Linearizable::default().check(&history, Budget::default());
@@ -60,7 +60,7 @@ fn judge(faults: Vec<FaultSpan>, verdict: Verdict) -> Cap<Register> {
         .tolerance(Duration::from_nanos(20))
 }
 
-/// Returns the choice of each side of the first partition, for reads and for writes.
+/// Returns what each side of the first partition chose between consistency and availability, for reads and for writes.
 fn choices(card: &Card) -> Vec<(Choice, Choice)> {
     let sides = card.partitions[0].sides.iter();
     sides.map(|s| (s.reads.gave_up, s.writes.gave_up)).collect()

@@ -1,4 +1,5 @@
-//! Writes the sentences of the CAP card, which reports what a system gave up during partitions.
+//! Writes the sentences of the CAP card: the part of a report that says whether a system gave up consistency or availability
+//! during partitions.
 
 use std::{collections::BTreeMap, time::Duration};
 

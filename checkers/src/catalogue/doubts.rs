@@ -1,4 +1,4 @@
-//! The possible causes of the verdict `unknown`, as rows of the catalogue. `schism explain CODE` prints them.
+//! The possible causes of the verdict `unknown`, each with a code, a meaning and a remedy. `schism explain CODE` prints them.
 
 use super::Doubt;
 

@@ -1,5 +1,5 @@
-//! Describes the calls that prove a violation (the *witness*) in words. The text tells which process made which call to which
-//! node at what time, so readers need not know what linearizability is.
+//! Describes in words the calls that prove that a register is not linearizable (the *witness*). The text tells which process made
+//! which call to which node at what time, so readers need not know what linearizability is.
 
 use std::time::Duration;
 
@@ -161,7 +161,7 @@ impl Teller<'_> {
         }
     }
 
-    /// Returns a complete sentence about a mutation.
+    /// Returns a complete sentence about a mutation, which is a write or a compare-and-set.
     fn mutation(&self, op: &Op) -> String {
         let span = self.span(op);
         let (what, process) = (self.what(span), span.process.0);

@@ -1,4 +1,5 @@
-//! Linearizability (Herlihy & Wing 1990): every call seems to take effect at one moment between its invocation and its answer.
+//! Checkers for linearizability (Herlihy & Wing 1990): every call must seem to take effect at one moment between its invocation
+//! and its answer.
 //!
 //! [`Linearizable`] judges registers. [`LinearizableAs`] judges any [`Object`], which is a [`Model`] with the functions that
 //! are needed to judge recorded histories. The models of schism and their names are in [`models`].

@@ -48,8 +48,8 @@ pub trait Model: Clone + Eq + Hash + Debug {
     ) -> Option<Self>;
 
     /// Prepares the state for a search in which the calls return only these answers. The search is faster if there are fewer
-    /// distinct states. So two states may become equal here if no answer can distinguish them: each call must be possible in
-    /// both states or in neither, and must lead to states that are equal or may become equal, too. The default keeps all states
+    /// distinct states. So this function may merge two states if no answer can distinguish them: each call must be possible in
+    /// both states or in neither, and must lead to states that are equal or may be merged, too. The default keeps all states
     /// distinct.
     fn foreseeing<'a>(
         self,

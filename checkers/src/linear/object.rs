@@ -30,7 +30,7 @@ pub trait Object: Model + Send + Sync {
     fn initially(value: Option<i64>) -> Self;
 
     /// Returns the model's calls that a recorded call stands for. This is usually the call itself, by [`once`]. `peers` is the
-    /// number of calls recorded on the same object, without failed ones.
+    /// number of calls recorded on the same object, not counting failed ones.
     fn asked(span: &Span<Self::Recorded>, peers: usize) -> Calls<Self::Op>;
 
     /// Passes the keys of a call to the function `each`, one by one. Calls on different keys are judged separately (Herlihy &
@@ -41,7 +41,7 @@ pub trait Object: Model + Send + Sync {
         }
     }
 
-    /// Decides a problem without a search, if there is an algorithm for the object and it applies to these calls.
+    /// Decides linearizability without a search, if there is an algorithm for the object and it applies to these calls.
     fn shortcut(_: &Problem<Self>) -> Option<Decision> {
         None
     }

@@ -1,5 +1,5 @@
-//! Converts the calls of a model for the algorithms in [`distinct`](super::distinct), which need no search if all values are
-//! distinct.
+//! Converts calls on queues, stacks and sets to the input of the algorithms in [`distinct`](super::distinct). Those algorithms
+//! decide linearizability without a search, if all values are distinct.
 //!
 //! The functions return `None` if these algorithms do not support some call, or if the object is not empty at first. The
 //! algorithms themselves detect values that are put in twice.
@@ -29,7 +29,8 @@ fn translated<M: Model + Default, C>(
         .flatten()
 }
 
-/// Decides a queue with the algorithm `judge`. The algorithm depends on the order in which the queue returns its messages.
+/// Decides whether the calls on a queue are linearizable, with the algorithm `judge`. The right algorithm depends on the order in
+/// which the queue returns its messages.
 pub(super) fn queue<M: Model<Op = Queue> + Default>(
     problem: &Problem<M>,
     judge: fn(&[Call]) -> Decision,
@@ -47,7 +48,7 @@ pub(super) fn queue<M: Model<Op = Queue> + Default>(
     Some(judge(&calls))
 }
 
-/// Decides a stack.
+/// Decides whether the calls on a stack are linearizable.
 pub(super) fn stack<M: Model<Op = Stack> + Default>(problem: &Problem<M>) -> Option<Decision> {
     let calls = translated(problem, |class, Op { start, end, .. }| {
         let what = match (class.call.op, &class.ret) {
@@ -62,7 +63,7 @@ pub(super) fn stack<M: Model<Op = Stack> + Default>(problem: &Problem<M>) -> Opt
     Some(distinct::stack(&calls))
 }
 
-/// Decides a set with add, remove and contains.
+/// Decides whether the calls on a set (add, remove and contains) are linearizable.
 pub(super) fn members<M: Model<Op = Members> + Default>(problem: &Problem<M>) -> Option<Decision> {
     let calls = translated(problem, |class, Op { start, end, .. }| {
         let told = match class.ret {

@@ -14,9 +14,9 @@
 //!
 //! **Blocks.** A *cluster* is the maker of a value and all reads of this value. In a legal order, the next maker comes only
 //! after the whole cluster. A compare-and-set from `a` to `b` comes right after the cluster of `a`, and begins the cluster of
-//! `b`. So compare-and-sets join clusters to a *block*, and no call of another block can stand within it. A block begins with a
-//! write. The initial value counts as written before all other calls. Three things are impossible, whatever the times of the
-//! calls: an observed value without a maker, two compare-and-sets that expect the same value, and a chain of compare-and-sets
+//! `b`. So compare-and-sets join clusters to a *block*, and no call of another block can come between its calls. A block begins
+//! with a write. The initial value counts as written before all other calls. Three things are impossible, whatever the times of
+//! the calls: an observed value without a maker, two compare-and-sets that expect the same value, and a chain of compare-and-sets
 //! that returns to its beginning.
 //!
 //! **Within a block**, the order is forced. It consists of groups: the first maker, the reads of its value in any order, the
@@ -54,8 +54,8 @@ const NONE: u32 = u32::MAX;
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Conflict {
     pub(super) ops: Vec<u32>,
-    /// How far the times of the calls are from a possible history, in positions of the record. If there are many conflicts,
-    /// those with the widest margins are the easiest to believe.
+    /// The distance by which the calls would have to move to resolve the conflict, counted in events of the history. If there are
+    /// many conflicts, those with the widest margins are the easiest to believe.
     pub(super) margin: u32,
 }
 
@@ -69,7 +69,7 @@ impl Conflict {
     }
 }
 
-/// The ops that happened: those whose end is known, the makers of the values that these observed, and so on. If two
+/// The ops that happened: the ops whose end is known, the makers of the values that those ops observed, and so on. If two
 /// compare-and-sets of unknown outcome observe only each other, this proves nothing, and they are not included.
 struct Happened {
     kept: Vec<bool>,

@@ -20,7 +20,7 @@ use crate::{
     words::Words,
 };
 
-/// The largest number of calls that are tried as the start of a cycle in each component of the graph. If a component has no
+/// The largest number of calls that are tried as the start of a cycle in each strongly connected component. If a component has no
 /// more calls than this, its shortest cycle is found.
 const STARTS: usize = 16;
 

@@ -1,5 +1,5 @@
-//! Judges the order in which each consumer receives messages. Finds *jumps*: a consumer skips messages, or goes back to earlier
-//! ones.
+//! Judges the order in which each consumer receives the messages of a Kafka-style log. Finds *jumps*: a consumer skips messages,
+//! or goes back to earlier ones.
 
 use std::collections::BTreeMap;
 
@@ -14,7 +14,7 @@ use crate::{
     words::Words,
 };
 
-/// The way in which a consumer got its logs.
+/// The way in which a consumer chose the logs that it reads.
 #[derive(Clone, Copy, Default, PartialEq, Eq)]
 enum Mode {
     #[default]

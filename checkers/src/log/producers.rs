@@ -1,5 +1,5 @@
-//! Checks that the messages of each client have offsets in the order in which they were sent, and that no transaction receives
-//! its own messages.
+//! Checks the producers of Kafka-style logs. The offsets of a client's messages must increase in the order of sending, and no
+//! transaction may receive its own messages.
 
 use std::collections::BTreeMap;
 

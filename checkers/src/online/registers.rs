@@ -1,5 +1,5 @@
-//! Watches registers to which each value is written at most once. The calls are reads, writes and compare-and-sets. A watch is a
-//! checker that judges calls during the run.
+//! A *watch* (a checker that judges calls during the run) for the linearizability of registers. The calls are reads, writes and
+//! compare-and-sets, and each value must be written at most once.
 //!
 //! The method is that of the module `zones` in [`linear`](crate::linear), after Gibbons & Korach 1997. Here, it is applied to
 //! one completed call at a time. The *cluster* of a value consists of the call that wrote the value and of the reads that
@@ -12,8 +12,8 @@
 //!   have happened, too. So a cluster always joins at the end of its block, and two blocks never become one.
 //! - When a call ends, its end is later than all known events. So the call can only contradict calls that ended before it began.
 //! - *Within* a block, the depth of a cluster is its position in the chain. If a call b ended before a call a began, the two
-//!   contradict each other iff b is deeper than a. So a call must only be remembered if it is deeper than all calls that ended
-//!   before it. The remembered calls form a list that is sorted both by depth and by time.
+//!   contradict each other iff b is deeper than a. So a call only needs to be remembered if it is deeper than all calls that
+//!   ended before it. The remembered calls form a list that is sorted both by depth and by time.
 //! - *Between* blocks, let s be the latest start and f the earliest end of the calls in a block. Blocks 1 and 2 contradict each
 //!   other iff f1 < s2 and f2 < s1. The f of a block is known as soon as its first call ends, so a list of the blocks in order
 //!   of f only grows at its end. To check block 1, only one of the blocks with f2 < s1 is needed: the one with the largest s2. A
@@ -122,8 +122,8 @@ struct Object {
     numbers: Map<Option<i64>, usize>,
     clusters: Vec<Cluster>,
     blocks: Vec<Block>,
-    /// For each block, the earliest end of its calls, in ascending order. `starts` has the same order. It has the latest start
-    /// of each block, and the position of the block in `blocks`.
+    /// For each block, the earliest end of its calls, in ascending order. `starts` lists the blocks in the same order, each with
+    /// its latest start and its position in `blocks`.
     ends: Vec<u32>,
     starts: Maxima,
 }

@@ -287,8 +287,8 @@ fn an_alarm_of_a_counter_is_one_of_the_checkers() {
         if offline == online {
             continue;
         }
-        // If the watch raises its alarm later than the checker, or never, an addition failed after its amount had been read. The
-        // watch does not compare earlier reads again.
+        // The watch may raise its alarm later than the checker, or never, in only one case: an addition failed after a read had
+        // seen its amount. The watch misses this case, because it does not check earlier reads again.
         let at = offline.expect("no alarm without a violation");
         assert!(online.is_none_or(|online| at < online), "seed {seed}");
         let last = &events(&counter)[at - 1];

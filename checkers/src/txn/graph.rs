@@ -1,9 +1,9 @@
 //! The graph of transactions. An edge says that one transaction comes before another, and its label gives the reason. The edges
-//! are stored in compressed rows, with four bytes and a label for each.
+//! are stored in compressed sparse row format, with four bytes and a label for each edge.
 //!
-//! The first nodes are the transactions. The other nodes are hubs: a path through hubs counts as one edge, so that a few edges
-//! can stand for many (see `incident` and `order`). The label of such a path is the label of its first edge. [`Edges`] gives
-//! petgraph's algorithms access to the edges with some labels.
+//! The nodes with the lowest numbers are the transactions. The other nodes are hubs: a path through hubs counts as one edge, so
+//! that a few edges can stand for many (see `incident` and `order`). The label of such a path is the label of its first edge.
+//! [`Edges`] shows petgraph's algorithms only the edges whose labels are in a given set.
 
 use petgraph::visit::{
     GraphBase, GraphRef, IntoNeighbors, IntoNodeIdentifiers, NodeCount, NodeIndexable, VisitMap,
@@ -149,7 +149,7 @@ impl Graph {
     }
 }
 
-/// A graph that only has the edges with some labels.
+/// A view of a graph that only has the edges whose labels are in a given set.
 #[derive(Debug, Clone, Copy)]
 pub struct Edges<'g> {
     pub(super) graph: &'g Graph,
@@ -225,7 +225,7 @@ impl VisitMap<u32> for Visited {
     }
 }
 
-/// The targets of a node's edges with some labels.
+/// The targets of those edges of a node whose labels are in a given set.
 #[derive(Debug, Clone)]
 pub struct Neighbors<'g> {
     edges: Edges<'g>,

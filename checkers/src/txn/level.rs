@@ -41,7 +41,7 @@ pub enum Level {
     SnapshotIsolation,
     /// Snapshot isolation, and a session sees its own earlier transactions.
     StrongSessionSnapshotIsolation,
-    /// Snapshot isolation, and a snapshot contains all transactions that were acknowledged before.
+    /// Snapshot isolation, and a snapshot contains all transactions that were acknowledged before it was taken.
     StrongSnapshotIsolation,
     /// PL-3: some serial order explains all reads.
     Serializable,

@@ -21,9 +21,9 @@
 //! The check of read committed is also sound and complete.
 //!
 //! Two orders are not known: the order of a register's versions, and the order of appends that no read saw. In these two cases,
-//! `orders` searches for an order of transactions. This decides snapshot isolation, serializability and their variants, as far
-//! as the budget lasts. Parallel snapshot isolation and prefix consistency are judged only by what is certain, so some of their
-//! violations are missed.
+//! `orders` searches for an order of transactions. This decides snapshot isolation, serializability and their variants, unless
+//! the search exceeds its budget. Parallel snapshot isolation and prefix consistency are judged only by what is certain, so some
+//! of their violations are missed.
 //!
 //! O(n log n) for n steps if there is no violation. The search for the shortest cycles takes longer, and the budget limits it.
 

@@ -1,5 +1,5 @@
-//! Tests that the checker `isolation` finds textbook anomalies by their names. Each history is drawn as a diagram. Each test
-//! states the expected findings, and the weakest levels that they violate.
+//! Tests that the checker `isolation` finds the textbook anomalies of transactions, and reports each under its usual name. Each
+//! history is drawn as a diagram. Each test states the expected findings, and the weakest isolation levels that they violate.
 
 use history::{Txn, dsl::parse};
 
@@ -321,7 +321,7 @@ fn what_needs_no_cycle() {
 
 #[test]
 fn an_info_transaction_may_have_happened_or_not() {
-    // If the value was seen, the transaction committed. If not, it did not commit, or only later.
+    // If the read saw the value, the append committed. Otherwise, the append committed after the read, or never.
     for seen in ["[]", "[1]"] {
         let drawing = format!(
             r#"p0: |-txn [["append","x",1]] info-|

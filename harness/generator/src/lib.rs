@@ -18,7 +18,7 @@
 //!   picks one of them. Some combinators restrict their children to fewer workers ([`reserve`], [`per_key`], [`each_process`],
 //!   [`GeneratorExt::on`]). They ask a child only if one of its workers is idle, so every returned call can start immediately.
 //! - **`Done` is final.** A generator that is done may be asked again, and answers `Done` again.
-//! - **Any event ends the waiting.** After each event, the scheduler asks again, even if the previous answer was to wait
+//! - **Any event ends a wait.** After each event, the scheduler asks again, even if the previous answer was to wait
 //!   longer.
 //! - **`update` reports events.** It reports every invocation right after the generator returned the call, and every
 //!   completion. A combinator passes on the events of its children's workers. `cx.free` has the workers that are idle after the

@@ -1,8 +1,9 @@
-//! The scheduler: the state machine that decides which call starts when.
+//! The scheduler: the state machine that decides when each call to the system under test starts, and on which worker.
 //!
-//! The scheduler has no clock and no threads. A driver tells it the time and the calls that ended, and carries out its steps.
-//! The driver for real runs is in the crate `runner`, and the one for virtual time is [`simulate`](crate::simulate). The
-//! scheduler remembers the present state of each worker, but no past calls. So memory does not limit the length of a run.
+//! The scheduler has no clock and no threads. A driver passes it the current time and the calls that ended, and carries out the
+//! steps that it returns. The driver for real runs is in the crate `runner`, and the one for virtual time is
+//! [`simulate`](crate::simulate). The scheduler remembers the present state of each worker, but no past calls. So memory does not
+//! limit the length of a run.
 
 use history::{Event, Index, Moment, Nanos, Operation, Outcome, Process};
 
@@ -43,8 +44,8 @@ pub struct Scheduler<O: Operation, G> {
 }
 
 impl<O: Operation, G: Generator<O>> Scheduler<O, G> {
-    /// Creates a scheduler for the workers `0..concurrency`. At first, the worker 0 makes calls as the process 0, the worker 1
-    /// as the process 1, and so on.
+    /// Creates a scheduler for the workers `0..concurrency`. At first, worker 0 makes calls as process 0, worker 1 as process 1,
+    /// and so on.
     ///
     /// # Panics
     /// If `concurrency` is zero or above [`Workers::MAX`].
@@ -111,8 +112,8 @@ impl<O: Operation, G: Generator<O>> Scheduler<O, G> {
         }
     }
 
-    /// Records the end of a call, and returns the event that was passed to the generator. After `info`, the worker continues as a
-    /// new process.
+    /// Records the end of a call, and returns the event that was passed to the generator. After the outcome `info` (unknown), the
+    /// worker continues as a new process.
     ///
     /// # Panics
     /// If the worker has no open call. The driver's records would then be wrong, and so would the history.

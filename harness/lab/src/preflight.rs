@@ -1,5 +1,5 @@
-//! Checks whether this machine can run a lab, which is a cluster of namespaces on this machine. This happens before anything is
-//! created. For each missing requirement, it says what to do.
+//! Checks whether this machine can run a lab, which is a cluster of namespaces on this machine. The check runs before anything is
+//! created, and says how to meet each missing requirement.
 
 use std::{
     fs,
@@ -10,7 +10,7 @@ use rustix::thread::{CapabilitySet, capabilities};
 
 use crate::Missing;
 
-/// The directories of the system's programs. `PATH` is not used, since that of an ordinary user has no sbin.
+/// The directories of the system's programs. `PATH` is not used, since an ordinary user's `PATH` lacks the sbin directories.
 const BINARIES: [&str; 6] = [
     "/usr/local/sbin",
     "/usr/local/bin",

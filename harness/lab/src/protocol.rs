@@ -1,5 +1,5 @@
-//! The messages between the processes of a lab, which is a cluster of namespaces on this machine. They are JSON, one message in
-//! each line. The supervisor reports its start on its standard output, and answers requests on a Unix socket in the run
+//! The messages between the processes of a lab, which is a cluster of namespaces on this machine. Each message is one line of
+//! JSON. The lab's supervisor process reports its start on its standard output, and answers requests on a Unix socket in the run
 //! directory.
 
 use std::{
@@ -18,7 +18,7 @@ use serde::{Deserialize, Serialize, de::DeserializeOwned};
 #[derive(Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub(crate) enum Report {
-    /// The supervisor runs, and the run directory has its identity.
+    /// The supervisor runs, and has written its process identity to the run directory.
     Started,
     /// Every node's sshd answers.
     Up,
@@ -26,7 +26,7 @@ pub(crate) enum Report {
     Failed(String),
 }
 
-/// The message with which the creator of a lab tells the supervisor to continue after the creator has ended.
+/// The message with which the creator of a lab tells the supervisor to keep running after the creator has exited.
 pub(crate) const KEEP: &[u8] = b"keep\n";
 
 /// A request to the supervisor, at any time.
@@ -94,7 +94,7 @@ impl<R: Read + AsFd> Lines<R> {
         }
     }
 
-    /// Returns the next line without its end; `None` at the end of the stream. Fails with [`io::ErrorKind::TimedOut`].
+    /// Returns the next line without its newline; `None` at the end of the stream. Fails with [`io::ErrorKind::TimedOut`].
     pub(crate) fn next(&mut self, deadline: Instant) -> io::Result<Option<Vec<u8>>> {
         loop {
             if let Some(end) = self.buffer.iter().position(|&b| b == b'\n') {

@@ -1,5 +1,5 @@
 //! Reserves the run directories of labs, and removes the remains of dead labs. A lab is a cluster of namespaces on this machine.
-//! Any process that finds such remains removes them, one process at a time. Nothing is removed that does not belong to a lab.
+//! Any process that finds such remains removes them, while it holds a lock. Only files that belong to a lab are removed.
 
 use std::{
     ffi::OsString,
@@ -166,7 +166,7 @@ fn refuse_mounts(path: &Path) -> Result<(), LabError> {
     }
 }
 
-/// Checks the result of a removal. It is no error if the file was already gone.
+/// Checks the result of a removal. It is not an error if the file was already gone.
 fn gone(removed: io::Result<()>, path: &Path) -> Result<(), LabError> {
     match removed {
         Err(error) if error.kind() != io::ErrorKind::NotFound => {

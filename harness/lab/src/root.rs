@@ -1,7 +1,7 @@
-//! Creates the files of a node of a lab, which is a cluster of namespaces on this machine. The node's root is an overlay over the
-//! root of the host. So all installed programs are there, and only the node sees its own changes. The node also gets its own
-//! `/proc`, `/sys` and `/dev`, empty directories in place of those with users' files, and the few files that tell the node its
-//! identity.
+//! Creates the root filesystem of a node in a lab. A lab is a cluster of namespaces on this machine. The node's root is an
+//! overlay over the root of the host. So all installed programs are there, and only the node sees its own changes. The node also
+//! gets its own `/proc`, `/sys` and `/dev`, empty directories that hide the users' files, and the few files that tell
+//! the node its identity.
 
 use std::{
     ffi::CString,

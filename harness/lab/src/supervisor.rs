@@ -1,7 +1,7 @@
 //! The supervisor of a lab, which is a cluster of namespaces on this machine. The supervisor is the first process in the lab's
 //! PID namespace, and the parent of its nodes. It also creates the bridge between the nodes. The lab lives as long as the
 //! supervisor. It starts all nodes at the same time and reports when all of them answer. Then it waits for requests on a socket
-//! in the run directory, and for the end of its owner.
+//! in the run directory, and for the exit of the process that created the lab.
 
 use std::{
     ffi::OsString,
@@ -230,9 +230,10 @@ fn done(result: Result<(), LabError>) -> Answer {
     result.map_or_else(|error| Answer::Failed(error.to_string()), |()| Answer::Done)
 }
 
-/// Kills every process of the lab except this one, and waits for their ends. A process whose parent has ended becomes our child.
-/// So when we have no child left, no other process is left in the lab. The killing is repeated, because our other threads may be
-/// starting processes at this moment. It has a time limit, because the kernel kills all remaining processes anyway when we exit.
+/// Kills every process of the lab except this one, and waits for them to exit. A process whose parent has ended becomes our
+/// child. So when we have no child left, no other process is left in the lab. The killing is repeated, because our other threads
+/// may be starting processes at this moment. The wait has a timeout, which is safe because the kernel kills all remaining
+/// processes anyway when we exit.
 fn kill_everyone() {
     let deadline = Instant::now() + CRASH;
     while Instant::now() < deadline {

@@ -1,5 +1,5 @@
-//! The recorder: the thread that takes entries from the log and passes them to the sinks. A sink is a receiver of events, such
-//! as the file with the history.
+//! The recorder: the thread that takes entries from the run's in-memory log of events and passes them to the sinks. A sink is a
+//! receiver of events, such as the file with the history.
 
 use std::{
     io,

@@ -1,5 +1,5 @@
-//! Sinks: receivers of the events of a run. The file with the history, the counters behind the progress line, and the checker
-//! that works during the run are sinks. The program chooses which sinks a run has.
+//! Sinks: receivers of the events of a run. Examples are the history file, the counters for the progress line, and the checker
+//! that works during the run. The program chooses which sinks a run has.
 
 mod collector;
 mod counters;

@@ -1,7 +1,7 @@
-//! Sends a whole run as an archive, which is packed while it is sent.
+//! Sends the folder of a test run to an HTTP client as a `.tar.gz` archive, which is packed while it is sent.
 //!
 //! A thread reads the folder and packs it. The packed bytes go into a short queue. The thread waits while the queue is
-//! full, so a huge run needs no more memory than a small one. If the client leaves, the queue closes and the thread
+//! full, so a huge run needs no more memory than a small one. If the client disconnects, the queue closes and the thread
 //! ends. Links are neither followed nor packed: only files and folders are packed, and `O_NOFOLLOW` refuses a link that
 //! has just replaced one of them. If a file grows while it is packed, the archive contains only the bytes that the file
 //! had at first.
@@ -172,7 +172,7 @@ fn add_file(archive: &mut tar::Builder<impl Write>, file: OwnedFd, path: &str) -
     archive.append_data(&mut header, path, &mut contents)
 }
 
-/// Returns a header without any information about this machine's users.
+/// Returns the tar header of an entry. The header reveals nothing about this machine's users.
 fn entry(kind: tar::EntryType, mode: u32, size: u64, of: &OwnedFd) -> io::Result<tar::Header> {
     let mut header = tar::Header::new_gnu();
     header.set_entry_type(kind);

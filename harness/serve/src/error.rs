@@ -1,4 +1,4 @@
-//! The reasons why the server cannot start or go on.
+//! The errors that keep the web server of `schism serve` from starting, or that stop it.
 
 /// The reason why the server cannot start, or had to stop.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]

@@ -17,7 +17,7 @@
 //! kernel ensures that no request opens a file outside the folder (`jail.rs`).
 //!
 //! The use of memory, threads and sockets is limited, so that slow clients do not delay others, even if there are a
-//! thousand of them. Runs are separate processes, and are not affected.
+//! thousand of them. Test runs are separate processes, so slow clients do not affect them either.
 
 mod address;
 mod download;

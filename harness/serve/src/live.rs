@@ -44,7 +44,7 @@ use crate::{
 
 /// How often the files are read.
 const LOOK: Duration = Duration::from_millis(500);
-/// How often a keep-alive is sent on an idle connection, so that the connection stays open.
+/// How often a keep-alive is sent on an idle connection.
 const BEAT: Duration = Duration::from_secs(10);
 /// How long a client may read nothing before it is disconnected.
 const PATIENCE: Duration = Duration::from_secs(30);

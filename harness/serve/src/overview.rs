@@ -1,4 +1,4 @@
-//! The first page of the server: an overview of all runs. The program that starts the server creates this page, because
+//! The home page of the web server: an overview of all runs. The program that starts the server supplies this page, because
 //! the page also shows data from outside the folder of runs. It is created on request, at most twice a second.
 
 use std::{

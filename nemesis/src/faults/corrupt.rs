@@ -1,10 +1,10 @@
 //! Damages data on disk while the system runs (`schism node spoil`). Bits are flipped, the end of a file is cut off, or chunks
-//! of files are overwritten with an old version or with data from another place. Each node has its own share of the chunks, and
-//! only these are damaged there. So no chunk is ever damaged on all nodes, and a system that notices the damage can repair
-//! itself.
+//! of files are overwritten with an old version or with data from another place. The chunks are divided among the nodes, and a
+//! node only damages the chunks of its own share. So no chunk is ever damaged on all nodes, and a system that notices the damage
+//! can repair itself.
 //!
-//! The undo repairs damaged data that has not changed since, and starts the process if it has crashed because of the damage.
-//! Data that the system has written since then stays, including copies of the damaged data in other places.
+//! Undoing the fault repairs damaged data that has not changed since, and starts the process if it has crashed because of the
+//! damage. Data that the system has written since then stays, including copies of the damaged data in other places.
 
 use std::time::Duration;
 
@@ -177,7 +177,7 @@ impl Corrupt {
         let undo = spoil("undo", &record).idempotent();
         let (kill, start) = (processes.kill(node), processes.start(node));
         let apply = if self.restart {
-            // The start may fail: this fault tests how the system handles damaged data.
+            // Ignore a failed start: a system may refuse to start with damaged data, and this fault tests such reactions.
             let whole = Command::script(
                 "sh -c \"$1\" && sh -c \"$2\" || exit 1\nsh -c \"$3\" || :",
                 [line(&kill)?, line(&apply)?, line(&start)?],

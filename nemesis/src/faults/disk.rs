@@ -1,10 +1,10 @@
-//! Disks that return errors, are full, read-only or slow. The filesystem of `schism node fuse` is mounted over the data
-//! directories, and makes the reads, writes and syncs of the system under test fail or wait. Users can choose the affected files
-//! and the probability. Many programs handle a failed fsync incorrectly (Rebello et al., "Can Applications Recover from fsync
-//! Failures?", ATC 2020).
+//! The fault that makes a disk full, read-only or slow, or makes it return errors. The filesystem of `schism node fuse` is
+//! mounted over the data directories, and makes the reads, writes and syncs of the system under test fail or wait. Users can
+//! choose the affected files and the probability. Many programs handle a failed fsync incorrectly (Rebello et al., "Can
+//! Applications Recover from fsync Failures?", ATC 2020).
 //!
-//! To verify the fault, the same operation is tried on a test file beside the data. The undo starts the process if it has
-//! crashed because of the fault.
+//! To verify the fault, the same operation is tried on a test file beside the data. Undoing the fault restarts the process if it
+//! has crashed because of the fault.
 
 use control::{Command, Node};
 use rand::{RngExt, SeedableRng, seq::IndexedRandom};
@@ -201,7 +201,8 @@ impl Disk {
             Some(error) => rule.push(option("error", error)),
             None => rule.push(option("delay", &delay.to_string())),
         }
-        // A system may not survive the loss of changes whose sync failed. So they are only lost on request.
+        // A system may not survive the loss of changes whose sync failed. So such changes are only dropped if the user has set
+        // `how`, and has not set `keep_unsynced`.
         if self.keep_unsynced || self.how.is_empty() {
             rule.push(option("failed-sync", "keep"));
         }

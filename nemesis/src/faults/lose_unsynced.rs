@@ -1,6 +1,6 @@
 //! Simulates what a power failure does to disks: the process is killed, and only the data that it had synced remains. For this,
-//! the filesystem of `schism node fuse` is mounted over the data directories, and keeps unsynced data apart. LazyFS (Ramos et
-//! al., VLDB 2024) showed which errors such a fault finds.
+//! the filesystem of `schism node fuse` is mounted over the data directories, and holds unsynced data back from the disk. LazyFS
+//! (Ramos et al., VLDB 2024) showed which bugs such a fault finds.
 //!
 //! To verify the fault, two test files are written just before it, and only one of them is synced.
 
@@ -23,7 +23,7 @@ use crate::{
 };
 
 /// Writes two test files in each data directory, and syncs only one of them. Then kills the process with the command `$3`, and
-/// loses the unsynced data of each directory with the command `$4`. The directories are the further arguments.
+/// loses the unsynced data of each directory with the command `$4`. The remaining arguments are the directories.
 const APPLY: &str = r#"
 mark=$1 survive=$2 kill=$3 lose=$4
 shift 4

@@ -1,10 +1,10 @@
-//! Power losses of nodes: all processes there end at once, the contents of memory are lost, and the node boots again with its old
-//! disk. The system stays down until the fault is healed.
+//! The fault that cuts the power of a node: all its processes end at once, the contents of memory are lost, and the node boots
+//! again with its old disk. The system stays down until the fault is healed.
 //!
 //! A node of a lab (a cluster of namespaces on this machine) restarts itself (`schism node power`), and the lab's supervisor
 //! boots it again. Data that the node has written but not synced survives, because it is in the disk cache of the host, which
-//! keeps running. The fault `lose-unsynced` also loses this data. For all other nodes, the user must set the command that cuts
-//! the power, such as `echo b >/proc/sysrq-trigger`. The node runs it as root.
+//! keeps running. The fault `lose-unsynced` also loses this data. For nodes outside a lab, the user must set the command that
+//! cuts the power, such as `echo b >/proc/sysrq-trigger`. The node runs it as root.
 //!
 //! A timer on each node heals faults if schism dies, but this timer ends when the node loses its power. So if schism also dies,
 //! the system on this node stays down until somebody runs `schism heal`.
@@ -25,7 +25,7 @@ use crate::{
     plan::{About, Action, Ask, Expect, Fault, Plan, Probe, Skip, View},
 };
 
-/// Records the identity of the current boot on the disk, and cuts the power shortly after this command has returned. Arguments:
+/// Writes an ID of the current boot to the disk, and cuts the power shortly after this command has returned. Arguments:
 /// `MARK COMMAND`. `MARK` is the name of the fault on the node.
 const APPLY: &str = r#"
 dir=/var/lib/schism-power

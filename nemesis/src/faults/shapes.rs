@@ -1,5 +1,5 @@
-//! Assigns nodes to the places in a partition's shape, for example the middle of a bridge. Unless the user asks for something
-//! else, a working majority remains.
+//! Decides which node gets which position in a network partition of a given shape. For example, the shape `bridge` needs one node
+//! that connects the two sides. Unless the user asks for something else, a working majority remains.
 
 use control::Node;
 use rand::{RngExt, seq::SliceRandom};

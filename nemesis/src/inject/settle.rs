@@ -80,7 +80,7 @@ pub fn heal_ledger(
     let done = hands::at_once(&nodes, |(node, owed)| {
         let mut report = HealReport::default();
         if let Some(path) = programs.get(node).filter(|_| known(node)) {
-            // If this fails, the undos that need the program report it.
+            // Copy schism's program to the node again. If this fails, the undos that need the program report the error.
             let _ = upload::restore(&**cluster.remote(node), path);
         }
         for owed in owed {

@@ -1,4 +1,4 @@
-//! Cuts links with the nodes' own packet filters: nftables if a node has it, and otherwise iptables.
+//! Cuts network links between nodes, with the nodes' own packet filters: nftables if a node has it, and otherwise iptables.
 //!
 //! Each fault has its own table (or chain), `schism_f3`, which is created and removed in one step. So overlapping faults heal
 //! independently and in any order, and the host's own rules are never changed or flushed. Only two kinds of packets are dropped:

@@ -42,7 +42,7 @@ pub struct Accepted {
     pub case: String,
     /// The finding in words, for people who read the file.
     pub title: String,
-    /// The place where the finding is followed up, such as the address of an issue.
+    /// The place where the finding is tracked, such as the URL of an issue.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub issue: Option<String>,
     /// The person or team that follows up the finding.
@@ -65,7 +65,7 @@ pub enum Standing {
     New,
     /// The finding is accepted.
     Known,
-    /// The finding was accepted only before this day, which has come.
+    /// The entry of the finding expired on this day.
     Expired(NaiveDate),
     /// The finding is accepted up to this rate, but its true rate is higher, with a confidence of 95 %.
     TooOften(f64),

@@ -160,7 +160,7 @@ fn bin(latency: Nanos) -> u16 {
     ((latency.0.max(1) as f64).log2() * FINE) as u16
 }
 
-/// Returns the quantile `q` of the latencies that `bins` counts. `of` is how many there are in all bins. The exact place within
+/// Returns the quantile `q` of the latencies that `bins` counts. `of` is the total count of all bins. The exact place within
 /// a bin is estimated from the number of latencies in it.
 fn quantile(bins: &[u64], of: u64, q: f64) -> f64 {
     let wanted = q * (of - 1) as f64;

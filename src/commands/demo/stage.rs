@@ -1,4 +1,4 @@
-//! Makes the runs of the demo, all on the embedded store, which is part of this program.
+//! Carries out the test runs of `schism demo`. All of them use the embedded store, which is part of this program.
 
 use std::time::Duration;
 
@@ -41,7 +41,8 @@ impl Played {
     }
 
     /// Returns why the run has too little evidence to say that there is no violation, or `None` if it has enough. The checker
-    /// `stats` is ignored. It wants successful calls of every kind, but a store without a leader refuses every compare-and-set.
+    /// `stats` is ignored. That checker requires successful calls of every kind, but a store without a leader refuses every
+    /// compare-and-set.
     pub(super) fn lacks(&self) -> Option<&str> {
         let mut checks = self.done.report.checks.iter();
         let unclear = checks
@@ -84,8 +85,8 @@ impl<'a> Stage<'a> {
         self.make(said, self.terminal)
     }
 
-    /// Makes a run of registers without printing anything, and returns it with its calls. Every design is checked for
-    /// linearizability, even if it promises less.
+    /// Makes a run of registers without printing anything, and returns it with its calls. The run is checked for linearizability,
+    /// even if the store's mode of replication promises less.
     pub(super) fn play(&self, said: RunArgs) -> Result<Played, Failure> {
         let said = RunArgs {
             expect: Some(LINEARIZABLE.to_owned()),
@@ -117,8 +118,8 @@ impl<'a> Stage<'a> {
         script(fault, run / 6, run / 2)
     }
 
-    /// Returns the setting that injects this fault after a quarter of a run's duration. It heals when the clients have stopped,
-    /// so the last reads show what is left of the writes.
+    /// Returns the setting that injects this fault after a quarter of a run's duration. The fault is healed when the clients have
+    /// stopped, so the last reads show what is left of the writes.
     pub(super) fn until_the_end(fault: &str, run: Duration) -> String {
         script(fault, run / 4, run)
     }

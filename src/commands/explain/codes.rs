@@ -1,4 +1,5 @@
-//! Codes that do not belong to a checker: results of runs, errors, and outcomes of calls and faults.
+//! The texts of `schism explain` for the codes that do not belong to a checker: results of runs, errors, and outcomes of calls
+//! and faults.
 
 /// A code with its meaning and its remedy.
 #[derive(Debug, Clone, Copy)]

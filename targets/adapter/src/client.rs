@@ -1,5 +1,5 @@
-//! Opens the clients with which a run calls a database through an adapter: a file or a program of the user that knows how to
-//! call the database.
+//! Opens the clients with which a run calls a database through an adapter. An adapter is a file or a program, supplied by the
+//! user, that knows how to call the database.
 
 use std::{
     collections::BTreeMap,

@@ -1,8 +1,8 @@
-//! Tests databases for which schism has no client of its own. A file describes the HTTP requests for the calls, or names a program
-//! that makes them.
+//! Tests databases for which schism has no client of its own. The user supplies an *adapter*: a file that describes the HTTP
+//! request for each call, or that names a program that makes the calls.
 //!
-//! - [`AdapterFile`] is the file. It says how calls become requests and answers become outcomes, or it names the program that knows
-//!   this. It can also say how to start a node. [`Ops`] are its requests, for any workload.
+//! - [`AdapterFile`] is the file. It says how calls become requests and answers become outcomes, or it names the program that
+//!   does this. It can also say how to start a node. [`Ops`] are its requests, for any workload.
 //! - [`AdapterTarget`] opens clients, and [`AdapterClient`] is one of them. It uses [`http`] or [`stdio`].
 //! - [`Launched`] starts the database on the nodes of a cluster. [`Attached`] is a database that is already running.
 //! - [`conformance`] tests whether an adapter tells the truth, before any verdict relies on it.

@@ -1,4 +1,4 @@
-//! Opens connections by AMQP 1.0: selects the broker and the user.
+//! Opens AMQP 1.0 connections to ActiveMQ Artemis: selects the broker and the user.
 
 use std::time::Duration;
 
@@ -9,7 +9,8 @@ use fe2o3_amqp::{
 use kit::{Login, Node, Server, Tls};
 use tokio::net::TcpStream;
 
-/// The time within which a broker must accept a connection. The kernel of a paused broker accepts it, but nobody answers.
+/// The time within which a broker must accept a connection. If the broker is paused, its kernel still accepts the TCP connection,
+/// but the handshake gets no answer.
 const CONNECT: Duration = Duration::from_millis(1500);
 /// The number of milliseconds after which a silent connection is considered lost.
 const SILENCE: u32 = 8000;
@@ -17,7 +18,7 @@ const SILENCE: u32 = 8000;
 /// The brokers to which clients connect, and the credentials for them.
 #[derive(Clone)]
 pub(crate) struct Access {
-    /// A replicated pair, or all brokers that others run.
+    /// A replicated pair, or all brokers of an existing installation that schism did not start.
     pub(crate) servers: Vec<Server>,
     pub(crate) login: Login,
 }
@@ -30,8 +31,8 @@ pub(crate) struct Link {
 }
 
 impl Access {
-    /// Opens a connection to an active broker, as a client does that knows the addresses of both brokers of a pair. It tries the
-    /// broker of its own node first. A passive broker refuses connections.
+    /// Opens a connection to an active broker, like a client that is configured with both brokers of a pair. Tries the broker of
+    /// `node` first. A passive broker refuses connections.
     pub(crate) async fn open_active(&self, node: &Node) -> Result<Link, String> {
         let mut refused = Vec::new();
         for server in self.in_order(node) {

@@ -1,4 +1,4 @@
-//! Creates the configuration of a daemon.
+//! Creates the configuration of a Transmission daemon, the BitTorrent client that runs on each node.
 
 use control::Password;
 use serde_json::json;

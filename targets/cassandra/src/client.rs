@@ -81,8 +81,8 @@ impl CassandraClient {
         }
     }
 
-    /// Returns whether a node that waits long for a replica may ask another replica. With the consistency `one` it may not,
-    /// because the other replica may lag behind.
+    /// Returns whether speculative retry is allowed: a node whose request to a replica is slow may also ask another replica. With
+    /// the consistency `one` it may not, because the other replica may lag behind.
     fn speculates(&self) -> bool {
         self.clients.consistency != Consistency::One
     }
@@ -217,7 +217,7 @@ impl CassandraClient {
     }
 }
 
-/// Returns the error for an answer to a read that makes no sense.
+/// Returns the error for a read whose answer cannot be decoded.
 fn garbled(error: &dyn std::error::Error) -> CallError {
     CallError::unsent("strange-answer", kit::causes(error))
 }

@@ -1,4 +1,4 @@
-//! Creates the configuration file of a server, `cassandra.yaml`.
+//! Creates the configuration file of a Cassandra server, `cassandra.yaml`.
 
 use control::Node;
 
@@ -9,9 +9,9 @@ const BETWEEN: u16 = 7000;
 /// The number of seeds. A new server learns from a seed which other servers exist.
 const SEEDS: usize = 2;
 
-/// The settings that are the same on all nodes. For each call, a server asks itself first, and then the others in the order of
-/// their tokens. It ignores how fast the others answered recently. A server gives up a call before its client does. The limits
-/// for memory and threads suit small machines.
+/// The settings that are the same on all nodes. For each call, a server prefers its own replica, and then the others in the order
+/// of their tokens. It ignores how fast the others answered recently (no dynamic snitch). A server times out a call before its
+/// client does. The limits for memory and threads suit small machines.
 const SHARED: &str = "\
 cluster_name: schism
 partitioner: org.apache.cassandra.dht.Murmur3Partitioner
@@ -66,7 +66,7 @@ fn seed(node: &Node) -> String {
     }
 }
 
-/// Returns the token at which the part of a node begins, if all nodes have equal parts of the ring. With fixed tokens, no node has
+/// Returns the token of a node, chosen so that all nodes own equal parts of the token ring. With fixed tokens, no node has
 /// to wait until others have chosen theirs.
 fn token(at: usize, nodes: usize) -> i64 {
     let part = u64::MAX / nodes as u64;

@@ -1,4 +1,4 @@
-//! Creates the keyspace of a run and its tables, and checks that all nodes know the tables and each other.
+//! Creates the Cassandra keyspace of a run and its tables, and checks that all nodes know the tables and each other.
 
 use std::{collections::BTreeMap, time::Duration};
 
@@ -46,7 +46,7 @@ pub(crate) async fn version(session: &CachingSession) -> Result<String, String> 
     Ok(version.into_iter().map(|(version,)| version).collect())
 }
 
-/// Returns the number of other nodes that the server of a session has met.
+/// Returns the number of other nodes that the server of a session knows.
 pub(crate) async fn others(session: &CachingSession) -> Result<usize, String> {
     let peers: Vec<Row> = ask(session, "SELECT peer FROM system.peers").await?;
     Ok(peers.len())
@@ -74,8 +74,8 @@ pub(crate) async fn make(session: &CachingSession, space: &str) -> Result<(), St
     table(session, space, EMPTY, "key text PRIMARY KEY", true).await
 }
 
-/// Creates a table, and waits until all live nodes know it. `speculates` says whether a node that waits long for a replica also
-/// asks another replica.
+/// Creates a table, and waits until all live nodes know it. `speculates` enables speculative retry: a node whose request to a
+/// replica is slow also asks another replica.
 pub(crate) async fn table(
     session: &CachingSession,
     space: &str,

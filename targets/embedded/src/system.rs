@@ -26,7 +26,7 @@ use crate::{
     sharded::distribution,
 };
 
-/// The longest time for the guard to become ready.
+/// The time within which the guard, the parent process of the servers, must become ready.
 const READY: Duration = Duration::from_secs(10);
 
 /// The configuration of a cluster.
@@ -61,7 +61,7 @@ pub enum LaunchError {
     Guard(String),
 }
 
-/// A cluster of the embedded store. At first, only the guard runs, which is the parent process of the servers. [`System::start`]
+/// A cluster of the embedded store. At first, only the guard (the parent process of the servers) runs. [`System::start`]
 /// starts the servers.
 #[derive(Debug)]
 pub struct Embedded {

@@ -3,8 +3,8 @@
 //! without being notified.
 //!
 //! The resource that a lock protects is another key, which holds a list of tokens. The resource does not know about leases. If a
-//! client continues after its lock has passed to another client, only tokens can protect the resource: a token that is smaller
-//! than one in the list is refused.
+//! client continues after its lock has passed to another client, only tokens can protect the resource: a write is refused if the
+//! list has a larger token than the write's own.
 
 use std::{collections::BTreeMap, time::Duration};
 

@@ -1,4 +1,4 @@
-//! Holds what clients need for each node: its JSON-RPC endpoint, and the account from which payments through it are made.
+//! Holds what clients need for each Ethereum node: its JSON-RPC endpoint, and the account from which the node's clients pay.
 
 use std::{
     collections::BTreeMap,
@@ -18,7 +18,7 @@ pub(crate) struct Access {
 }
 
 impl Access {
-    /// Creates the access to these nodes. Does not connect yet.
+    /// Creates an `Access` for these nodes. Does not connect yet.
     pub(crate) fn new(at: impl Iterator<Item = Server>) -> Result<Self, String> {
         let nodes = at.map(|server| Ok((server.node.name.clone(), Rpc::new(&server)?)));
         Ok(Self {

@@ -1,5 +1,5 @@
-//! A client of one node. It pays from an account of the node, which signs the payment. The calls of each workload are in a
-//! separate file.
+//! A client of one Ethereum node. It pays from an account of the node, and the node signs each payment. The calls of each
+//! workload are in a separate file.
 
 use std::{sync::Arc, time::Duration};
 
@@ -13,7 +13,7 @@ use crate::{
     rpc::{Rpc, RpcError},
 };
 
-/// The pause before a client looks again for its payment. There is a block every second.
+/// The interval at which a client polls for its payment. The chain gets a new block every second.
 const PAUSE: Duration = Duration::from_millis(100);
 /// The gas limit of a payment. The payment itself costs 21000 gas, and each byte of data at most 16 (Ethereum Yellow Paper,
 /// appendix G).

@@ -39,7 +39,8 @@ impl Log for HdfsClient {
             let (records, next) = self.messages(log, first).await?;
             read.push((log.clone(), records, next));
         }
-        // Move the positions only after all logs were read. If a read fails, the next poll begins at the same positions.
+        // Advance the consumer's offsets only after all logs were read. If a read fails, the next poll begins at the same
+        // offsets.
         let mut polled = Vec::new();
         for (log, records, next) in read {
             self.next.insert(log.clone(), next);

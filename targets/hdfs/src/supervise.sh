@@ -1,13 +1,14 @@
-# Runs the server of HDFS, whose command is in the arguments, and the servers whose names are in `$servers`. The script before
-# this one defines the function `server NAME`, which runs one of them.
+# Runs an HDFS server, and supervises the servers that use it on the same node, such as those of HBase. The arguments are the
+# command of the HDFS server, and `$servers` has the names of the other servers. This file is appended to a script that defines
+# the function `server NAME`, which runs one of the other servers.
 
-# Starts the server $1 in the background, and sets the variable with its name to its process ID.
+# Starts the server $1 in the background, and stores its process ID in a variable named after the server.
 start() {
   server "$1" &
   eval "$1=$!"
 }
 
-# Ends the servers one after another. They may still need HDFS while they end.
+# Stops the servers one after another. HDFS stops last, because the others may need it while they shut down.
 end() {
   for server in $servers; do
     eval "kill \$$server; wait \$$server"
@@ -21,7 +22,7 @@ trap end TERM
 "$@" &
 files=$!
 for server in $servers; do start "$server"; done
-# Some servers end themselves if they were cut off. Start them again, as a service manager would.
+# Some servers exit if a partition cuts them off. Start them again, as a service manager would.
 while kill -0 "$files" 2>/dev/null; do
   sleep 1
   for server in $servers; do

@@ -2,7 +2,7 @@
 
 use kit::Jars;
 
-/// The jars of a Kafka server, and of a library without which the server writes no log.
+/// The jars of a Kafka server, and of the logging library that the server needs to write log messages.
 pub(crate) static JARS: Jars = Jars {
     system: "Kafka",
     kept: "/opt/schism-kafka",

@@ -1,5 +1,5 @@
-//! Consumes topics as a member of a consumer group. The group divides the topics among its members, and remembers for each topic
-//! which message comes next.
+//! Consumes Kafka topics as a member of a consumer group. The group divides the topics among its members, and remembers for each
+//! topic which message comes next.
 
 use std::{
     collections::BTreeSet,
@@ -28,7 +28,7 @@ const COMMITTED: Duration = Duration::from_secs(1);
 pub(crate) struct Member {
     consumer: Arc<Consumer>,
     changes: Arc<Changes>,
-    /// Whether the group does not know yet that this member received messages.
+    /// Whether this member has received messages whose offsets it has not committed yet.
     ahead: bool,
 }
 
@@ -40,7 +40,7 @@ impl Member {
         topics: &[String],
         isolation: IsolationLevel,
     ) -> Result<Self, KrafkaError> {
-        // Since Kafka 4.0, the servers divide the topics. Before that, the members did.
+        // Since Kafka 4.0, the servers assign the topics to the members. Before that, the members did this themselves.
         let protocol = match features::version(connection, "group.version").await? {
             0 => GroupProtocol::Classic,
             _ => GroupProtocol::Consumer,
@@ -64,8 +64,8 @@ impl Member {
         })
     }
 
-    /// Returns the next messages, in the order of each topic. First tells the group that the messages of the last call were
-    /// consumed. So if the member is lost before the next call, another member gets these messages again, and none is skipped.
+    /// Returns the next messages, in the order of each topic. Their offsets are only committed at the start of the next call. So
+    /// if the member dies before that call, another member gets these messages again, and none is skipped.
     pub(crate) async fn poll(&mut self) -> Result<Vec<ConsumerRecord>, KrafkaError> {
         self.commit().await;
         let records = self.receive().await?;
@@ -79,7 +79,8 @@ impl Member {
         let polls = async {
             loop {
                 match self.consumer.poll(WAIT).await {
-                    // The driver gives up at once if the server that coordinates the group is gone. Soon, another one replaces it.
+                    // The driver gives up at once if the server that coordinates the group is gone. Retry, because another server
+                    // soon takes over.
                     Err(error) if error.is_retriable() => why = error,
                     ended => break ended,
                 }
@@ -104,13 +105,13 @@ impl Member {
         self.consumer.group_metadata().await
     }
 
-    /// Continues at an earlier message of a topic. If the topic now belongs to another member, that member continues where the
-    /// group knows.
+    /// Seeks back to an earlier offset of a topic. If the topic now belongs to another member, that member continues at the
+    /// group's committed offset.
     pub(crate) async fn go_back(&self, topic: &str, offset: i64) {
         let _ = self.consumer.seek(topic, 0, offset).await;
     }
 
-    /// Returns the topics that the member received or lost since the last call of this method.
+    /// Returns the topics that were assigned to the member or revoked from it since the last call of this method.
     pub(crate) fn changes(&self) -> BTreeSet<String> {
         let mut changes = self
             .changes
@@ -122,7 +123,7 @@ impl Member {
 }
 
 impl Drop for Member {
-    /// Leaves the group. Otherwise the topics of this member would have no consumer until the group misses it.
+    /// Leaves the group. Otherwise the topics of this member would have no consumer until the member's session times out.
     fn drop(&mut self) {
         let consumer = Arc::clone(&self.consumer);
         if let Ok(runtime) = tokio::runtime::Handle::try_current() {
@@ -131,7 +132,7 @@ impl Drop for Member {
     }
 }
 
-/// Topics that a member received or lost.
+/// Topics that were assigned to a member or revoked from it.
 #[derive(Debug, Default)]
 struct Changes(Mutex<BTreeSet<String>>);
 

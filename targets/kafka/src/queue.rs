@@ -34,7 +34,7 @@ const WAIT: Duration = Duration::from_millis(200);
 /// for this client, which no longer waits for it.
 const HELD: Duration = Duration::from_millis(100);
 
-/// The settings of the run's group for which the server has other defaults. The group begins with the first message, and a
+/// The settings of the run's share group that differ from the server's defaults. The group starts at the earliest offset, and a
 /// message is delivered as often as Kafka allows before it is discarded.
 pub(crate) const SETTINGS: [(&str, &str); 2] = [
     ("share.auto.offset.reset", "earliest"),

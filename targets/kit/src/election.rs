@@ -1,4 +1,4 @@
-//! The interface of a client for the election workload, in which clients ask who leads.
+//! The interface of a client for the election workload, in which clients ask which node is the leader.
 
 use std::future::Future;
 
@@ -20,8 +20,8 @@ pub trait Election: Session {
     fn create(&mut self) -> impl Future<Output = Result<(), Self::Error>> + Send {
         async { Ok(()) }
     }
-    /// Returns the term and its leader, if there is one. In systems whose leaders are clients, this client first takes part in
-    /// the election.
+    /// Returns the term and its leader, if there is one. In some systems, the clients themselves are the candidates. There, this
+    /// client first stands for election.
     fn leader(&mut self) -> impl Future<Output = Result<ElectionReturn, Self::Error>> + Send;
 }
 

@@ -1,5 +1,5 @@
-//! The interfaces of clients for three workloads on rows in tables. The first inserts a row only if a group is empty, the second
-//! reads several rows at one moment, and the third uses the database's own timestamps.
+//! The interfaces of clients for three workloads on rows in tables. The first inserts a row only if its group of rows is empty,
+//! the second reads several rows at one moment, and the third uses the database's own timestamps.
 
 use std::future::Future;
 

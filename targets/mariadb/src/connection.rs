@@ -1,4 +1,4 @@
-//! Opens connections: selects the server, the user, and the encryption.
+//! Opens connections to MariaDB: selects the server, the user, and the encryption.
 
 use std::{collections::BTreeMap, time::Duration};
 
@@ -54,7 +54,7 @@ impl Access {
         let set = connection.query_drop(isolation).await;
         set.map_err(|e| words(&e))?;
         let switch = |on: bool| if on { "ON" } else { "OFF" };
-        // Send each setting by itself, because MySQL does not know all of them.
+        // Send each setting in a separate statement, because MySQL does not know all of them.
         let wishes = [
             // Without this limit, a client that was cut off would keep its locks for as long as the server waits for it.
             "SET SESSION idle_transaction_timeout = 5".to_owned(),

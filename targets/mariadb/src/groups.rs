@@ -1,5 +1,5 @@
-//! The workload on MariaDB in which clients insert a row only if its group is empty. It reveals write skew, where two
-//! transactions both find no row and then both insert one.
+//! The workload on MariaDB in which clients insert a row into a group of rows only if the group is empty. It reveals write skew,
+//! where two transactions both find no row and then both insert one.
 
 use kit::{CallError, Groups, Key};
 

@@ -1,4 +1,5 @@
-//! Uses servers that others run. A run keeps all its data in one database, which is removed at the end of the run.
+//! Connects a run to existing MariaDB servers, which schism did not start. A run keeps all its data in one database, which is
+//! removed at the end of the run.
 
 use std::sync::Arc;
 
@@ -7,7 +8,7 @@ use mysql_async::prelude::Queryable as _;
 
 use crate::{connection::Access, errors::words};
 
-/// The access to servers that others run.
+/// The connection settings for servers that schism did not start.
 pub(crate) struct Others {
     pub(crate) access: Arc<Access>,
     /// The database of the run.

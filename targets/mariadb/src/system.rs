@@ -52,8 +52,9 @@ position() {
 }
 "#;
 
-/// Runs a server. If there is no data, the script creates it first. In a cluster, a node that was killed first looks up its last
-/// commit. Otherwise it would copy all data from another node, and if all nodes were killed at once, none of them could continue.
+/// Runs a server. If there is no data, the script creates it first. In a cluster, a killed node looks up its last commit before
+/// it starts again. Otherwise it would copy all data from another node, and if all nodes were killed at once, none of them could
+/// continue.
 const RUN: &str = r#"
 if [ ! -d "$data/mysql" ]; then
   { mariadb-install-db $files --auth-root-authentication-method=socket --skip-test-db &&
@@ -119,8 +120,9 @@ impl Mariadb {
         self.nodes.len() > 1
     }
 
-    /// Starts a node. In a cluster, this waits until the node has met those that were started before: nodes disturb each other if
-    /// several of them copy the data of one node at once. A node that gives up is started again, as an init system does.
+    /// Starts a node. In a cluster, waits until the node has joined the nodes that were started before it. The wait is needed
+    /// because nodes disturb each other if several of them copy the data of one node at once. If the node exits, it is started
+    /// again, as an init system would do.
     fn join(&self, cluster: &Cluster, node: &Node, nodes: &[Node]) -> Result<(), Error> {
         const TRIES: u32 = 3;
         const JOINED: Duration = Duration::from_secs(60);
@@ -155,7 +157,7 @@ impl Mariadb {
         Ok(())
     }
 
-    /// Stops all nodes, and lets the one with the newest commit found the cluster again. The others join it one by one.
+    /// Stops all nodes, and bootstraps the cluster again from the node with the newest commit. The others join it one by one.
     fn start_again(&self, cluster: &Cluster) -> Result<(), Error> {
         cluster.on_all(&self.nodes, |node, remote| remote.run(&self.kill(node)))?;
         let last = cluster.on_each(&self.nodes, |node, remote| {
@@ -180,7 +182,7 @@ impl Mariadb {
         (1..=nodes.len()).try_for_each(|n| self.join(cluster, &nodes[n - 1], &nodes[..n]))
     }
 
-    /// Starts the nodes whose processes have ended. A node of a cluster gives up if it finds no other one for half a minute.
+    /// Starts the nodes whose processes have ended. A node of a cluster exits if it finds no other node for half a minute.
     fn revive(&self, cluster: &Cluster) -> Result<(), Error> {
         cluster.on_all(&self.nodes, |node, remote| {
             match remote.run(&self.state(node))?.text().trim() {
@@ -211,7 +213,7 @@ impl Mariadb {
         .map(str::to_owned)
     }
 
-    /// Checks whether these nodes serve and, in a cluster, whether they have met each other.
+    /// Checks whether these nodes answer queries and, in a cluster, whether all of them have joined it.
     fn healthy(&self, nodes: &[Node]) -> Result<(), String> {
         let ask = async |node: &Node| {
             let mut connection = self.access.connect(node).await?;

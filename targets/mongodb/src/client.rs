@@ -43,7 +43,7 @@ impl Clients {
     pub(crate) async fn open<W: Workload>(self, node: Node) -> Result<Via<MongodbClient>, String> {
         let database = self.access.open(&node, &self.space, &self.options)?;
         // Causal consistency makes a client see its own writes. With linearizable reads, a client sees them in any case, and the
-        // server refuses causal consistency.
+        // server refuses to combine such reads with causal consistency.
         let causal = self.options.read_concern != ReadConcern::Linearizable;
         let session = database.client().start_session();
         Ok(Via(MongodbClient {

@@ -1,5 +1,5 @@
-//! Opens connections: selects the servers, the user, and the encryption. The driver finds the primary, and switches if another
-//! server becomes the primary.
+//! Opens connections to MongoDB: selects the servers, the user, and the encryption. The driver finds the primary, and switches if
+//! another server becomes the primary.
 
 use std::{sync::Arc, time::Duration};
 
@@ -31,7 +31,7 @@ pub(crate) struct Access {
 }
 
 impl Access {
-    /// Creates the access to servers that this program started.
+    /// Creates an `Access` for servers that schism started.
     pub(crate) fn to_ours(servers: Vec<Server>, login: Login) -> Self {
         Self {
             servers,
@@ -41,7 +41,7 @@ impl Access {
         }
     }
 
-    /// Creates the access to servers that other people run.
+    /// Creates an `Access` for existing servers, which schism did not start.
     pub(crate) fn to_others(servers: Vec<Server>, login: Login) -> Self {
         Self {
             servers,

@@ -1,5 +1,5 @@
-//! A client with one connection, or with two if its reads go to another server. The calls of each
-//! workload are in a separate file.
+//! A PostgreSQL client with one connection, or with two if its reads go to another server. The calls of each workload are in a
+//! separate file.
 
 use std::sync::Arc;
 
@@ -134,7 +134,7 @@ impl PostgresClient {
         Ok(())
     }
 
-    /// Runs a statement that is a transaction by itself, and returns how many rows it changed.
+    /// Runs a statement as a transaction of its own, and returns how many rows it changed.
     pub(crate) async fn change(
         &mut self,
         sql: &str,
@@ -146,7 +146,7 @@ impl PostgresClient {
         changed.map_err(|e| PostgresError::of_commit(&e))
     }
 
-    /// Runs a statement that is a transaction by itself, and returns the row if it changed one.
+    /// Runs a statement as a transaction of its own, and returns the row if it changed one.
     pub(crate) async fn change_one(
         &mut self,
         sql: &str,
@@ -223,7 +223,8 @@ impl PostgresClient {
         }
     }
 
-    /// Rolls a transaction back. If the server cannot be reached, it rolls the transaction back by itself.
+    /// Rolls a transaction back. Errors are ignored, because a server that cannot be reached rolls the transaction back by
+    /// itself.
     pub(crate) async fn undo(&self) {
         let _ = self.begun().batch_execute("ROLLBACK").await;
     }

@@ -1,4 +1,4 @@
-//! Opens connections: selects the server, the user, and the encryption.
+//! Opens connections to PostgreSQL: selects the server, the user, and the encryption.
 
 use std::{collections::BTreeMap, path::Path, sync::Arc, time::Duration};
 
@@ -111,8 +111,8 @@ impl Access {
         isolation: Isolation,
     ) -> Result<Connection, String> {
         let connection = self.connect(node, to).await?;
-        // Send each setting by itself, and ignore refusals. Other databases that speak PostgreSQL's protocol may know only one
-        // of the two settings, or none.
+        // Send each setting in a separate statement, and ignore refusals. Other databases that speak PostgreSQL's protocol may
+        // know only one of the two settings, or none.
         let isolated = format!("SET default_transaction_isolation = '{}'", isolation.sql());
         for wish in [&isolated, IDLE] {
             match connection.client.batch_execute(wish).await {

@@ -172,8 +172,8 @@ pub(crate) fn serving(
             .promising::<ListAppend>(isolation.promise())
             .promising::<RwRegister>(isolation.promise())
             .promising::<Sets>("linearizable"),
-        // Standbys show commits in the order of the log. The primary shows them in the order in which they became visible. So
-        // two readers may disagree on which of two commits came first, and reads from standbys are not serializable.
+        // Standbys make commits visible in the order of the write-ahead log. The primary may make them visible in a different
+        // order. So two readers may disagree on which of two commits came first, and reads from standbys are not serializable.
         (true, isolation) => {
             let level = match isolation {
                 Isolation::ReadCommitted => "read-committed",

@@ -45,8 +45,8 @@ pub struct Telling<'a> {
 }
 
 impl Messages {
-    /// Reads the record in the directory of a run. Runs of other targets have no such record. Skips lines that were not written
-    /// completely.
+    /// Reads the record in the directory of a run. Only runs of a user's own node programs have such a record. Skips lines that
+    /// were not written completely.
     pub fn read(run: &Path, zero: i64) -> Self {
         let nodes = fs::read_dir(run.join("nodes")).into_iter().flatten();
         let files = nodes.flatten().map(|node| node.path().join(MESSAGES));

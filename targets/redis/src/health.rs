@@ -1,5 +1,5 @@
-//! Checks whether the Redis server of a node is healthy. The server must know all other servers, and it must lead or follow the
-//! primary.
+//! Checks whether the Redis server of a node is healthy. The server must know all other servers, and it must either be a primary
+//! or replicate from one.
 
 use std::collections::BTreeMap;
 

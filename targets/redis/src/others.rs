@@ -1,5 +1,5 @@
-//! Tests Redis servers that other people run. The names of all keys of a run have the same prefix, and these keys are removed at
-//! the end of the run.
+//! Connects a run to existing Redis servers, which schism did not start. The names of all keys of a run have the same prefix, and
+//! these keys are removed at the end of the run.
 
 use std::sync::Arc;
 
@@ -8,7 +8,7 @@ use redis::{cmd, pipe};
 
 use crate::connection::{Access, Guide, words};
 
-/// The access to servers that other people run.
+/// The connection settings for servers that schism did not start.
 pub(crate) struct Others {
     pub(crate) access: Arc<Access>,
     /// The prefix of all keys of the run.

@@ -222,7 +222,7 @@ impl<O: Operation> Simulation<'_, O> {
         self.record(process, Moment::Complete(outcome));
     }
 
-    /// Returns a process that was never used. A process that lost a call is never used again.
+    /// Returns a process that was never used. After a call with an unknown outcome, a process is never used again.
     fn fresh(&self) -> Process {
         let last = self.clients.iter().map(|c| c.process.0).max();
         Process(last.map_or(0, |p| p + 1))

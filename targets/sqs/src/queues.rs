@@ -1,4 +1,5 @@
-//! Tracks the SQS queues of a run, for all of its clients: their URLs, and whether a queue that looks empty or missing really is.
+//! Tracks the SQS queues of a run, for all of its clients. Keeps the URLs of the queues, and decides whether to believe the
+//! server when a queue looks empty or missing.
 
 use std::{
     collections::BTreeMap,
@@ -122,7 +123,7 @@ impl Queues {
         }
     }
 
-    /// Records whether the server lacked a queue in its last answer.
+    /// Records whether the server's last answer said that a queue does not exist.
     pub(crate) fn lacked(&self, lacked: bool) {
         let mut seen = self.seen();
         match lacked {
@@ -135,7 +136,7 @@ impl Queues {
         }
     }
 
-    /// Returns whether a queue that looks empty at this moment is empty.
+    /// Returns whether a queue that looks empty at this moment is certainly empty.
     pub(crate) fn are_certain(&self, now: Instant) -> bool {
         let visible = match self.estimated {
             // A message that was received but not deleted stays hidden until the visibility timeout is over.

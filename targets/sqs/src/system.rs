@@ -28,8 +28,8 @@ const TOLD: Duration = Duration::from_secs(3);
 /// Creates the directory of a node. The script reads the configuration from its standard input.
 const PREPARE: &str = r#"mkdir -p "$1/data" && cat >"$1/elasticmq.conf""#;
 
-/// Runs the server. Java's options make it start quickly. They also make it slower in the long term, but no
-/// run takes that long.
+/// Runs the server. The JVM options favour a quick start over peak performance, which would only pay off in a longer run than any
+/// test.
 const RUN: &str = r#"
 cd "$2" || exit 1
 exec java -Xmx256m -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:+ExitOnOutOfMemoryError -Djava.net.preferIPv4Stack=true \

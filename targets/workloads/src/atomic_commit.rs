@@ -1,5 +1,5 @@
 //! The workload for atomic commits: a read must see either all rows that a transaction wrote, or none of them. The workload
-//! follows `dirty-reads` of Jepsen's Galera and CockroachDB tests.
+//! is modelled on `dirty-reads` in Jepsen's Galera and CockroachDB tests.
 
 use checkers::AllOrNothing;
 use history::{

@@ -1,5 +1,5 @@
-//! Elections: clients ask nodes who leads, and in which term. The workload follows Ongaro & Ousterhout 2014, section 5 (election
-//! safety).
+//! The workload for leader elections: clients ask the nodes which node is the leader, and in which term. The workload follows
+//! Ongaro & Ousterhout 2014, section 5 (election safety).
 
 use checkers::OneLeaderPerTerm;
 use generator::{GeneratorExt as _, repeat};

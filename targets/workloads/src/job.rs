@@ -1,5 +1,5 @@
-//! Jobs: a cluster counts records while its workers die. Clients submit one job after another, and read the output of each
-//! until the job has ended. Every call is short, however long its job takes.
+//! The workload for batch jobs: a cluster counts records while its workers are killed. Clients submit one job after another, and
+//! read the output of each until the job has ended. Every call is short, however long its job takes.
 
 use std::{
     collections::{BTreeMap, BTreeSet},

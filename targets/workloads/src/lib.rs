@@ -1,6 +1,6 @@
 //! Workloads: the properties of a system that schism can test, such as "no money is lost". Each [`Workload`] has its own file.
-//! It consists of an operation, the calls that clients make, the checkers that judge the answers, and the final calls that read
-//! what the system has kept.
+//! A workload consists of an operation (the types of its calls and answers), the calls that clients make, the checkers that judge
+//! the answers, and the final calls that read what the system has kept.
 //!
 //! [`every_workload!`] is the only list of all workloads. A workload without a `load` never runs against a system: it only judges
 //! histories that other programs recorded.
@@ -29,7 +29,7 @@ pub enum Error {
     /// The user's request makes no sense, or the text of the history is malformed.
     #[error("{0}")]
     Asked(String),
-    /// The machine failed, for example to read a file.
+    /// The operating system reported an error, for example when a file was read.
     #[error("{0}")]
     Broken(String),
 }

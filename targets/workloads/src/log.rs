@@ -1,4 +1,5 @@
-//! Logs of messages: producers send, consumers poll. The workload follows `kafka` of Jepsen.
+//! The workload for logs of messages: producers send messages, and consumers poll for them. It is modelled on Jepsen's workload
+//! `kafka`.
 
 use checkers::Streams as Judge;
 use history::{

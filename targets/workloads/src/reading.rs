@@ -1,4 +1,4 @@
-//! Reads histories from files of any notation and turns them into calls of an operation.
+//! Reads history files in any supported format, and converts them to the typed calls that a workload's checkers judge.
 
 use std::{
     cell::Cell,
@@ -403,7 +403,7 @@ pub fn cells(text: Text<'_>, how: &Reading) -> Result<(Imported<Txn>, Vec<String
     transactions(text, &Reading { initial, ..*how }).map(|(imported, _)| (imported, Vec::new()))
 }
 
-/// Reads a history of sets. Elements that are not integers are replaced by numbers, from the smallest integer upwards.
+/// Reads a history of sets. Elements that are not integers are replaced by numbers that count up from `i64::MIN`.
 pub fn sets(text: Text<'_>, how: &Reading) -> Result<(Imported<Set>, Vec<String>), Error> {
     let (keys, mut told) = keys(&text, how)?;
     let mut numbers = Numbers::beside_integers();

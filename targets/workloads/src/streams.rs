@@ -1,7 +1,8 @@
-//! The calls on logs of messages, and on keys whose changes are watched. Some clients send messages, and others consume them.
+//! Generates the calls for two kinds of streams: logs of messages, and keys whose changes are watched. Some clients send
+//! messages, and others consume them.
 //!
-//! A client either sends or consumes for its whole life. If the result of a call is unknown, a new client replaces the client,
-//! and must choose its logs again. At the end every client polls, and a few clients read all logs from the start.
+//! A client either sends or consumes for its whole life. If the result of a call is unknown, the client is replaced by a new one,
+//! which must choose its logs again. At the end every client polls, and a few clients read all logs from the start.
 
 use std::{
     collections::BTreeMap,
@@ -52,7 +53,7 @@ impl Settings for StreamSettings {
     }
 }
 
-/// The number of logs, and which functions the target has.
+/// The number of logs, and the features that the system under test supports.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Streams {
     /// The number of logs.

@@ -21,7 +21,7 @@ pub struct TransactionSettings {
     pub keys: u32,
     /// The largest number of steps in a transaction.
     pub steps: u32,
-    /// The largest number of writes to a key before another key replaces it.
+    /// The largest number of writes to a key. After that, a fresh key takes its place.
     pub writes: u32,
 }
 

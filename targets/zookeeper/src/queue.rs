@@ -1,5 +1,5 @@
-//! The queue workload on ZooKeeper, with one znode for each message. The server numbers these znodes. Only the client that
-//! removes a znode has received its message.
+//! The queue workload on ZooKeeper, with one znode for each message. The server gives these znodes sequence numbers. A client
+//! dequeues a message by deleting its znode, which only one client can do.
 
 use kit::{CallError, Key, Queue};
 use zookeeper_client::{CreateMode, Error};
@@ -20,7 +20,7 @@ impl Queue for ZookeeperClient {
         loop {
             let mut waiting = self.children(&queue).await?;
             if waiting.is_empty() {
-                // The queue may only seem empty, because the server may be behind.
+                // This server may lag behind the leader, so the queue may look empty although it is not.
                 self.must_catch_up().await?;
                 waiting = self.children(&queue).await?;
             }

@@ -379,7 +379,7 @@ fn locked(call: &LockCall) -> Vec<LockReturn> {
     }
 }
 
-/// Returns a lock that sometimes grants an acquire while it is held, and that accepts a release from any client.
+/// Returns a lock that sometimes grants an acquire although the lock is already held, and that accepts a release from any client.
 fn careless<M: Object<Recorded = Lock>>(
     _: Trial<M>,
 ) -> impl FnMut(&mut Pcg64Mcg, &LockCall) -> Option<LockReturn> {

@@ -12,9 +12,9 @@ use crate::linear::{Calls, Effect, Marks, Model, Names, Object, once};
 /// The content of each key. A key can be a register and a list at the same time, and a read says which of the two it saw.
 ///
 /// A transaction may be removed from a witness (the calls that prove a violation) if no other remaining transaction saw the
-/// values that it wrote or appended. To see why, take a legal order of all transactions. Appended values stay in a list
-/// forever, so no other transaction reads the list after the appends. A register is overwritten before another transaction
-/// reads it. So all other reads return the same without the removed transaction.
+/// values that it wrote or appended. To see why, take a legal order of all transactions. Appended values stay in a list forever.
+/// Since nobody saw them, no other transaction reads the list after the appends. Likewise, a register that the transaction wrote
+/// is overwritten before another transaction reads it. So all other reads return the same values without the removed transaction.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Hash)]
 pub struct Cells {
     initial: Option<i64>,

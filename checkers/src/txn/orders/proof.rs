@@ -1,9 +1,10 @@
 //! Builds a proof, for people to read, that no order of a few transactions explains their reads. Each step of the proof follows
 //! from the steps before it.
 //!
-//! A choice has two options, and at least one of them must hold (see `events`). The prover looks at all choices again and again,
-//! until one has no option left. If a choice has only one option left, this option becomes a known fact. If no choice is decided
-//! in this way, the prover assumes one option of a choice. If the assumption leads to a contradiction, the other option holds.
+//! A *choice* is a pair of constraints on the order, its *options*, of which at least one must hold (see `events`). The prover
+//! goes through all choices repeatedly, until it finds a choice whose options are both impossible. If a choice has only one
+//! option left, this option becomes a known fact. If no choice is decided in this way, the prover assumes one option of a choice.
+//! If the assumption leads to a contradiction, the other option holds.
 
 use super::events::{Arc, Choice, Events, Why};
 use crate::txn::{graph::Label, views::Seen};
@@ -36,7 +37,7 @@ pub(super) enum Because {
 #[derive(Debug, Clone, PartialEq)]
 pub(in crate::txn) enum Line {
     Fact(Fact),
-    /// A choice without an option left.
+    /// A choice whose options are both impossible.
     Impossible(Why),
     /// The previous facts lead from an event back to itself.
     Circle,

@@ -1,9 +1,10 @@
 //! Judges prefix consistency: a transaction sees a prefix of one order of commits, and the past of its own session.
 //!
 //! The rule of the level: there is an order of commits that keeps the order of each session, and in which writers come before
-//! their readers. T3 must see the transactions that it read from, the earlier transactions of its session, and all transactions
-//! that come before one of these in the order of commits. *If T3 read the value that T1 wrote to x, and T2 also wrote x, and T3
-//! must see T2, then T2 comes before T1* (Biswas & Enea 2019; Burckhardt et al. 2015, who call it global sequence protocol).
+//! their readers. A transaction T3 must see the transactions that it read from, the earlier transactions of its session, and all
+//! transactions that come before one of these in the order of commits. *If T3 read the value that T1 wrote to x, and T2 also
+//! wrote x, and T3 must see T2, then T2 comes before T1* (Biswas & Enea 2019; Burckhardt et al. 2015, who call it global sequence
+//! protocol).
 //!
 //! The level can also be defined by dependencies. An anti-dependency leads from a read to the write that replaced the value.
 //! Then the rule is: there is no cycle in which every anti-dependency comes directly after a session-order edge or a write-read
@@ -21,7 +22,8 @@ use super::{
 };
 use crate::txn::incident::NOBODY;
 
-/// Returns the reads of versions that another transaction replaced, according to ties and sessions. Sorted by reader.
+/// Returns the reads of versions that another transaction replaced, sorted by reader. The order of the versions follows from
+/// sessions and from `ties`, the constraints of causal consistency.
 pub(super) fn newer(facts: &Facts, ties: &Sorted<Tie>) -> Sorted<Newer> {
     let mut all = Vec::new();
     for reader in 0..facts.len() as u32 {

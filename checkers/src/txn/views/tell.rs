@@ -1,5 +1,5 @@
-//! Describes violations of the levels from read committed to prefix consistency in words: the transaction that should have been
-//! seen, the reason, and the value that was read instead.
+//! Explains violations of the isolation levels from read committed to prefix consistency. The text names the transaction that
+//! should have been seen, the reason, and the value that was read instead.
 
 use std::collections::VecDeque;
 
@@ -18,7 +18,8 @@ use crate::{
     },
 };
 
-/// Returns the path of dependencies from a tie's writer to its reader. The path shows why the reader should see the writer.
+/// Returns the path of dependencies that shows why a reader should see a writer. `tie` is the ordering constraint that names the
+/// two transactions.
 pub(super) fn hops(facts: &Facts, tie: &Tie) -> Vec<Hop> {
     let Tie {
         from, reader, why, ..

@@ -1,6 +1,6 @@
-//! Makes wrong clocks right again. This begins with ending the *keeper*, the daemon that keeps the clocks wrong. Then the wrong
-//! clocks are found by examining the memory of all visible processes, and not by reading the keeper's files. So no clock is
-//! forgotten, even if the keeper died in the middle of a change.
+//! Restores (*mends*) the clocks that a fault has made wrong. First, the *keeper* is stopped, which is the daemon that keeps the
+//! clocks wrong. Then the wrong clocks are found by examining the memory of all visible processes, and not by reading the
+//! keeper's files. So no clock is forgotten, even if the keeper died in the middle of a change.
 
 use std::{
     io, thread,
@@ -33,7 +33,7 @@ pub(super) struct Mended {
     pub(super) pause: Duration,
 }
 
-/// Ends the keeper of the fault with this name, and makes all clocks right that the fault has changed. Does nothing if the fault
+/// Ends the keeper of the fault with this name, and restores all clocks that the fault has changed. Does nothing if the fault
 /// has no keeper and has changed no clock.
 pub(super) fn mend(name: &str) -> Result<Mended, String> {
     dismiss(&Home::of(name)).map_err(|e| format!("the keeper of {name}: {e}"))?;
@@ -94,8 +94,8 @@ pub(super) fn held(vdso: &Vdso, name: &str) -> Result<Vec<Victim>, String> {
 /// a change unfinished.
 pub(super) fn dismiss(home: &Home) -> io::Result<()> {
     let began = Instant::now();
-    // A keeper ends by itself when its request is missing. This also ends a keeper that has just started and has not written its
-    // process ID yet.
+    // A keeper ends by itself when its request file is removed. The removal also ends a keeper that has just started and has not
+    // written its process ID yet.
     home.withdraw()?;
     while let Some(keeper) = home.keeper() {
         if began.elapsed() > OWN_ACCORD

@@ -5,9 +5,9 @@
 //! The effects come in the same order as in netem, Linux's network emulator (tc-netem(8)). First it is decided whether the
 //! packet is lost. If not, it can be duplicated, damaged and delayed.
 //!
-//! In netem, random differences between the delays change the order of a link's packets. Here they do not, because packets also
-//! keep their order on a single path through a real network. Only packets that are chosen for `reorder` skip the delay, and so
-//! overtake the others.
+//! In netem, random differences between the delays change the order of a link's packets. Here the order is kept, because packets
+//! also keep their order on a single path through a real network. Only packets that are chosen for `reorder` skip the delay, and
+//! so overtake the others.
 //!
 //! A link with a limited rate has a buffer for one second of traffic, and drops what does not fit.
 

@@ -1,6 +1,6 @@
-//! Parses the rules for packets on the command line. Each argument is one rule: `10.0.0.2,fd00::2 delay=50000 jitter=10000
-//! distribution=normal loss=5`. First come the source addresses, and then the effects on their packets. Times are in
-//! microseconds, shares in percent, and rates in bits per second.
+//! Parses the command-line rules that say how `schism node packets` delays, drops or changes packets. Each argument is one rule:
+//! `10.0.0.2,fd00::2 delay=50000 jitter=10000 distribution=normal loss=5`. First come the source addresses, and then the effects
+//! on their packets. Times are in microseconds, shares in percent, and rates in bits per second.
 
 use std::{net::IpAddr, str::FromStr, time::Duration};
 

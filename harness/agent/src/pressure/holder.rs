@@ -1,5 +1,5 @@
-//! The daemon that makes a node short of a resource, such as memory. What it takes is called its *load*. The command `start`
-//! starts the daemon. The daemon ends when the command `stop` kills it, or when its time limit expires.
+//! The daemon that makes a node short of a resource, such as memory. What the daemon consumes is called its *load*. The command
+//! `start` starts the daemon. The daemon ends when the command `stop` kills it, or when its time limit expires.
 
 use std::{
     env, fs,
@@ -176,7 +176,7 @@ fn park() -> ! {
     }
 }
 
-/// Tells the process that started the daemon that the load is in force. Then closes the output that both share.
+/// Tells the process that started the daemon that the load is in force. Then closes the output pipe to that process.
 fn ready(taken: &str) {
     let mut out = std::io::stdout();
     let _ = writeln!(out, "{READY}{taken}").and_then(|()| out.flush());

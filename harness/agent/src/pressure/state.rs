@@ -1,4 +1,4 @@
-//! Measures how much of a resource is taken now, while schism makes a node short of it.
+//! Measures how much of a resource (processor time, memory or open files) a fault is currently taking away from a node.
 
 use std::{fs, path::Path, thread, time::Duration};
 

@@ -1,4 +1,4 @@
-//! The request to damage files: which files, and which kind of damage.
+//! The request that `schism node spoil` receives: which files to damage, and with which kind of damage.
 
 use std::path::PathBuf;
 

@@ -38,7 +38,7 @@ pub(crate) fn clock(args: &[&str]) -> Result<String, String> {
     }
 }
 
-/// A clock fault with a name that no other test uses. When it is dropped, its clocks are made right again.
+/// A clock fault with a name that no other test uses. When it is dropped, the clocks that it changed are restored.
 pub(crate) struct Fault(pub(crate) String);
 
 impl Fault {

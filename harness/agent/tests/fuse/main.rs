@@ -11,5 +11,5 @@ mod files;
 mod life;
 mod space;
 
-/// The program that contains the helpers.
+/// The path of `schism-node`, the program that runs the filesystem.
 const PROGRAM: &str = env!("CARGO_BIN_EXE_schism-node");

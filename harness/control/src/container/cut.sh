@@ -1,4 +1,5 @@
-# Cuts network links of the container. $1 is the name of the cut. The script that makes the cut comes from standard input.
+# Cuts network links of a container. $1 is the name of the cut. Standard input has the script that makes the cut. That script is
+# saved, so that it can run again after a restart. The functions come from engine.sh.
 lock
 cat >"$cuts/$1" || exit 1
 # If the container does not run, its next start makes the cut.

@@ -1,3 +1,5 @@
+# Starts the container unless it is running or paused, and then applies its recorded network cuts (partitions) again. The
+# functions come from engine.sh.
 lock
 case $(state Status) in
   running | paused) ;;

@@ -1,4 +1,5 @@
-# Kills all processes in `family`, and waits until they are gone.
+# Defines a function that kills all processes of a daemon and waits until they are gone. The variable `family` must list their IDs
+# (see family.sh).
 end() {
   n=0
   while left; do

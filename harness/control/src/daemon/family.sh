@@ -1,7 +1,9 @@
+# Shell functions that find and signal all processes of a daemon. The variable named family collects their IDs.
+#
 # Adds the IDs of all living processes of the daemon to `family`. Sends the signal $1 to each process as soon as it is found,
 # because a process that has stopped cannot start new ones. The daemon consists of the process in the pid file, the other
-# processes in its session, and all their descendants. It also includes every process that still has the daemon's log open. This
-# finds a server whose parent has ended.
+# processes in its session, and all their descendants. It also includes every process that still has the daemon's log open. That
+# rule finds a server whose parent has ended.
 family() {
   signal=$1 leader= news=yes scans=0
   find && leader=$pid

@@ -1,4 +1,4 @@
-//! Tests the transfer of files to a node and back. A transfer uses root on the node, so these tests need root.
+//! Tests the transfer of files to a node and back. A transfer runs as root on the node, so these tests need root.
 
 use std::{fs, os::unix::fs::PermissionsExt as _, path::Path};
 

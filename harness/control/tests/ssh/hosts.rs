@@ -1,4 +1,4 @@
-//! Tests the check of the host key, which shows whether a server is the expected host.
+//! Tests the verification of SSH host keys, which shows whether a server is the expected host.
 
 use std::{fs, process::Command as Process};
 

@@ -12,7 +12,7 @@ pub struct Cycle<G> {
     current: G,
     /// The number of remaining rounds, including the current one; `None` if there is no limit.
     left: Option<u64>,
-    /// Whether this round has made a call or waited. If a round does neither, the next rounds would do neither, too, so the
+    /// Whether this round has made a call or waited. If a round does neither, all later rounds would be empty as well, so the
     /// generator stops.
     lively: bool,
 }

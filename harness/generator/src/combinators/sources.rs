@@ -1,5 +1,5 @@
-//! Generators that are not made from other generators. Some take their calls from lists, iterators and functions. Two make no
-//! calls: [`sleep`] and [`log`].
+//! The basic generators of calls, which do not wrap other generators. Some take their calls from lists, iterators and functions.
+//! Two make no calls: [`sleep`] and [`log`].
 
 use std::time::Duration;
 

@@ -1,4 +1,5 @@
-//! Parses EDN, the data notation of Clojure, from a slice. A single value in it, such as a number or a map, is called a *form*.
+//! Parses EDN, the data notation of Clojure, from a slice of bytes. A single EDN value, such as a number or a map, is called a
+//! *form*.
 
 mod number;
 mod text;

@@ -1,9 +1,10 @@
-//! Converts histories of other programs to typed histories. A history of another program consists of *ops*, each of which says
-//! that a call began, or how it ended.
+//! Converts histories that other test tools (such as Jepsen) recorded to schism's typed histories. Such a history consists of
+//! *ops*, each of which says that a call began, or how it ended.
 //!
 //! Histories of other programs can be incomplete or ambiguous. This module handles them as follows, and [`Notes`] counts the
 //! changes:
-//! - Ops of the nemesis are left out, because it injects faults and makes no calls. Other callers with a name become processes.
+//! - Ops of the nemesis are left out, because it injects faults and makes no calls. Any other caller that has a name instead of a
+//!   number gets a process number.
 //! - The order of events is the order of the text. If an index is missing or repeated, the event gets the next free one. If a
 //!   time is missing or runs backwards, the event gets the time of the event before it. (In Jepsen's histories, times can run
 //!   backwards, because the beginning of a call has the time for which the call was planned.) A text whose lines are clearly out
@@ -36,7 +37,7 @@ pub enum Nil {
 /// Facts about registers that the text does not state, and that are therefore assumed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Assumptions {
-    /// The value that registers hold at first. The checker takes it through `Linearizable::starting_with`.
+    /// The value that registers hold at first. Pass it to the checker with `Linearizable::starting_with`.
     pub initial: Option<i64>,
     /// The meaning of a read of nil.
     pub nil: Nil,
@@ -63,7 +64,7 @@ impl Assumptions {
     }
 }
 
-/// Where the ops of a history have their keys.
+/// The part of an op that holds its key.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Keys {
     /// The keys are in a field of their own, or missing.
@@ -182,7 +183,8 @@ impl ForeignError {
     }
 }
 
-/// Returns an outcome for a completion without a call. Such a completion is refused later, so any outcome will do.
+/// Returns an outcome for a completion that has no matching invocation. Such a completion is refused later, so any outcome will
+/// do.
 pub(super) fn orphan<R>() -> Outcome<R> {
     Outcome::Fail(Reason::new("orphan"))
 }

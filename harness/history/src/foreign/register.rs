@@ -30,7 +30,7 @@ pub fn registers(
     Ok(registers.builder.finish())
 }
 
-/// Reads a history of registers from a text, on all processors. The result is the same as that of `registers`.
+/// Reads a history of registers from a text, in parallel on all processors. The result is the same as that of `registers`.
 pub fn read_registers<R: Read>(
     mut text: Reader<R>,
     assumptions: &Assumptions,

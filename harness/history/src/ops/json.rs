@@ -5,13 +5,13 @@ use serde_json::value::RawValue;
 
 use crate::Key;
 
-/// Parses the argument or result of `f`.
+/// Parses the argument or result of a call to the function named `f`.
 pub(super) fn parse<T: DeserializeOwned>(f: &str, value: Option<&RawValue>) -> Result<T, String> {
     let text = value.ok_or_else(|| format!("{f} needs a \"value\""))?.get();
     serde_json::from_str(text).map_err(|_| format!("{f} cannot have the value {text}"))
 }
 
-/// Parses the argument or result of `f`. Returns `None` if it is missing or `null`.
+/// Parses the argument or result of a call to the function named `f`. Returns `None` if it is missing or `null`.
 pub(super) fn parse_or_nothing<T: DeserializeOwned>(
     f: &str,
     value: Option<&RawValue>,

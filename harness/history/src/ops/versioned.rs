@@ -1,5 +1,5 @@
-//! Registers with versions: read, write and compare-and-set. The version counts the writes. The values have the same form as in
-//! Jepsen's etcd tests, `[version value]`. The version is nil as long as it is not known, as in `[nil 3]` for a write.
+//! Registers with versions: read, write and compare-and-set. The version counts the writes. In a history, values have the same
+//! form as in Jepsen's etcd tests, `[version value]`. The version is nil as long as it is not known, as in `[nil 3]` for a write.
 
 use serde_json::value::RawValue;
 

@@ -1,4 +1,5 @@
-//! The parsers that are tested. Each is a function that gets a text and returns the length of the error message.
+//! The parsers that the fuzz test feeds with input. Each is a function that gets a text and returns the length of the error
+//! message.
 
 use std::fmt::Display;
 
@@ -149,8 +150,8 @@ fn read(format: Format, text: &[u8], chance: &mut Chance) -> usize {
     made(format, Reader::new(format, text), chance)
 }
 
-/// Reads ops and converts them to some kind of history. The conversion may fail, because the seeds have ops of all kinds, but its
-/// error must not be too long.
+/// Reads ops and converts them to some kind of history. The conversion may fail, because the seed inputs have ops of all kinds,
+/// but its error must not be too long.
 fn made<R: std::io::Read>(format: Format, reader: Reader<R>, chance: &mut Chance) -> usize {
     let mut ops = Vec::new();
     for op in reader {

@@ -1,15 +1,15 @@
 //! Starts and ends the delayer (`schism node packets`), a program on a node that delays, loses or changes packets. Firewall
-//! rules pass the packets to it. Each fault has its own chain in the table `mangle` or `raw`, for IPv4 and IPv6, which is filled
-//! before `PREROUTING` jumps to it. The faults `packets` and `wan` use different tables, so that their effects add up. In a
-//! single table, a packet that comes back from the queue of one fault would skip the rules of the other.
+//! rules pass the packets to it. Each fault has its own iptables chain in the table `mangle` or `raw`, for IPv4 and IPv6. The
+//! chain is filled before the jump from `PREROUTING` is added. The faults `packets` and `wan` use different tables, so that their
+//! effects add up. In a single table, a packet that comes back from the queue of one fault would skip the rules of the other.
 
 use control::Command;
 
 use super::{super::PREFIX, Layer, Means, Treated};
 
 /// Defines `off`, which removes our chain `$chain` of `$table` for IPv4 and IPv6, and then ends the process of `$pid_file`. The
-/// chain goes first: without it, packets do not enter the queue of the process, and pass normally. The pid file has the PID and
-/// the start time, like those of `control::Daemon`.
+/// chain is removed first: without it, packets do not enter the queue of the process, and pass normally. The pid file has the PID
+/// and the start time, like those of `control::Daemon`.
 const OFF: &str = r#"
 off() {
     for t in iptables ip6tables; do

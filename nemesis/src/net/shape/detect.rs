@@ -8,7 +8,7 @@ use control::{Cluster, Command};
 use super::{Means, Shaper};
 use crate::net::{Addresses, NoFilter, detect::unusable};
 
-/// Finds the means of shaping packets that the nodes have, and measures the round-trip times. `helper` has the path of this
+/// Finds out which tools for shaping packets the nodes support, and measures the round-trip times. `helper` has the path of this
 /// program on each node.
 pub(crate) fn detect(
     cluster: &Cluster,
@@ -30,7 +30,7 @@ pub(crate) fn detect(
     })
 }
 
-/// The means that all nodes have.
+/// The tools for shaping packets that all nodes support.
 struct Found {
     means: Means,
     delayer: bool,

@@ -1,4 +1,5 @@
-//! The effects on the packets of a link, and how they are written for our delayer, for tc netem, and for users.
+//! The effects of a fault on the packets of a network link, such as delay and loss. They can be formatted as arguments for tc
+//! netem, as arguments for schism's own packet delayer, and as text for users.
 
 use std::{fmt, str::FromStr, time::Duration};
 

@@ -1,6 +1,6 @@
-# Runs inside a pod whose containers see each other's processes. $1 is STOP, CONT or `look`, and $2 is the ID of a container.
-# Sends the signal to all processes of this container, and prints whether they are `running` or `paused`. The control group of a
-# process has the ID of its container in its name.
+# Pauses, resumes or inspects the processes of one container. Runs inside a pod whose containers see each other's processes. $1 is
+# STOP, CONT or `look`, and $2 is the ID of a container. Sends the signal (if one is given) to all processes of this container,
+# and prints whether they are `running` or `paused`. The control group of a process has the ID of its container in its name.
 [ ${#2} -ge 32 ] || { echo "$2 is not the ID of a container" >&2; exit 1; }
 all=0 stopped=0
 for group in $(grep -ls "$2" /proc/[0-9]*/cgroup); do

@@ -1,4 +1,4 @@
-# Waits until the cluster has made the pod anew and the system runs in it.
+# Waits until Kubernetes has recreated the pod of a node, and the system under test runs in it. The functions come from pods.sh.
 rm -f "$ended"
 list
 await "$node" || { echo "the cluster has not made its pod anew" >&2; exit 1; }

@@ -1,6 +1,6 @@
-# Runs inside a pod. $1 is a TCP port, and the other arguments are the addresses of another pod. Prints `reached` if one of them
-# answers within a second, even if it refuses the connection, and `silent` if none does. Prints nothing if there is no program
-# that could try.
+# Tests, from inside a pod, whether another pod can be reached. $1 is a TCP port, and the other arguments are the addresses of the
+# other pod. Prints `reached` if one of them answers within a second, even if it refuses the connection, and `silent` if none
+# does. Prints nothing if the pod has no program for the test (bash with timeout, or nc).
 export LC_ALL=C
 port=$1
 shift

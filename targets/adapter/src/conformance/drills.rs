@@ -1,7 +1,7 @@
 //! Tests whether an adapter for registers lies about calls during a fault. An adapter tells schism how to call a database, and
-//! reports how each call ended. In each drill, a relay between the adapter and its node loses either a call or its answer. A
-//! call that was lost has no effect, and a call whose answer was lost has taken effect. Afterwards, a read shows whether the
-//! adapter's report was true.
+//! reports how each call ended. In each test, called a *drill*, a relay between the adapter and its node loses either a call or
+//! its answer. A call that was lost has no effect, and a call whose answer was lost has taken effect. Afterwards, a read shows
+//! whether the adapter's report was true.
 
 use std::time::Duration;
 
@@ -16,9 +16,9 @@ use super::{
     proxy::{End, Mode},
 };
 
-/// The number of positions at which the node's data is lost. One drill loses the first piece, another the second, and another the
-/// third. A piece is the data that the relay gets from one read of its socket. If the database driver begins with a handshake,
-/// the first pieces belong to the handshake, and the answer to the call comes later.
+/// The number of different pieces of the node's output that drills lose. One drill loses the first piece, another the second, and
+/// another the third. A piece is the data that the relay gets from one read of its socket. If the database driver begins with a
+/// handshake, the first pieces belong to the handshake, and the answer to the call comes later.
 const PIECES: u32 = 3;
 /// The number of drills that run at the same time. Each has its own adapter, which may be a program.
 const AT_ONCE: usize = 4;

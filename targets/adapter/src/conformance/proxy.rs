@@ -1,5 +1,5 @@
-//! A relay between an adapter, which calls a database, and a node of this database. The relay loses data when a test tells it
-//! to. So the test knows which calls the node received, and which answers the adapter did not get.
+//! A TCP relay between a database node and an adapter (the user's client for that database). The relay drops data when a test
+//! tells it to. So the test knows which calls the node received, and which answers the adapter did not get.
 
 use std::{
     io,
@@ -81,7 +81,7 @@ impl Proxy {
 
     /// Changes the mode of all connections, beginning now.
     pub(super) fn set(&self, mode: Mode) {
-        // Unlike `send`, `send_replace` also works if nobody receives the message.
+        // Unlike `send`, `send_replace` stores the mode even if the channel has no receiver.
         let _ = self.mode.send_replace(mode);
     }
 
@@ -219,7 +219,7 @@ fn ended(client: &TcpStream, end: End) -> bool {
     true
 }
 
-/// Lets this connection end with a reset as soon as it is dropped.
+/// Makes this connection end with a TCP reset when it is dropped.
 fn reset(client: &TcpStream) {
     // If this fails, the connection ends normally, which is also good enough.
     let _ = rustix::net::sockopt::set_socket_linger(client, Some(Duration::ZERO));

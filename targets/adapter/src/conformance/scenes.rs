@@ -1,6 +1,6 @@
-//! Test scenes that show whether an adapter does what it says. Each scene belongs to one workload. It has a call that changes
-//! something, a call that shows the effect of the change, and a rule that finds impossible results. An adapter tells schism how
-//! to call a database.
+//! Test scenarios (*scenes*) that show whether an adapter reports its calls truthfully. An adapter tells schism how to call a
+//! database. Each scene belongs to one workload. It has a call that changes something, a call that shows the effect of the
+//! change, and a rule that finds impossible results.
 
 use history::Key;
 use serde_json::{Value, json};

@@ -1,4 +1,4 @@
-//! The client for locks.
+//! The embedded store's client for the lock workload.
 
 use std::collections::BTreeMap;
 

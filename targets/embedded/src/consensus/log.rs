@@ -73,11 +73,11 @@ impl State {
 impl Log {
     /// Opens the file of node `me` and replays it.
     ///
-    /// A node that led when it was killed must not lead immediately after its restart. openraft 0.9.25 would make it the leader
-    /// of the same term at once. The node would then answer reads as soon as it has applied the first entry of that term again
-    /// (`LeaderHandler::get_read_log_id`). Later entries that were committed before the kill may still be missing at that
-    /// moment, so the first reads could be stale. Schism found this bug. This function therefore loads the node's vote for
-    /// itself as a vote that no majority has confirmed, and the node must be elected again.
+    /// A node that was the leader when it was killed must not be the leader immediately after its restart. openraft 0.9.25 would
+    /// make it the leader of the same term at once. The node would then answer reads as soon as it has applied the first entry of
+    /// that term again (`LeaderHandler::get_read_log_id`). Later entries that were committed before the kill may still be missing
+    /// at that moment, so the first reads could be stale. Schism found this bug. This function therefore loads the node's vote
+    /// for itself as a vote that no majority has confirmed, and the node must be elected again.
     pub(crate) fn open(path: &Path, me: u64) -> io::Result<Self> {
         let (journal, records) = Journal::open::<Record>(path)?;
         let mut memory = Memory::default();

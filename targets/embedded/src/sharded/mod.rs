@@ -1,6 +1,6 @@
-//! The store in which each key belongs to one node. Every node knows which node has a key (`map.rs`), and forwards calls there.
-//! A transaction on the keys of several nodes has a coordinator (`coordinator.rs`), which lets each of them perform its part.
-//! Keys can move to other nodes while clients work (`moves.rs`).
+//! The sharded mode of the embedded store, in which each key belongs to one node. Every node knows which node has a key
+//! (`map.rs`), and forwards calls there. A transaction on the keys of several nodes has a coordinator (`coordinator.rs`), which
+//! has each of these nodes perform its part. Keys can move to other nodes while clients work (`moves.rs`).
 
 mod coordinator;
 mod decisions;
@@ -174,7 +174,7 @@ impl Sharded {
         }))
     }
 
-    /// Returns how many calls the keys of this node have got since it was started.
+    /// Returns how many calls have used the keys of this node since the node was started.
     pub(crate) fn calls_here(&self) -> u64 {
         self.shard.calls()
     }

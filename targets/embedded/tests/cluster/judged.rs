@@ -1,5 +1,5 @@
-//! Runs each workload on a real cluster, and judges the results with the checkers that a run uses. While the clients work, the
-//! leader is killed, stopped or cut off. Before the last calls, all nodes are killed and started again.
+//! Runs each workload on a real cluster of the embedded store, and judges the results with the checkers that a run uses. While
+//! the clients work, the leader is killed, stopped or cut off. Before the last calls, all nodes are killed and started again.
 
 use std::sync::{
     Arc, Mutex,

@@ -1,4 +1,4 @@
-//! Relays the connections of clients to a member, so that tests can cut them.
+//! Relays TCP connections from clients to an etcd member, so that tests can cut these connections.
 
 use std::sync::{Arc, Mutex};
 
@@ -21,7 +21,7 @@ pub(crate) struct Relay {
 }
 
 impl Relay {
-    /// Starts a relay for a member, at an address next to the member's own.
+    /// Starts a relay for a member, at the member's IP address with 100 added to its last number.
     pub(crate) async fn to(member: &Node) -> Self {
         let (network, last) = member.address.rsplit_once('.').expect("an address");
         let last: u8 = last.parse().expect("an address");

@@ -93,7 +93,7 @@ impl Log for Consumer {
 }
 
 impl Consumer {
-    /// Reads the messages of the logs that this client reads. Empty logs are left out.
+    /// Parses the messages that a poll returned for this client's logs. Empty logs are left out.
     fn polled(&self, msgs: &Value) -> Option<Vec<(Key, Vec<Record>)>> {
         let msgs = msgs.as_object()?;
         let of = |log: &Key| -> Option<(Key, Vec<Record>)> {
@@ -116,7 +116,7 @@ impl Consumer {
     }
 }
 
-/// Returns a JSON object that maps the name of each log to its offset. The names of logs are texts in JSON, even if they are
+/// Returns a JSON object that maps the name of each log to its offset. The names of logs are strings in JSON, even if they are
 /// numbers.
 fn by_log<'a>(logs: impl Iterator<Item = (&'a Key, i64)>) -> Map<String, Value> {
     logs.map(|(log, n)| (log.to_string(), n.into())).collect()

@@ -1,5 +1,5 @@
-//! The services that programs may use: `lin-kv`, `seq-kv` and `lww-kv` store values, and `lin-tso` gives out timestamps. A
-//! program sends messages to them as to a node, by their names.
+//! The built-in services that a user's node programs may call: `lin-kv`, `seq-kv` and `lww-kv` store values, and `lin-tso` gives
+//! out timestamps. A program addresses a service by its name, just as it addresses a node.
 //!
 //! The three stores make different promises, and each store does no more than it promises. So a program that relies on more than
 //! a store promises fails here, and not in production.

@@ -3,7 +3,7 @@
 
 use crate::txn::locking::{Hold, Locking};
 
-/// Returns a store that keeps read locks until the end, but not write locks.
+/// Returns a store that keeps read locks until the transaction ends, but releases write locks at once.
 pub(crate) fn early_unlock() -> Locking {
     Locking::new(Hold::Long, Hold::Short)
 }

@@ -1,5 +1,6 @@
 //! A simulated causal store with a bug: a replica applies a transaction as soon as it arrives, without waiting for the
-//! transactions that it depends on. So a client may see an answer before the question.
+//! transactions that it depends on. So a client may see an effect before its cause, such as a reply before the message that it
+//! answers.
 
 use crate::txn::replicas::{Causal, Past, Rules, Set};
 

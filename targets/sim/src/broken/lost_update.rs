@@ -1,4 +1,4 @@
-//! A simulated store with a bug: it promises snapshot isolation, but does not check for conflicts at the commit. If two
+//! A simulated store with a bug: it promises snapshot isolation, but does not check for conflicts at commit time. If two
 //! transactions read the same version and replace it, both commit. Each transaction still reads a snapshot that contains a
 //! prefix of the commits.
 

@@ -3,7 +3,7 @@
 
 use crate::services::unique_ids::Rules;
 
-/// The rules of a service that saves every tenth id.
+/// The rules of a service that saves its counter only at every tenth id.
 pub(crate) struct EveryTenth;
 
 impl Rules for EveryTenth {

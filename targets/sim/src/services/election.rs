@@ -111,7 +111,7 @@ impl<R: Rules> Service<Election> for Group<R> {
         })
     }
 
-    /// Lets a node stand for election, restart, or hear from another node who leads.
+    /// Lets a node stand for election, restart, or learn from another node which node is the leader.
     fn background(&mut self, rng: &mut Rng) {
         let (n, from) = (rng.random_range(0..NODES), rng.random_range(0..NODES));
         match rng.random_range(0..10) {

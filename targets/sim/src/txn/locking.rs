@@ -9,7 +9,7 @@
 //! | none | long | read uncommitted |
 //!
 //! The histories here contain only reads and writes of single keys, and no predicates. So the first line of the table allows
-//! nothing that serializability excludes. A transaction that has waited long gives up, so that a deadlock ends.
+//! nothing that serializability excludes. A transaction aborts if it has waited too long for a lock, which resolves deadlocks.
 
 use std::collections::{BTreeMap, BTreeSet};
 
