@@ -1,7 +1,7 @@
-//! Finds a smallest part of a list that still has some effect. This is delta debugging after Zeller and Hildebrandt,
-//! "Simplifying and isolating failure-inducing input" (2002). This version only removes elements: first halves, then quarters
-//! and so on, then single elements, until none can be removed. With a deterministic test the result is 1-minimal: no single
-//! element can be removed from it. The search needs O(n²) tests at worst, and 2 log₂ n if only one of n elements matters.
+//! Finds a minimal part of a list that still has a given effect. This is delta debugging after Zeller and Hildebrandt,
+//! "Simplifying and isolating failure-inducing input" (2002). This version only removes elements: first halves, then quarters and
+//! so on, then single elements, until none can be removed. With a deterministic test the result is 1-minimal: no single element
+//! can be removed from it. The search needs O(n²) tests at worst, and 2 log₂ n if only one of n elements matters.
 
 /// Searches for the smallest part. `still` returns true if a part still has the effect; the whole list is known to have
 /// it. An error ends the search, and is returned with the smallest part found so far.

@@ -1,5 +1,5 @@
-//! The program's library. It combines all other crates. The only crates that use it are those that build a program with more
-//! targets or workloads.
+//! The library behind the program `schism`. It combines all other crates of the workspace. Depend on it only to build a version
+//! of the program with additional targets or workloads.
 
 mod access;
 mod adapter_copy;
@@ -173,7 +173,7 @@ fn program() -> ExitCode {
 }
 
 fn complain(failure: &Failure, terminal: &Terminal) {
-    // The message may quote foreign text; control characters are removed line by line.
+    // The message may quote text from other programs, so remove control characters from each line.
     let text: Vec<_> = failure
         .message
         .lines()

@@ -21,7 +21,7 @@ struct Caller {
 }
 
 impl Caller {
-    /// Returns the caller if this program runs as root for somebody else.
+    /// Returns the user who called `sudo`, if this program runs as root on behalf of another user.
     fn new() -> Option<Self> {
         let number = |name| std::env::var(name).ok()?.parse::<u32>().ok();
         let (user, group) = (number("SUDO_UID")?, number("SUDO_GID")?);

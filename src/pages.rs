@@ -1,5 +1,5 @@
-//! Writes the pages of a run directory. Then it writes the verdict, which completes the directory. A page that cannot be
-//! rendered does not change the verdict.
+//! Writes the report pages into the directory of a run, and then the verdict, which completes the directory. A page that cannot
+//! be rendered does not change the verdict.
 
 use std::path::Path;
 

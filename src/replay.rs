@@ -156,7 +156,7 @@ impl Replay {
         Ok(replay)
     }
 
-    /// Returns the configuration of the tries.
+    /// Returns the configuration that each try uses.
     pub(crate) fn config(&self) -> Result<Config, Failure> {
         Config::of(&self.layers)
     }
@@ -209,7 +209,7 @@ impl Replay {
         }
     }
 
-    /// Makes one try.
+    /// Repeats the run once, and returns the result of this try.
     pub(crate) fn attempt(&self, terminal: &Terminal) -> Result<Tried, Failure> {
         let began = Instant::now();
         let mut layers = self.layers.clone();

@@ -1,5 +1,5 @@
-//! Receives the events of a run while it goes on: shows messages of the driver, records the orders to the nemesis, and checks
-//! the clients' calls.
+//! The sinks that receive the events of a run in progress. They show the messages of the driver (which makes the clients' calls),
+//! record the orders to the nemesis (which injects the faults), and show and check the calls.
 
 use std::{collections::HashMap, sync::Arc};
 
@@ -35,8 +35,7 @@ impl<O: Operation> Sink<O> for Notices {
     }
 }
 
-/// Records the orders to the nemesis (the part that injects the faults) and the answers of the nemesis. The schedule of faults
-/// depends only on these answers and the seed.
+/// Records the orders to the nemesis, and its answers. The schedule of faults depends only on these answers and the seed.
 pub(crate) struct Orders {
     dir: RunDir,
 }

@@ -1,5 +1,5 @@
-//! Remembers which adapters have passed their tests, in `adapters.json` next to the runs. An adapter is identified by
-//! the contents of its files, so a changed one must be tested again.
+//! Remembers which adapters have passed their tests, in `adapters.json` next to the runs. An adapter tells schism how to call a
+//! database. It is identified by the contents of its files, so an adapter that was changed must be tested again.
 
 use std::{
     collections::BTreeMap,
@@ -16,7 +16,7 @@ use crate::exit::Failure;
 
 /// The file name in the folder of runs.
 const FILE: &str = "adapters.json";
-/// The greatest size of an adapter's own files. A larger file is probably not a part of the adapter.
+/// The maximum size of one file of an adapter. A larger file is probably not a part of the adapter.
 const LARGEST: u64 = 1 << 20;
 
 /// When an adapter passed its tests.

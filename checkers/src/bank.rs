@@ -1,5 +1,5 @@
-//! The checker `bank`: every read of all accounts shows the same total. No account is missing, unexpected or without a balance,
-//! and none is overdrawn unless this is allowed.
+//! The checker `bank`: checks that every read of all accounts shows the same total. No account may be missing, unexpected or
+//! without a balance, and none may be overdrawn unless overdrafts are allowed.
 //!
 //! **Sound** (all reported violations are real), whatever the outcomes of the transfers: each transfer moves money as a whole
 //! or not at all, so the total never changes. **Incomplete** for serializability: the checker misses every anomaly that leaves

@@ -1,4 +1,5 @@
-//! The checker `dirty-read`: a row that was read or acknowledged is still there when all rows are read.
+//! The checker `dirty-read`: checks that a row that was read or acknowledged is still there in a later *strong read*, which is a
+//! read of all rows.
 //!
 //! Each row is written once and never removed, and a strong read promises to return all committed rows. So each strong read
 //! must have every row that certainly existed when the read began. If a row is missing, the code depends on the evidence for

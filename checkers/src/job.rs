@@ -1,5 +1,5 @@
-//! The checker `job`: a job that succeeded has counted each record of its input at least once or exactly once, whichever the
-//! system promises.
+//! The checker `job`, for jobs in which a cluster counts records. It checks that a successful job has counted each record of its
+//! input at least once or exactly once, whichever the system promises.
 //!
 //! Each finding is proved by the submission of a job and at most two reads of its output. The checker finds every violation that
 //! a read shows. A job may fail: that is not a violation. O(r log r) for r records in all outputs.
@@ -22,9 +22,9 @@ use crate::{
 pub enum Counted {
     /// A job that succeeded has counted every record of its input, and no other.
     AtLeastOnce,
-    /// No output has a record twice.
+    /// No output contains a record twice.
     ExactlyOnce,
-    /// An output is complete or empty, also while its job runs and after it has failed.
+    /// An output is either complete or empty, even while its job runs or after its job has failed.
     AllOrNothing,
 }
 

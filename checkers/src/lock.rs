@@ -1,4 +1,4 @@
-//! The checker `lock`: no two clients have a lock at the same time, and fencing tokens grow.
+//! The checker `lock`: checks that no two clients hold a lock at the same time, and that fencing tokens increase.
 //!
 //! A client *certainly* has a lock from the answer to its acquire until it sends the release. If the outcome of one of its
 //! calls is lost, this certainty ends when the client makes that call, since its session may have ended then. If a release
@@ -218,8 +218,8 @@ impl MutualExclusion {
     }
 }
 
-/// Compares each period with the next one only. This is enough: if a period overlaps any later one, it also overlaps the next
-/// one.
+/// Finds overlapping periods. It is enough to compare each period with the next one: if a period overlaps any later one, it also
+/// overlaps the next one.
 fn judge_overlaps(
     history: &History<Lock>,
     key: Option<&Key>,

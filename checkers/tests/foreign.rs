@@ -146,8 +146,8 @@ fn transactions(text: &[u8]) -> (Imported<Txn>, Start) {
     )
 }
 
-/// Judges by serializability, because no row of the table names a level. Elle's default is strict serializability. At that
-/// level, the verdict in the table is wrong for `rw-register`: see [`RW_REGISTER`], and
+/// Checks the recorded transactions for serializability, because no row of the table names a level. Elle's default is strict
+/// serializability, but at that level the table's verdict for `rw-register` is wrong: see [`RW_REGISTER`], and
 /// `docs/decisions/0007-what-was-there-first.md`.
 #[test]
 fn recorded_transactions_get_the_verdicts_of_their_sources() {
@@ -230,8 +230,8 @@ fn found(start: Start, level: Level) -> Vec<Finding> {
 fn a_value_that_nobody_wrote_may_have_been_there_first_but_not_after_it_was_replaced() {
     // Serializable if 3 is the initial value: read 3, write 2, read 2.
     assert_eq!(found(Start::Unknown, Level::Serializable), []);
-    // The only process wrote 2, then read 3, and then read 2. Each value was written at most once, so neither of the two can be
-    // the newer one. Therefore the history is not strict serializable, although elle-cli passes it.
+    // The only process wrote 2, then read 3, and then read 2. Each value was written at most once, so 3 would have to be both
+    // newer and older than 2. Therefore the history is not strict serializable, although elle-cli passes it.
     let [past, finding] = &found(Start::Unknown, Level::StrictSerializable)[..] else {
         panic!("two findings");
     };

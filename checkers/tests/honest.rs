@@ -1,5 +1,5 @@
-//! Tests that the checker reports no violation in histories of an honest register, which is one that works correctly. This must
-//! hold at any concurrency and with any share of lost calls: a false "fail" costs our users' trust.
+//! Tests that the checker reports no violation in histories of an honest (correctly working) register. This must hold at any
+//! concurrency and with any share of lost calls, because users stop trusting a checker that raises false alarms.
 
 #[path = "support/honest.rs"]
 mod honest;

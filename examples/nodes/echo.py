@@ -15,7 +15,7 @@ my_name, all_names = None, []
 
 
 def send(dest, body):
-    # Without flush, Python would keep the message back until there is more to print.
+    # Without flush, Python would buffer the message until there is more to print.
     print(json.dumps({"src": my_name, "dest": dest, "body": body}), flush=True)
 
 

@@ -1,4 +1,4 @@
-//! Explains why a node cannot run this program, and what the user can do about it.
+//! Explains why a node cannot run the schism executable, which some faults need there, and what the user can do about it.
 
 /// The reason why a node cannot run this program.
 #[derive(Debug, Clone, PartialEq, Eq)]

@@ -1,7 +1,7 @@
-//! Copies this program to the nodes, for faults that need it there. A node that has exactly the same file gets no copy: nodes on
-//! this machine see the file itself, and the nodes of a lab (a cluster of namespaces on this machine) have it at the path
-//! [`LAB`]. All other nodes get a copy in `/var/tmp`, for this run only. Other files that already exist on a node are never run,
-//! not even at the path of this program, because they may be another program or version.
+//! Copies the schism executable to the nodes, for faults that need it there. A node that already has exactly the same file gets
+//! no copy. Nodes on this machine see the file itself, and the nodes of a lab (a cluster of namespaces on this machine) have it
+//! at the path [`LAB`]. All other nodes get a copy in `/var/tmp`, for this run only. Other files that already exist on a node are
+//! never run, not even at the path of this program, because they may be another program or version.
 //!
 //! The copy is removed when the run ends, for whatever reason. Before the copy is sent, a separate timer on the node gets the
 //! command that removes it, in case schism dies. Later, the run's own timer on the node takes over. If schism dies, this timer
@@ -188,8 +188,8 @@ fn unique() -> String {
     )
 }
 
-/// Returns a text that identifies a file on this kernel, and changes whenever the file changes. On a node with exactly the same
-/// file, [`is`] gets the same text.
+/// Returns a string that identifies a file on this kernel, and changes whenever the file changes. On a node with exactly the same
+/// file, [`is`] computes the same string.
 fn identity(exe: &Path) -> Option<String> {
     let file = fs::metadata(exe).ok()?;
     let boot = fs::read_to_string(BOOT_ID).ok()?;

@@ -1,5 +1,5 @@
-//! Tests the injector on a system that consists of files. Every step is carried out, recorded and undone, and failed undos stay
-//! pending.
+//! Tests the fault injector against a mock system whose state is a set of files. Checks that every step of a fault is carried
+//! out, recorded and undone, and that an undo that fails stays pending.
 #![expect(clippy::unwrap_used, reason = "a test that cannot go on has failed")]
 
 mod support;
@@ -133,8 +133,8 @@ fn a_one_way_cut_is_proved_by_what_was_dropped() {
 #[test]
 fn faults_that_overlap_are_judged_and_healed_apart() {
     let b = bench();
-    // In this model, the nodes themselves answer the probes of their links. So no probe of a killed node's links can prove
-    // anything.
+    // In this mock system, the nodes themselves answer the probes of their links. So a probe of a killed node's links proves
+    // nothing.
     assert!(verified(&b.injector.carry_out(&inject(0, "kill@n1"))));
     assert!(verified(
         &b.injector.carry_out(&inject(1, "partition@n1+n2"))
@@ -357,7 +357,7 @@ fn timer_dir(run: &str) -> std::path::PathBuf {
 }
 
 fn timer_dir_of(run: &str, node: &str) -> std::path::PathBuf {
-    // This is the directory that place.sh chooses for undos without root.
+    // Compute the directory that place.sh chooses for undo commands that do not need root.
     let uid = std::process::Command::new("id").arg("-u").output().unwrap();
     let uid = String::from_utf8(uid.stdout).unwrap().trim().to_owned();
     if uid == "0" && std::path::Path::new("/run").is_dir() {

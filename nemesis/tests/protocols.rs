@@ -1,5 +1,5 @@
-//! Tests cuts of single protocols between real network namespaces. Python's sockets and `ping`, which are independent of schism,
-//! try each protocol before, during and after the cut, on the cut link and on others.
+//! Tests partitions that block only one protocol, between real network namespaces. The tests try each protocol before, during and
+//! after the cut, on the cut link and on other links. They use Python's sockets and `ping`, which are independent of schism.
 //!
 //! The tests need root, `unshare`, `nsenter`, `ip`, `nft`, `iptables`, `ping` and `python3`. Without these, they print a message
 //! and are skipped, or fail if `SCHISM_REQUIRE_ROOT=1`.
@@ -185,7 +185,7 @@ fn cuts_are_of_their_protocol(filter: Filter, address: fn(usize) -> String) {
             assert_eq!(reached(from, to), *left, "{case}: n{from} to n{to}");
         }
         assert_eq!(reached(2, 3), ALL, "{case}: beside it");
-        // Without known neighbours, the kernel must look up their addresses again, as it does during a long cut.
+        // Flush the neighbour cache, so that the kernel must look up the addresses again, as it does during a long cut.
         world.run(2, &Command::new(["ip", "neigh", "flush", "all"]).root());
         assert_eq!(reached(2, 1), *left, "{case}: with no neighbour known");
 

@@ -1,4 +1,4 @@
-//! Tests the texts with which users request faults, and the error messages for wrong ones.
+//! Tests the syntax with which users request faults, and the error messages for invalid requests.
 
 use std::time::Duration;
 

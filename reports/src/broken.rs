@@ -1,6 +1,6 @@
-//! Builds the page of a run that broke before it could be judged, because of schism, the cluster or the access to it.
-//! The page says nothing about the system under test. It says what failed, where, what was recorded until then, and
-//! what to type next. It looks like `report.html`, but has no script.
+//! Builds the HTML page of a run that broke before it could be judged, because of a problem with schism, with the cluster, or
+//! with the access to the cluster. The page says nothing about the system under test. It says what failed, where, what was
+//! recorded until then, and which commands to run next. It looks like `report.html`, but has no script.
 
 use askama::Template;
 use history::Nanos;

@@ -1,5 +1,5 @@
 //! The CAP card: the section of a report that says how available and how consistent each side of each network partition was. All
-//! text in it is made inert (see [`escape`](crate::escape)).
+//! text in it is sanitized for display (see [`escape`](crate::escape)).
 
 use checkers::cap::{Access, Availability, Card, Choice, Consistency, Partition, Recovery, Role};
 
@@ -8,7 +8,7 @@ use crate::{
     number::{grouped, nanos, percent},
 };
 
-/// Makes all text of a card inert.
+/// Sanitizes all text of a card for display.
 pub(crate) fn clean(mut card: Card) -> Card {
     let one = |s: &str| inert(s, VALUE);
     card.sentence = inert(&card.sentence, PROSE);

@@ -123,13 +123,13 @@ fn layout(
             .iter()
             .map(|row| transaction(row, (names, circle), axis, mine.len()))
             .collect();
-        // From right to left, each box leaves room for the boxes after it.
+        // Going from right to left, move each box to the left until it leaves room for the boxes after it.
         let mut free = WIDTH - RIGHT;
         for b in placed.iter_mut().rev() {
             b.x = b.x.min(free - b.width).max(LEFT);
             free = b.x - 10.0;
         }
-        // From left to right, no box covers the one before it.
+        // Going from left to right, move each box to the right until it no longer covers the box before it.
         let mut free = LEFT;
         for b in &mut placed {
             b.x = b.x.max(free);

@@ -1,8 +1,8 @@
-//! Answers the question whether the test itself could be wrong. The first findings about a new system are mostly
-//! mistakes in the test, or in the adapter that makes its calls. So a report says what speaks for and against a
-//! finding, and readers can judge how far to trust it.
+//! Lists the reasons for and against a finding (a reported violation), so that readers of a report can judge how far to trust it.
+//! The test itself could be wrong: the first findings about a new system are mostly mistakes in the test, or in the adapter that
+//! makes its calls.
 //!
-//! Every line is computed from the record of this run.
+//! Every reason is computed from the record of the run.
 
 use std::collections::BTreeSet;
 

@@ -1,4 +1,4 @@
-//! Writes the lines of a log that GitHub's runner reads (annotations, groups, masks), and the outputs of a step.
+//! Writes the commands that the runner of GitHub Actions reads from a log (annotations, groups, masks), and the outputs of a step.
 //!
 //! Sources: "Workflow commands for GitHub Actions" (the grammar `::name key=value,key=value::message`) and the runner's
 //! own `ActionCommand` (which characters are escaped, and that a command may be indented). GitHub shows ten annotations

@@ -1,7 +1,6 @@
-//! Draws the messages between processes, after Lamport ("Time, Clocks, and the Ordering of Events in a Distributed
-//! System", 1978). Each process has a line, time runs down, and each message is an arrow. The drawing shows only the
-//! order of the events and not the time between them, because many messages follow each other closely and then none for
-//! a long time.
+//! Draws the messages between processes as a space-time diagram, after Lamport ("Time, Clocks, and the Ordering of Events in a
+//! Distributed System", 1978). Each process has a line, time runs down, and each message is an arrow. The drawing shows only the
+//! order of the events and not the time between them, because messages come in bursts with long gaps in between.
 
 use std::fmt::Write;
 

@@ -1,4 +1,4 @@
-//! The levels of output that `-q`, `-v` and `-vv` choose.
+//! The verbosity levels that `-q`, `-v` and `-vv` select.
 
 /// How much a run prints on the terminal.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]

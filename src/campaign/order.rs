@@ -1,4 +1,5 @@
-//! Sorts the cases of a campaign by importance, because a campaign with a time limit may not get to the last ones.
+//! Sorts the cases of a campaign (a series of runs) by importance, because a campaign with a time limit may not reach its last
+//! cases.
 
 use reports::across::{Ending, Index};
 

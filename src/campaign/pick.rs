@@ -1,5 +1,5 @@
-//! Decides which run of a campaign is next, and updates the plan when a run ends. This module uses neither a clock nor
-//! processes.
+//! Decides which run of a campaign (a series of runs) is next, and updates the plan when a run ends. This module reads no clock
+//! and starts no processes.
 
 use super::{
     Draw,
@@ -120,7 +120,7 @@ impl Suite {
     }
 
     /// Ends the campaign. Runs that did not start are marked as skipped. But if they belong to a later round of `--until-fail`,
-    /// they are removed, because such rounds are made only as needed.
+    /// they are removed, because such rounds only run as needed.
     pub(crate) fn close(&mut self) {
         let hunt = self.options.until_fail;
         self.cases.retain(|case| {

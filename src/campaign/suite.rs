@@ -1,5 +1,5 @@
-//! The record of a campaign (a suite) in `runs/suites/ID.json`: which runs were planned, with which seeds, and how each of them
-//! ended.
+//! The record of a campaign, a series of runs that is also called a suite. The record is in `runs/suites/ID.json`, and says which
+//! runs were planned, with which seeds, and how each of them ended.
 //!
 //! The record contains everything that is needed to continue the campaign, including the resolved configuration of every case.
 //! So an edited file or another environment cannot make the second half of a campaign differ from the first.
@@ -88,7 +88,7 @@ pub(crate) struct Planned {
     pub(crate) expected: f64,
     /// The progress of the run.
     pub(crate) state: State,
-    /// The process that makes or made the run.
+    /// The process that executes or executed the run.
     pub(crate) owner: Option<Owner>,
     /// The id of the run.
     pub(crate) run: Option<String>,

@@ -1,4 +1,5 @@
-//! The tables of a campaign: the plan, and the results. The worst results come last, closest to the prompt.
+//! Formats the plan and the results of a campaign (a series of runs) as tables for the terminal. The worst results come last,
+//! closest to the prompt.
 
 use reports::escape::inert;
 

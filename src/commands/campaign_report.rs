@@ -1,4 +1,5 @@
-//! Writes the results of a whole campaign to `junit.xml` and `summary.md`, next to its record, and reports them to a CI service.
+//! Writes the results of a campaign (a series of runs) to `junit.xml` and `summary.md`, next to the campaign's record. Also
+//! reports the results to a CI service.
 
 use reports::{
     Broken, Packed, Report, Told,

@@ -90,7 +90,7 @@ pub(crate) fn check(args: &CheckArgs, terminal: &Terminal) -> Result<Exit, Failu
             }
             terminal.say(&known);
             terminal.say(&certified);
-            // The program ends here. Freeing the memory of a million calls one by one would take time.
+            // The program exits next. Skip the destructors, because freeing a million calls one by one would take time.
             mem::forget(judged);
             Ok(exit)
         }
@@ -269,8 +269,8 @@ fn file(path: &Path, args: &CheckArgs, told: Option<&'static Subject>) -> Result
     Ok(judged)
 }
 
-/// Returns the command that checks a file in the same way. The command also names everything that was detected, such as the
-/// workload.
+/// Returns the command line that checks a file again in the same way. It spells out everything that was detected automatically,
+/// such as the workload.
 pub(super) fn again(
     path: &Path,
     subject: &Subject,

@@ -1,4 +1,4 @@
-//! `schism export`: converts a history to another format.
+//! `schism export`: converts a history (the recorded calls of a run) to another format.
 
 use std::{
     fs,

@@ -1,4 +1,4 @@
-//! `schism lab`: creates a local cluster of namespaces, for users who want to try something by hand.
+//! `schism lab`: creates a lab, a cluster of Linux namespaces on this machine, for users who want to try something by hand.
 
 use std::{os::unix::process::CommandExt, process::Command};
 

@@ -101,7 +101,7 @@ pub(crate) struct TargetConfig {
     pub(crate) read_quorum: u8,
     /// The number of acknowledgements that a write waits for in quorum mode.
     pub(crate) write_quorum: u8,
-    /// What becomes of two writes at the same time in quorum mode.
+    /// How two concurrent writes are resolved in quorum mode.
     pub(crate) conflicts: Conflicts,
     /// The nodes that count as replicas in quorum mode.
     pub(crate) quorums: Quorums,
@@ -293,7 +293,8 @@ impl Config {
         Ok(config)
     }
 
-    /// Makes sure that no faults strike nodes that were already running: drops the default faults, and refuses requested ones.
+    /// Makes sure that no faults are injected into nodes that were already running: drops the default faults, and refuses faults
+    /// that the user requested.
     fn leave_alone(&mut self, layers: &Layers) -> Result<(), Failure> {
         if layers.origin("faults") == Origin::Defaults {
             self.faults = Faults::default();

@@ -60,8 +60,8 @@ impl Machine {
         Ok(found.map(|file| file.display().to_string()))
     }
 
-    /// Returns the absolute path of a file, without links. The inner error says why there is no such file. On a host, a relative
-    /// path starts in the home of the login.
+    /// Returns the absolute path of a file, with symbolic links resolved. The inner error says why there is no such file. On a
+    /// remote host, a relative path starts in the home directory of the login user.
     pub(super) fn resolve(&self, file: &Path) -> Result<Result<PathBuf, String>, Failure> {
         let name = file.display().to_string();
         if let Self::Here = self {

@@ -1,4 +1,4 @@
-//! Step 2 of a run: refuses what can never work, before anything is deployed.
+//! Step 2 of a run: refuses workloads and faults that can never work with the target, before anything is deployed.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -13,8 +13,8 @@ use crate::{
     config::Config, exit::Failure, ourselves::ourselves, registry::Entry, subject, ui::Ui,
 };
 
-/// Returns which faults this target supports on this cluster, and which it does not. To find out, it creates the embedded
-/// store or a lab and removes it again; other systems are not started.
+/// Returns which faults this target supports on this cluster, and which it does not. To find out, the function creates the
+/// embedded store or a lab (a cluster on this machine) and removes it again. It starts no other system.
 pub(crate) fn possible(
     entry: &Entry,
     config: &Config,

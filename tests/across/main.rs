@@ -1,6 +1,5 @@
-//! Tests what the program keeps and reports about several runs: the index of all runs, the baseline (the list of accepted
-//! findings), and the exit codes if runs have different results. The runs are short and use the embedded store. They need no
-//! root.
+//! Tests what schism stores and reports across several runs: the index of all runs, the baseline (the list of accepted findings),
+//! and the exit codes when runs have different results. The runs are short and use the embedded store. They need no root.
 
 mod schemas;
 #[path = "../support/mod.rs"]
@@ -291,7 +290,7 @@ fn the_surface_explains_itself() {
 #[ignore = "long"]
 fn runs_of_several_machines_merge_into_the_index_that_one_would_have_made() {
     let shell = Shell::new();
-    // Create twelve runs of three cases. One folder of runs has all of them, and two others have a part each.
+    // Create twelve runs of three cases. One folder of runs has all twelve, and each of two other folders has some of them.
     for n in 0..12 {
         let (case, verdict) = (
             ["bank", "queue", "register"][n % 3],

@@ -246,8 +246,8 @@ fn where_there_is_no_node_it_says_what_to_do_and_ends_with_4() {
     }
 }
 
-/// Tests an adapter whose node loses its data when it is killed. Then the calls during the kill prove nothing, because data is
-/// lost even if the adapter is honest. If the adapter lies, the other calls must show it.
+/// Tests an adapter whose node loses its data when it is killed. The calls made during the kill then prove nothing, because data
+/// is lost even if the adapter is honest. If the adapter lies, the other calls must reveal the lie.
 #[test]
 #[ignore = "long"]
 fn a_lie_about_time_limits_is_caught_where_the_node_forgets_its_data() {

@@ -1,6 +1,6 @@
 #!/bin/sh
-# Runs a command with processes, networks, a firewall, mounts and a /run of its own. No route leads out of these networks, and
-# everything that the command starts ends with it. The variable GROUP names a control group for its containers.
+# Runs a command in isolation, with its own processes, networks, firewall, mounts and /run. No route leads out of these networks,
+# and everything that the command starts ends with it. The variable GROUP gives the command a control group for its containers.
 set -eu
 export PATH="$PATH:/usr/sbin:/sbin"
 GROUP=schism-test-$(od -An -N4 -tx4 /dev/urandom | tr -d ' ')
@@ -12,7 +12,7 @@ clean() {
     [ ! -d "$group" ] || find "$group" -depth -type d -exec rmdir {} \; 2>/dev/null || true
   done
 }
-# The shell stays as the first process, because that process must reap orphans.
+# The shell stays as PID 1 of the namespace, because that process must reap orphans.
 unshare --fork --kill-child=KILL --pid --mount-proc --net --ipc --uts --propagation private sh -ec '
   mount -t tmpfs -o mode=755 none /run
   mount -t tmpfs none /dev/shm

@@ -365,7 +365,7 @@ fn what_faults_take_time_for_is_not_taken_for_silence_and_what_is_left_out_is_on
     )
     .expect("it can be written");
     // The first fault kills n1, and the second one changes the clock of n1. Schism cannot check the clock of a killed node, so
-    // healing the second fault takes until schism gives up. Normally, schism warns if no call has ended for so long. But it must
+    // healing the second fault lasts until it times out. Normally, schism warns if no call has ended for that long. But it must
     // not warn while it waits for a fault.
     let args = ["run", "schism.yaml", "--mode", "quorum", "--time", "11s"];
     let ran = shell.schism(&args);

@@ -204,7 +204,7 @@ fn soon_within_the_lease(world: &World<Postgres>) {
     let left =
         format!("ls {ENVIRONMENT} {ENVIRONMENT}.clock /dev/shm/*schism-clock* 2>/dev/null | wc -l");
     let gone = || ["n1", "n2"].map(|node| world.on(node, &left)) == ["0", "0"];
-    // Wait twice as long as usual: the nodes heal themselves only after the lease, and then need time for two faults.
+    // Wait twice as long as usual: the nodes heal themselves only after their lease has expired, and must then undo two faults.
     if !crate::support::eventually(Duration::from_secs(120), gone) {
         soon("nothing of libfaketime is left", gone);
     }

@@ -1,6 +1,6 @@
-//! Tests faults on real systems, mostly on etcd, in labs: clusters that schism creates on this machine. If schism itself dies,
-//! the nodes must heal themselves within a time limit (the lease), and `schism heal` must finish the rest. Needs root, sshd,
-//! nftables and etcd. A few tests also need Redis, or PostgreSQL and libfaketime.
+//! Tests faults on real systems, mostly on etcd. The systems run in labs: clusters that schism creates on this machine. If schism
+//! itself dies, the nodes must heal themselves within a time limit (the lease), and `schism heal` must finish the rest. Needs
+//! root, sshd, nftables and etcd. A few tests also need Redis, or PostgreSQL and libfaketime.
 #![expect(
     clippy::print_stdout,
     reason = "how long nodes take to heal is worth knowing, and never asserted"

@@ -1,5 +1,5 @@
-//! Tests faults of single nodes. Each test creates a cluster on this machine (a lab) with a real etcd. Before, during and after
-//! a fault, it measures the state of all nodes, without the code that injects the fault.
+//! Tests faults of single nodes. Each test creates a cluster on this machine (a lab) with a real etcd. Before, during and after a
+//! fault, the test measures the state of all nodes, independently of the code that injects the fault.
 
 use std::{path::PathBuf, sync::Arc, time::Duration};
 
@@ -69,7 +69,7 @@ impl World {
         Self::of(name, 3, faults, Etcd::new)
     }
 
-    /// Returns the pid of a node's etcd, found by its name and not by its pid file; an empty text if there is none.
+    /// Returns the pid of a node's etcd, or an empty string if there is none. Finds the process by its name, not by its pid file.
     fn etcd_on(&self, node: &str) -> String {
         self.on(
             node,
@@ -402,8 +402,8 @@ fn nodes_are_short_of_time_memory_and_descriptors_and_then_no_more_in_a_lab() {
     };
     soon("n3 serves", || connects("n1", "10.77.0.3") == "yes");
     world.inject(2);
-    // Try several times. The server may close connections of the last check only now, and can then accept new ones until the
-    // fault lowers the limit again.
+    // Try several times. The server may still be closing the connections of the previous check. That frees file descriptors, so
+    // it can accept new connections until the fault lowers its limit again.
     soon("n3 takes no connection", || {
         connects("n1", "10.77.0.3") == "no"
     });
@@ -413,8 +413,8 @@ fn nodes_are_short_of_time_memory_and_descriptors_and_then_no_more_in_a_lab() {
     for number in [1, 0, 2] {
         world.heal(number);
     }
-    // Every 30 s, etcd opens its directories. If the limit prevents this, etcd ends by itself. A run starts it again before the
-    // final reads, and so does this test.
+    // Every 30 s, etcd opens its directories. If the limit on file descriptors prevents this, etcd exits. A run restarts etcd
+    // before the final reads, and so does this test.
     let start = Processes::start(&*world.system, &world.cluster.nodes()[2]);
     world.cluster.remote("n3").run(&start).expect("it starts");
     soon("n3 serves again", || connects("n1", "10.77.0.3") == "yes");

@@ -1,9 +1,9 @@
 #!/usr/bin/env bash
-# Runs a command beside three nodes that have another Linux than this machine. Everything has a network and processes of its own,
-# and ends with the command.
+# Runs a command next to three nodes whose Linux distribution differs from that of this machine. The nodes and the command run in
+# private network and PID namespaces, and everything ends with the command.
 #   cluster.sh ROOT ETCD COMMAND...      ROOT has the files of a node; the folder ETCD has static programs etcd and etcdctl
-# The command reaches the nodes as people do. ~/.ssh/config has the aliases db1, db2 and db3, with host names, a port and a user.
-# db3 is behind the jump host db4. Only an agent has the key, and known_hosts is hashed.
+# The command reaches the nodes as a user would. ~/.ssh/config has the aliases db1, db2 and db3, with host names, a port and a
+# user. db3 is behind the jump host db4. Only an SSH agent has the key, and known_hosts is hashed.
 set -euo pipefail
 if [ $$ != 1 ]; then
   exec setpriv --bounding-set -sys_time,-sys_boot unshare --fork --kill-child --pid --mount-proc --net --propagation private "$0" "$@"

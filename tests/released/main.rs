@@ -1,5 +1,5 @@
-//! Tests that what worked with the first release still works unchanged: the files that it wrote, a configuration, an adapter,
-//! command-line flags, and the items that other crates use.
+//! Tests backward compatibility with the first release. These must still work unchanged: the files that it wrote, a
+//! configuration, an adapter, command-line flags, and the items that other crates use.
 
 mod items;
 #[path = "../support/mod.rs"]

@@ -1,4 +1,4 @@
-//! Tests the pages of runs that are still going on. The server sends their events as a stream, to fast and to slow readers.
+//! Tests the web pages of runs in progress. The server streams the events of such a run, both to fast and to slow readers.
 
 use std::{
     io::{Read, Write},

@@ -1,5 +1,5 @@
-//! Support for tests that need root. Without root, such a test prints a clear message. It fails instead if `SCHISM_REQUIRE_ROOT`
-//! is set, as in CI.
+//! Support for tests that need root. Without root, such a test prints a clear message and is skipped. It fails instead if
+//! `SCHISM_REQUIRE_ROOT` is set, as in CI.
 #![allow(dead_code, unreachable_pub, reason = "shared by several test binaries")]
 #![expect(clippy::print_stderr, reason = "a test that did not run must say so")]
 

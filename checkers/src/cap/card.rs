@@ -152,8 +152,8 @@ pub enum Consistency {
     NotJudged,
     /// No violation was assigned to this side.
     NoViolation,
-    /// No finding was assigned to this side, but the side may still have violations. A finding describes only one violation and
-    /// merely counts the others of its kind, so their sides are unknown.
+    /// No finding was assigned to this side, but the side may still have violations. A finding describes only one violation, and
+    /// merely counts the other violations of the same kind. So the sides of those other violations are unknown.
     Unclear,
     /// These findings were assigned to this side.
     Violated {

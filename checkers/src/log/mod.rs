@@ -1,5 +1,5 @@
-//! The checker `log`: logs lose no messages, duplicate none, and all consumers read them in the same order. The checks resemble
-//! those of Jepsen's `kafka` workload.
+//! The checker `log`, for message logs like Kafka's. It checks that no message is lost or duplicated, and that all consumers read
+//! the messages in the same order. The checks resemble those of Jepsen's `kafka` workload.
 //!
 //! Every acknowledged send and every polled record shows the offset of a message in a log. Together they give the *order* of each
 //! log. Offsets may have gaps, since the markers of transactions take up offsets, too. Each message must be sent only once. The

@@ -1,7 +1,7 @@
-//! Watches counters that begin at zero: compares each value that is read with the lowest and the highest possible value. A watch
-//! is a checker that judges calls during the run.
+//! Checks counters while the run is in progress. (Such an online checker is called a watch.) Counters begin at zero, and each
+//! value that is read must lie between the lowest and the highest possible value.
 //!
-//! The checker [`Bounds`](crate::Bounds) explains how the two values are computed. While an addition is still open, the watch
+//! The checker [`Bounds`](crate::Bounds) explains how these two bounds are computed. While an addition is still open, the watch
 //! assumes that it may take effect. **Sound**: every alarm proves a violation. The watch misses a violation if a value is only
 //! possible because of an open addition, and this addition fails later. The checker [`Bounds`](crate::Bounds) finds such
 //! violations after the run. The watch stores two sums for each open call.
@@ -30,7 +30,7 @@ struct Sums {
 struct One {
     certain: Sums,
     possible: Sums,
-    /// For each open call, the sums of the certain additions and subtractions at the moment when the call began.
+    /// For each open call, the sums of the additions and subtractions that had certainly happened when the call began.
     then: Map<Index, Sums>,
 }
 

@@ -1,5 +1,5 @@
-//! Watches sets that only grow: compares each read with the elements that clients have tried to add, and with those that must be
-//! in the set. A watch is a checker that judges calls during the run.
+//! Checks grow-only sets while the run is in progress. (Such an online checker is called a watch.) Each read is compared with the
+//! elements that clients have tried to add, and with the elements that must be in the set.
 //!
 //! A read must never return an element that no client tried to add, an element whose add had failed, or an element twice. A
 //! linearizable set must also return every element that was known before the read began. An element is known when its add is

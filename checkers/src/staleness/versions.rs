@@ -1,5 +1,5 @@
-//! Measures the staleness of reads in versions: finds bounds for the smallest k for which a register is k-atomic. If k is 1 or
-//! 2, it is found exactly. O(n log n), plus the time that the module `two` needs to decide whether k is 2.
+//! Measures by how many versions the reads of a register are stale: finds bounds for the smallest k for which the register is
+//! k-atomic. If k is 1 or 2, it is found exactly. O(n log n), plus the time that the module `two` needs to decide whether k is 2.
 //!
 //! A history is k-atomic if there is an order that respects real time, and in which every read returns one of the last k values
 //! written (Aiyer, Alvisi & Bazzi 2005). For k above 2, we know no polynomial algorithm. These bounds are certain:
@@ -41,8 +41,9 @@ pub(super) fn versions(clusters: &[Cluster]) -> Versions {
     Versions { at_least, at_most }
 }
 
-/// Returns the clusters, sorted by the time from which the value was certainly written, and the reads, sorted by their starts.
-/// Each read is given by its start and its cluster.
+/// Returns the clusters and the reads in the order of a sweep over time. A cluster is a written value with its reads. Clusters
+/// are sorted by the time from which their value was certainly written. Reads are sorted by their starts, and each read is given
+/// by its start and its cluster.
 fn sweep(clusters: &[Cluster]) -> (Vec<usize>, Vec<(i64, usize)>) {
     let mut certain: Vec<usize> = (0..clusters.len()).collect();
     certain.sort_by_key(|i| clusters[*i].end);

@@ -21,11 +21,11 @@ use super::{
 };
 use crate::{Budget, Cause, Checker, Evidence, Finding, Verdict};
 
-/// Each single search, such as the search for one class of cycles in one component, may use the whole budget divided by this
-/// number.
+/// The divisor of the budget for a single search. Each search, such as that for one class of cycles in one component, may use
+/// 1/`SHARE` of the whole budget.
 const SHARE: u64 = 50;
-/// A history with at most this many steps is judged at all levels. Some levels need a search for an order of transactions. A
-/// longer history is judged at these levels only if the expected level needs such a search, too.
+/// The largest number of steps for which a history is judged at all levels. Some levels need a search for an order of
+/// transactions. A longer history is judged at those levels only if the expected level needs such a search, too.
 const FEW: usize = 100_000;
 /// The number of keys that one task judges.
 const KEYS: usize = 256;
@@ -89,8 +89,8 @@ impl Isolation {
         }
     }
 
-    /// Assumes at every level that the versions which a process wrote or saw in a register come before those that it writes
-    /// later. By default, this is assumed only for levels that keep sessions in order.
+    /// Assumes at every level that a process writes the versions of a register in order: each of its writes comes after the
+    /// versions that it wrote or saw before. By default, this is assumed only for levels that keep sessions in order.
     #[deprecated(note = "choose a level that implies the assumption")]
     pub fn assume_sequential_keys(mut self) -> Self {
         self.assumed.sequential_keys = true;

@@ -48,8 +48,8 @@ fn every_witness_is_a_proof_and_none_is_without_any_one_of_its_transactions() {
             };
             total += 1;
             if !found.finding.minimal {
-                // This witness was not reduced. Its transactions alone may show a worse anomaly, which contradictory reads of
-                // other transactions had hidden.
+                // This witness was not minimized, so skip it. On their own, its transactions may show a worse anomaly. In the
+                // whole history, contradictory reads of other transactions hide that anomaly.
                 whole += 1;
                 continue;
             }

@@ -1,4 +1,4 @@
-//! Monotonic reads: a session never reads a value of a key that is older than a value that it read before.
+//! Checks the guarantee of monotonic reads: once a session has read a value of a key, it never reads an older value of this key.
 //!
 //! A violation shows in the session's own reads: it read one version, then another, and then the first again. It is also a
 //! violation to read the initial value after another version. The definition is in Terry et al., "Session guarantees for weakly

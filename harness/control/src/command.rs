@@ -1,5 +1,5 @@
-//! A command for a node, as data. It is a list of words (an argument vector), and never a string for a shell. Commands can
-//! be serialized, because the command that undoes a fault is written to disk before the fault is applied.
+//! Describes a command to run on a node. A command is a list of words (an argument vector), and never a string for a shell.
+//! Commands can be serialized, because the command that undoes a fault is written to disk before the fault is applied.
 
 use std::time::Duration;
 

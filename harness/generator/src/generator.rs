@@ -5,8 +5,8 @@ use history::{Event, Moment, Nanos, Operation, Process};
 
 use crate::{Worker, Workers};
 
-/// The information that a generator may use. If a generator restricts other generators to some workers, it gives them a copy
-/// that contains only these workers.
+/// The information that a generator may use. If a generator restricts other generators to some workers, it gives those generators
+/// a copy of the context that contains only these workers.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Context {
     /// The current time.
@@ -45,7 +45,7 @@ pub enum Next<C> {
     /// Make this call now, on any of these workers. At least one of them should be free, and the scheduler chooses among them.
     /// Whoever called [`Generator::next`] must make the call, or return it to its own caller.
     Call(C, Workers),
-    /// Make no call before this time. The generator is also asked again after every event, and may then return a call earlier.
+    /// Make no call before this time. However, the generator is asked again after every event, and may then return a call earlier.
     NotBefore(Nanos),
     /// Make no call now. The generator is asked again after the next event.
     Pending,

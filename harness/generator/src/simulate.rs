@@ -1,5 +1,5 @@
-//! Runs generators in virtual time, without a real system. This serves to test generators and to inspect the calls that they
-//! make.
+//! Runs generators (the sources of a test's calls) in virtual time, without a real system. This is for testing generators, and
+//! for inspecting the calls that they make.
 
 use std::{
     cmp::Reverse,

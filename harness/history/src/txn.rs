@@ -45,9 +45,9 @@ pub enum TxnOp {
 
 /// The results of a transaction's reads, in the order of the reads.
 ///
-/// The results are a part of an array, which several transactions may share. In the array, each result begins with a tag that
-/// says what the read found. For a list, the tag is its length. Otherwise the tag is negative: -1 for nothing, and -2 for a value
-/// in a register. The elements or the value follow.
+/// The results are a slice of an array, which several transactions may share. In the array, each result begins with a tag that
+/// says what the read found. For a list, the tag is the list's length. Otherwise the tag is negative: -1 for nothing, and -2 for
+/// a value in a register. The elements or the value follow the tag.
 #[derive(Clone, Default)]
 pub struct TxnReturn {
     /// The shared array; `None` if the transaction read nothing.
@@ -418,7 +418,7 @@ impl<'de> Deserialize<'de> for Step {
 #[derive(Deserialize)]
 struct Text<'a>(#[serde(borrow)] Cow<'a, str>);
 
-/// A key. Unlike an untagged enum, it is parsed without a buffer.
+/// A key, with its own deserializer. An untagged enum would need a buffer for parsing, and this type needs none.
 struct KeyText(Key);
 
 impl<'de> Deserialize<'de> for KeyText {

@@ -10,7 +10,7 @@ use tokio::{
     time::{Instant, sleep_until},
 };
 
-/// The number by which the deadline of a call is divided if the node is cut off.
+/// The factor by which the deadline of a call is shortened if the node is cut off.
 const SOONER: u32 = 5;
 
 /// A shared record of the nodes that are cut off. Clones share the same record.
@@ -46,7 +46,7 @@ impl CutOff {
         }
     }
 
-    /// Records that one of the faults that cut off a node is healed.
+    /// Records that a fault that cut off this node has been healed.
     pub fn healed(&self, node: NodeId) {
         if let Some(state) = self.nodes.get(usize::from(node.0)) {
             state.send_modify(|cut| {

@@ -1,4 +1,4 @@
-//! The address of the server, and the token that protects it. Without a token, only this machine can use the server.
+//! The address of schism's web server, and the token that protects it. Without a token, only this machine can use the server.
 //! With a token, everybody who knows the token can use it.
 
 use std::{
@@ -91,7 +91,7 @@ impl Token {
                 .map_err(|_| Error::Asked(format!("--token {option}: {name} is not set")))?;
             return Self::new(text.trim(), option);
         }
-        // The value may be a secret, so it is not repeated.
+        // The value may be a secret, so the error message does not quote it.
         Err(Error::Asked(
             "--token expects auto, file:PATH or env:NAME; it does not accept the secret itself, because every user of this \
              machine could see it in the list of processes"

@@ -1,7 +1,7 @@
-# The loop of the dead-man's timer. It runs on a node as `sh -c THIS schism-deadman DIR LEASE`, detached from any session. While
-# schism lives, it regularly writes the time to DIR/beat. If this time is more than LEASE seconds ago, the loop runs the scripts
-# in DIR/undo, newest first. It repeats each script until it succeeds, up to 100 times. When all scripts have succeeded, the loop
-# removes DIR.
+# The loop of the dead-man's timer, which undoes the faults on a node if schism dies. The loop runs on the node as
+# `sh -c THIS schism-deadman DIR LEASE`, detached from any session. While schism is alive, schism regularly writes the time to
+# DIR/beat. If this time is more than LEASE seconds ago, the loop runs the scripts in DIR/undo, newest first. It repeats each
+# script until it succeeds, up to 100 times. When all scripts have succeeded, the loop removes DIR.
 #
 # The loop ends without undoing anything if DIR/stop appears or if DIR is gone. All times are uptimes of the node, because a
 # fault may have changed the wall clock.

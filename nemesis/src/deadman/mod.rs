@@ -58,12 +58,12 @@ struct State {
 }
 
 impl DeadMan {
-    /// Returns a value without timers. It is for systems whose processes run on this machine and end with schism.
+    /// Returns a `DeadMan` without timers, for systems whose processes run on this machine and end with schism.
     pub fn none() -> Self {
         Self(None)
     }
 
-    /// Returns timers on the nodes of this cluster. `lease` is the time that they wait for a renewal, in whole seconds and at
+    /// Returns timers on the nodes of this cluster. `lease` is how long a timer waits for a renewal, in whole seconds and at
     /// least one second. Nothing happens on the nodes before the first fault.
     pub fn new(cluster: Cluster, run: &str, lease: Duration) -> Self {
         let arming = cluster
@@ -204,7 +204,7 @@ impl Timers {
         self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Returns the name of a node's timer on that node.
+    /// Returns the name under which a node stores this run's timer.
     fn name(&self, node: &str) -> String {
         file_name(&format!("{}-{node}", self.run))
     }

@@ -1,5 +1,5 @@
-//! Removes members from the cluster. They join it again without their data, as when a machine is replaced, and get everything
-//! from the other members.
+//! A fault that removes members from the cluster. They later join it again without their data, as when a machine is replaced, and
+//! copy all data from the other members.
 //!
 //! A change of membership may take effect although its request timed out. (Jepsen's `nemesis/membership.clj` remembers such
 //! changes until their result is visible.) So the node first records that it will be removed, and only then requests the
@@ -22,8 +22,8 @@ use crate::{
     plan::{About, Action, Expect, Fault, Plan, Skip, View},
 };
 
-/// Records in a file that the member will be removed, and then requests the removal. Arguments: `MARK REMOVE`. `MARK` is the
-/// name of the fault on the node. The file is on disk, because the undo needs it even if the node has lost its power in the
+/// Records in a file that the member will be removed, and then requests the removal. Arguments: `MARK REMOVE`. `MARK` is the name
+/// of the fault on the node. The file is on disk, because the script `UNDO` needs it even if the node has lost power in the
 /// meantime.
 const APPLY: &str = r#"
 dir=/var/lib/schism-membership

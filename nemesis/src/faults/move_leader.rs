@@ -1,5 +1,6 @@
-//! Moves the leadership to another node while the system is healthy, as before maintenance. Nothing is broken, but the new leader
-//! must complete the work that the old one had started. There is nothing to undo, since any node may lead.
+//! A fault that moves the leadership to another node while the system is healthy, as an operator does before maintenance. Nothing
+//! is broken, but the new leader must complete the work that the old one had started. There is nothing to undo, since any node
+//! may lead.
 
 use control::Command;
 use rand::{SeedableRng, seq::IndexedRandom};

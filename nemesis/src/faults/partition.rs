@@ -1,10 +1,10 @@
-//! Cuts links between nodes, so that packets do not arrive. Senders get no error: connections stay open and time out. With
-//! `how: reject`, connections are reset instead. With `ports`, only packets from or to these ports are affected. With `flap`, the
-//! links fail and return repeatedly.
+//! The network partition fault: cuts links between nodes, so that packets do not arrive. Senders get no error: connections stay
+//! open and time out. With `how: reject`, connections are reset instead. With `ports`, only packets from or to these ports are
+//! affected. With `flap`, the links go down and up repeatedly.
 //!
 //! Every node drops the packets from the nodes that it is cut off from. So a two-way cut consists of two one-way cuts, each at
-//! its receiver. With `clients`, the isolated nodes also drop the packets of schism's clients. Rings and bridges isolate no node.
-//! With these shapes, clients still reach every node, and the plan has a note that says so.
+//! its receiver. With `clients`, the isolated nodes also drop the packets of schism's clients. A partition in the shape of a ring
+//! or a bridge isolates no node. With these shapes, clients still reach every node, and the fault's plan has a note that says so.
 
 use std::time::Duration;
 
@@ -29,7 +29,7 @@ use crate::{
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Partition {
-    /// The possible shapes; each injection chooses one. Empty means all that this cluster allows.
+    /// The possible shapes; each injection chooses one. An empty list means all shapes that this cluster allows.
     #[serde(
         default,
         deserialize_with = "one_or_many",
@@ -48,7 +48,7 @@ pub struct Partition {
     /// The affected protocol: tcp, udp or icmp. The default is all protocols.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub protocol: Option<Protocol>,
-    /// The time after which the links change between cut and working. By default, they are cut all the time.
+    /// The interval at which the links alternate between cut and working. By default, they are cut all the time.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub flap: Option<Time>,
 }

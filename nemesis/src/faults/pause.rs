@@ -1,5 +1,5 @@
-//! Stops processes with SIGSTOP, and continues them with SIGCONT. To its peers, a paused node looks dead. When it continues, it
-//! believes that no time has passed, and uses leases that have long expired.
+//! A fault that stops processes with SIGSTOP, and resumes them with SIGCONT. To its peers, a paused node looks dead. When it
+//! resumes, it believes that no time has passed, and uses leases that have long expired.
 
 use serde::{Deserialize, Serialize};
 

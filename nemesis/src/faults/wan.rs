@@ -1,4 +1,5 @@
-//! Moves nodes far apart: each is assigned to a region of the world, and packets between regions take as long as in reality.
+//! A fault that simulates a wide-area network. Each node is assigned to a region of the world, and packets between regions take
+//! as long as they do in reality.
 //!
 //! The nodes are distributed over the regions in order. The distances are round-trip times. They come from the user's own table,
 //! and otherwise from a preset. Each direction adds half a round trip, with a jitter of some percent.
@@ -24,7 +25,7 @@ pub struct Wan {
     /// The source of the distances.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub preset: Option<Preset>,
-    /// The regions. Empty means three: on both coasts of North America, and in Europe.
+    /// The regions. An empty list means three regions: the two coasts of North America, and Europe.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub regions: Vec<String>,
     /// Round-trip times that replace those of the preset, or that belong to the user's own regions: `{ here: { there: 80ms } }`.

@@ -18,7 +18,8 @@ impl Injector {
     /// Plans a fault, and adds it to the list of faults in force. Both steps happen under one lock, so the plan of the next fault
     /// always takes this fault into account. Returns the plan, and the other faults that the plan takes into account.
     ///
-    /// If `before` has the other faults of an earlier run, the fault is planned as if these were in force.
+    /// When a run is repeated, `before` can give the other faults that were in force in the original run. The fault is then
+    /// planned as if those faults were in force now.
     pub(super) fn decide(
         &self,
         fault: FaultId,
@@ -100,7 +101,7 @@ impl Injector {
     }
 }
 
-/// Returns an empty plan for the record of a fault that was not injected. It only says what was requested.
+/// Returns an empty plan, which is recorded for a fault that was not injected. The plan only says what was requested.
 pub(super) fn nothing(spec: &FaultSpec) -> Plan {
     Plan::new(spec.kind(), spec.to_string())
 }

@@ -155,8 +155,8 @@ impl Injector {
     }
 
     /// Refuses new faults from now on, heals all faults in force, and ends the nodes' own timers. Returns the faults that could
-    /// not be healed in time. Their undos stay in the ledger and with the timers of those nodes. Checking whether the effects are
-    /// gone takes up to [`Limits::heal_verify`] more.
+    /// not be healed in time. Their undo commands stay in the ledger and with the timers of the affected nodes. Checking that the
+    /// effects are gone can add up to [`Limits::heal_verify`] to the time limit `within`.
     pub fn heal_all(&self, within: Duration) -> Vec<Unhealed> {
         self.registry.close();
         let until = Instant::now() + within;
@@ -243,7 +243,7 @@ impl Injector {
                 return self.not_injected(fault, &none, began, "skipped", &why);
             }
         };
-        // The ledger gets the order that repeats this fault exactly.
+        // Record an order in the ledger with which this fault can be repeated exactly.
         let order = Order::Repeat {
             fault,
             spec: spec.clone(),

@@ -1,5 +1,5 @@
-//! A track: a series of faults that come one after the other, never two at once. [`Source`] determines the faults, and [`State`]
-//! is the progress of the current one.
+//! A track of the fault schedule: a series of faults that come one after the other, never two at once. [`Source`] determines the
+//! faults, and [`State`] is the progress of the current fault.
 //!
 //! All random values of the *n*-th fault, including its seed, depend only on the track's seed and *n*.
 
@@ -20,7 +20,7 @@ pub(super) struct Track {
     pub(super) begun: u64,
     /// The number of the next fault, if it already has one.
     pub(super) number: Option<FaultId>,
-    /// The leaders that the last watch saw, if the track waits for a change.
+    /// The leaders that were last observed, if the track waits for a change of leader.
     pub(super) leaders: Vec<String>,
     pub(super) state: State,
 }
@@ -34,7 +34,7 @@ pub(super) enum Source {
         every: TimeRange,
         lasting: TimeRange,
     },
-    /// One of several faults, chosen at random by weight each time. Each fault has its own time in force.
+    /// One of several faults, chosen at random by weight each time. Each fault has its own duration.
     Mix {
         faults: Vec<(u32, FaultSpec, TimeRange)>,
         every: TimeRange,
@@ -66,7 +66,7 @@ pub(super) struct Step {
 #[derive(Debug, Clone, PartialEq)]
 pub(super) struct Shot {
     pub(super) fault: FaultSpec,
-    /// The time in force. Without it, the fault lasts until the end.
+    /// How long the fault is in force. If this is `None`, the fault lasts until the end.
     pub(super) lasting: Option<TimeRange>,
     /// The seed from an earlier run.
     pub(super) seed: Option<u64>,
@@ -99,7 +99,7 @@ pub(super) enum Follow {
 pub(super) enum State {
     /// The next fault comes at `until`.
     Resting { until: Nanos },
-    /// The track is watching for the event of the next fault.
+    /// The track is waiting for the event that triggers the next fault.
     Watching { fault: FaultId },
     /// The event has happened, and the next fault comes at `until`.
     Armed { until: Nanos },

@@ -149,9 +149,9 @@ pub fn cluster(count: usize) -> Cluster {
     Cluster::new(remotes, vec!["10.0.0.100".into()])
 }
 
-/// A system that consists of files in a directory. For the node n1, `n1.state` has the state of its process, and `n1.cut.f3` has
-/// the nodes from which it gets no packets because of the fault f3. `log` has all actions in their order. `n1.broken` makes
-/// every command on n1 fail, `n1.slow` makes it wait, and `leader` names the leaders.
+/// A system that consists of files in a directory. For the node n1, `n1.state` holds the state of its process, and `n1.cut.f3`
+/// lists the nodes whose packets the fault f3 keeps from n1. `log` lists all actions in order. The file `n1.broken` makes every
+/// command on n1 fail, `n1.slow` delays every such command, and `leader` names the leaders.
 pub struct Toy {
     pub dir: PathBuf,
     pub with_net: bool,

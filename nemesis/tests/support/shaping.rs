@@ -1,4 +1,4 @@
-//! Helps tests to plan faults on packets without a network.
+//! Helps tests to plan traffic-shaping faults, such as packet delay and loss, without a real network.
 
 use std::{
     collections::{BTreeMap, BTreeSet},

@@ -26,8 +26,8 @@ struct Wrong {
     offset: i64,
 }
 
-/// The time by which a line may be earlier than the line before it, in nanoseconds. Lines that several threads write at
-/// the same time may be in the wrong order.
+/// The tolerance, in nanoseconds, by which a line's time may precede that of the previous line. Lines that several threads write
+/// at the same time may be in the wrong order.
 const JITTER: i64 = 20_000_000;
 
 /// The alignment of one log with the time of the run.

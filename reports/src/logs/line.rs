@@ -1,5 +1,5 @@
-//! Reads a line of a log that another program wrote: its time, its kind and its text. In JSON lines (zap, logrus,
-//! bunyan, tracing) the fields are read. In other lines, a time near the beginning and a level are read.
+//! Parses a log line that another program wrote into its time, its kind and its text. For JSON lines (zap, logrus, bunyan,
+//! tracing), the parser uses the fields. In other lines, it looks for a timestamp near the beginning, and for a log level.
 
 use chrono::{DateTime, NaiveDateTime};
 use serde::Serialize;
@@ -163,7 +163,7 @@ fn severity(word: &str) -> Option<LogKind> {
 fn kind(level: &str, text: &str) -> LogKind {
     let lower: String = text.chars().take(500).collect::<String>().to_lowercase();
     let says = |signs: &[&str]| signs.iter().any(|sign| lower.contains(sign));
-    // The level of a JSON line has a field of its own. So it counts even in lower case, like `[error]`.
+    // A JSON line has a separate field for its level. So the level counts even in lower case, like `[error]`.
     let named = severity(&format!("[{level}")).unwrap_or(LogKind::Plain);
     match named {
         LogKind::Panic => LogKind::Panic,

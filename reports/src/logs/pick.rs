@@ -8,12 +8,12 @@ use history::Nanos;
 use super::{LogKind, LogLine, MAX_FINDINGS, MAX_LINES};
 use crate::Report;
 
-/// A line may explain a finding, or the start or the end of a fault, if there are at most this many nanoseconds between the two.
+/// The largest distance in nanoseconds between a line and an event that it may explain: a finding, or the start or end of a fault.
 const NEAR: i64 = 500_000_000;
-/// The largest number of shown lines that say the same.
+/// The largest number of similar lines that are shown. Lines are similar if they begin alike, apart from numbers.
 const SAME: u64 = 3;
-/// The largest number of shown lines that say the same, if they are about leaders, starts or panics. This number is
-/// larger, because each of these lines reports a new event.
+/// The largest number of similar lines that are shown if they are about leaders, starts or panics. This limit is higher, because
+/// each of these lines reports a new event.
 const SAME_NEWS: u64 = 12;
 /// The number of lines after a panic that count as its stack trace.
 const TRACE: usize = 12;
@@ -44,7 +44,7 @@ pub(super) fn pick(lines: Vec<LogLine>, report: &Report) -> Vec<LogLine> {
             .map(|i| (9, i))
             .collect();
     }
-    // Leave out lines that repeat too often. The last shown line that says the same gets their count.
+    // Leave out lines that repeat too often. The last similar line that is shown gets the number of omitted lines.
     let mut same: BTreeMap<(LogKind, String), (u64, usize)> = BTreeMap::new();
     let mut more: BTreeMap<usize, u64> = BTreeMap::new();
     ranked.sort_unstable_by_key(|(_, i)| *i);
@@ -142,7 +142,7 @@ impl Times {
     }
 }
 
-/// Returns the start of a text with a `#` in place of each number. Lines say the same if this result is the same.
+/// Returns the start of a text with a `#` in place of each number. Lines are similar if this result is the same.
 fn shape(text: &str) -> String {
     let mut shape = String::new();
     let mut in_number = false;

@@ -1,4 +1,5 @@
-// Which lane a call is in, which calls are chosen, and the counts that the outer zoom levels draw.
+// Prepares the calls for the timeline explorer in a report: assigns each call to a lane, selects the calls that match the filter,
+// and computes the counts that the zoomed-out view draws instead of single calls.
 
 const GROUPS = {
   node: { of: (d, i) => d.node[i], name: (d, v) => (v ? d.tables.nodes[v - 1] : "node ?") },
@@ -15,7 +16,7 @@ function group(d, by) {
     if (!seen.has(value)) seen.set(value, 0);
   }
   const values = [...seen.keys()].sort((a, b) => a - b);
-  // Beyond that many the rest shares the last lane.
+  // If there are more than MAX_LANES values, the remaining values share the last lane.
   values.forEach((value, at) => seen.set(value, Math.min(at, MAX_LANES - 1)));
   const lane = new Uint16Array(d.n);
   for (let i = 0; i < d.n; i++) lane[i] = seen.get(of(d, i));
@@ -24,7 +25,7 @@ function group(d, by) {
   return { by, lane, names };
 }
 
-// What the search box asks for: every word must fit.
+// Returns one test for each word in the search box. A call matches if it passes all tests.
 function matcher(d, query) {
   const tests = [];
   for (const word of query.trim().split(/\s+/).filter(Boolean)) {
@@ -53,7 +54,7 @@ function matcher(d, query) {
   return tests;
 }
 
-// Which calls fit: by outcome, call, node, finding and search. Also the counts by outcome.
+// Marks the calls that match the filter (outcome, function, node, finding and search), and counts the calls by outcome.
 function choose(d, filter) {
   const tests = matcher(d, filter.q), chosen = new Uint8Array(d.n), counts = [0, 0, 0];
   const f = filter.f === "" ? -1 : +filter.f, node = filter.node === "" ? -1 : +filter.node;
@@ -73,7 +74,7 @@ function choose(d, filter) {
   return { chosen, counts, n, all: n === d.n };
 }
 
-// Calls that began, by lane, stretch of time and outcome; and again, of the chosen ones only.
+// Counts the chosen calls by lane, by the time slot in which they began, and by outcome.
 function pyramid(d, lanes, choice) {
   const slots = Math.max(256, Math.min(4096, Math.floor(3e6 / lanes.names.length / 3)));
   const counts = new Uint32Array(lanes.names.length * slots * 3);

@@ -1,4 +1,5 @@
-// What the hands do: zoom, move, filter, pick; and the state in the address, so that a pasted link opens the same view.
+// The controls of the timeline explorer in a report: zooming, panning, filtering and selecting calls. The state of the view is
+// kept in the page address, so that a pasted link opens the same view. This file also has the switch for the colour theme.
 
 const store = {
   get: () => { try { return localStorage.getItem("schism-theme"); } catch { return null; } },
@@ -52,7 +53,7 @@ function explorer(d) {
   }
   function refilter() {
     x.choice = choose(d, x.filter);
-    // Dimmed calls stay in the counts only where none is left out.
+    // Recompute the counts for the zoomed-out view. They include only the calls that match the filter.
     x.pyramid = pyramid(d, x.lanes, x.choice);
     OUTCOMES.forEach((name, k) => { $("n-" + name).textContent = grouped(x.choice.counts[k]); });
     if (!x.choice.all) say(grouped(x.choice.n) + " of " + grouped(d.n) + " calls match");
@@ -81,7 +82,7 @@ function explorer(d) {
   };
   const timeAt = (px) => x.view.from + (px - LEFT) / x.shape.scale;
 
-  // The address.
+  // Saving the view in the page address, and restoring it from there.
   let quiet = true, timer = 0;
   function remember() {
     if (quiet) return;
@@ -135,7 +136,7 @@ function explorer(d) {
       const i = ofIndex(d, index);
       if (i < 0) continue;
       from = Math.min(from, d.start[i]);
-      // When what is unknown ended says nothing.
+      // If the outcome of a call is unknown, its end time means nothing, so use its start.
       until = Math.max(until, d.outcome[i] === INFO ? d.start[i] : d.end[i]);
     }
     const span = Math.max(until - from, d.tables.timed ? 2000 : 10);
@@ -143,7 +144,7 @@ function explorer(d) {
     say("Finding " + finding.n + ": " + finding.title);
   }
 
-  // Picking a call.
+  // Selecting a call.
   function near(i) {
     const lane = x.lanes.lane[i];
     if (lane < x.view.lane) x.view.lane = lane;
@@ -208,7 +209,8 @@ function explorer(d) {
       const [i, from, to, y, h] = x.drawn.slice(at, at + 5);
       if (px >= from - 3 && px <= to + 3 && py >= y - 1 && py <= y + h + 1) return i;
     }
-    // Where single calls are not drawn: the one that began closest.
+    // No drawn call was hit, as in a zoomed-out view. Among the calls that began nearby, prefer unknown outcomes, then failures,
+    // and then the call that began closest to the pointer.
     const lane = x.view.lane + Math.floor((py - x.shape.top) / x.shape.laneHeight), t = timeAt(px);
     const reach = 6 / x.shape.scale, last = firstFrom(d, t + reach);
     let best = -1;
@@ -220,7 +222,7 @@ function explorer(d) {
     return best;
   }
 
-  // The table: the equivalent for those who do not see the picture.
+  // The table lists the calls in view as text, for users who cannot see the drawing.
   const PAGE = 100;
   function rows() {
     const inView = [];
@@ -255,7 +257,7 @@ function explorer(d) {
     $("x-after").disabled = (page + 1) * PAGE >= n;
   }
 
-  // Hands.
+  // Handlers for the pointer, the keyboard and the form controls.
   canvas.addEventListener("wheel", (e) => {
     if (e.ctrlKey || e.metaKey || document.activeElement === canvas || e.altKey) {
       e.preventDefault();
@@ -399,7 +401,7 @@ async function start() {
     const d = columnsOf(await unpack(source.textContent));
     for (const one of document.querySelectorAll(".script-only")) one.hidden = false;
     made = explorer(d);
-    // For tests: how long a redraw takes, pixels read back.
+    // Hooks for tests. redraw returns how long a redraw takes, and reads a pixel back so that the drawing has really finished.
     window.schism = {
       redraw: () => {
         const began = performance.now();

@@ -1,3 +1,5 @@
+// Helpers that the live page and the history page of the web server share: they create and update elements, format numbers and
+// times, and make text from a run safe to display.
 const $ = (id) => document.getElementById(id);
 const run = document.body.dataset.run;
 const say = (id, text) => {

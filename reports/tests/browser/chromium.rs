@@ -178,7 +178,7 @@ impl Browser {
         result["result"]["value"].clone()
     }
 
-    /// Presses a key and lets it go.
+    /// Presses and releases a key.
     pub(crate) fn press(&mut self, key: &str) {
         let text = match key {
             "Enter" => "\r",
@@ -223,7 +223,7 @@ impl Browser {
         );
     }
 
-    /// Returns a picture of the whole page, as PNG in base64.
+    /// Returns a screenshot of the whole page, as PNG in base64.
     pub(crate) fn picture(&mut self) -> String {
         let params = json!({"format": "png", "captureBeyondViewport": true});
         let size = self.call("Page.getLayoutMetrics", json!({}));

@@ -168,7 +168,7 @@ fn every_kind_of_run_renders_well_formed_and_without_slips() {
             counts.get("caption"),
             "each table has a caption"
         );
-        // One script is ours. The other one holds the calls, if there are any.
+        // One script element has the page's code. A second one holds the data of the calls, if there are any calls.
         let calls = usize::from(report.stats.counts.total() > 0);
         assert_eq!(counts["x-script"], 1 + calls);
         elements(&junit::document(report, OnUnknown::Error, &[]));
@@ -473,7 +473,7 @@ fn a_terminal_without_unicode_gets_ascii() {
     assert!(text.starts_with("x FAIL  register x partition+kill x etcd"));
 }
 
-/// Shows one call of a finding: the read that returned an old value while the partition was in force.
+/// Tests the view of one call of a finding: the read that returned an old value while the partition was in force.
 #[test]
 fn a_call_is_told_with_the_findings_and_faults_of_its_time() {
     let (history, finding) = fixture::stale(0);

@@ -1,4 +1,5 @@
-//! The designs that `schism demo --all` compares, with what each should do when the network is cut, and why.
+//! The designs of a replicated store that `schism demo --all` compares. Each comes with the behaviour that is expected during a
+//! network partition, and the reason for it.
 
 use crate::args::RunArgs;
 

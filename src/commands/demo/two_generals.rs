@@ -1,4 +1,4 @@
-//! `schism demo two-generals`: shows that a call whose answer is lost may have happened or not.
+//! `schism demo two-generals`: shows that a call whose answer is lost may or may not have happened.
 
 use std::collections::BTreeMap;
 

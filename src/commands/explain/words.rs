@@ -1,4 +1,5 @@
-//! Terms that are not codes: consistency levels, faults, checkers, and words in reports, such as `p99`.
+//! The glossary of `schism explain`, for terms other than the codes of anomalies: consistency levels, faults, checkers, and words
+//! in reports, such as `p99`.
 
 use std::str::FromStr as _;
 

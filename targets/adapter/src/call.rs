@@ -1,5 +1,5 @@
-//! A call of any workload, in the form in which an adapter gets it. The call has the same fields as in the journal, the record
-//! of a run. An adapter tells schism how to call a database.
+//! A call of any workload, in the untyped form that is passed to an adapter. (An adapter tells schism how to call a database.)
+//! The call has the same fields as in the journal, the record of a run.
 
 use history::{Codec, Fields, Key, Outcome, Reason, RegisterReturn};
 use serde_json::{Value, json, value::RawValue};
@@ -33,7 +33,7 @@ pub struct Asked<R = RegisterReturn> {
 pub(crate) enum Reading {
     /// The answer must have exactly this form.
     Strict,
-    /// A text may stand for a whole number, and null for an empty list or for zero. Many HTTP interfaces need this, because they
+    /// A string may stand for an integer, and null for an empty list or for zero. Many HTTP interfaces need this, because they
     /// were not made for tests.
     Lenient,
 }
@@ -130,7 +130,7 @@ fn returned<O: Codec>(call: &O::Call, value: Value, reading: Reading) -> Result<
     others.iter().find_map(|other| read(other).ok()).ok_or(why)
 }
 
-/// Replaces each text that is a whole number by this number.
+/// Replaces each string that contains just an integer with this integer.
 fn numbers(value: Value) -> Value {
     match value {
         Value::String(text) => match text.trim().parse::<i64>() {

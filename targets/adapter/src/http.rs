@@ -1,4 +1,4 @@
-//! Calls a database over HTTP, with the requests that an adapter's file describes.
+//! Calls a database over HTTP. The user describes the requests in a configuration file, the adapter's file.
 
 use std::{sync::Arc, time::Duration};
 
@@ -47,7 +47,7 @@ impl HttpClient {
             let there = ops.workloads().join(", ");
             format!("the file has no `ops` for the workload {workload}; it has those of {there}")
         })?;
-        // If the node does not serve, this fails now and not at the first call.
+        // Connect now, so that a node that is down causes an error here and not at the first call.
         let tcp = TcpStream::connect((address.host.as_str(), address.port));
         match timeout(CONNECT, tcp).await {
             Ok(connected) => drop(connected.map_err(|e| e.to_string())?),
@@ -257,7 +257,8 @@ impl HttpClient {
                 }
             },
             (Verdict::Ok, Answer::None(..)) if !call.tells() => Outcome::Ok(Value::Null),
-            // By the rules, the call happened. But it should return a value, and no answer with the value arrived.
+            // The file's rules say that the call happened. But the call should return a value, and no answer with that value
+            // arrived.
             (Verdict::Ok, Answer::None(..)) if !reads => Outcome::Info(reason),
             // A read that failed changed nothing, whatever the reason was.
             (Verdict::Ok | Verdict::Fail, _) => Outcome::Fail(reason),

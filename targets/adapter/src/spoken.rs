@@ -1,4 +1,4 @@
-//! The workloads in the form that adapters use: names and JSON, without the types of the calls. An adapter tells schism how to
+//! Describes the workloads for adapters, by names and JSON instead of the Rust types of the calls. An adapter tells schism how to
 //! call a database.
 
 use std::sync::OnceLock;

@@ -53,7 +53,7 @@ pub const READY: Duration = Duration::from_secs(20);
 const PREPARED: Duration = Duration::from_secs(10);
 /// The maximum length of a line, in bytes.
 const LIMIT: usize = 1 << 20;
-/// How many of the lines that are not part of the protocol are kept, so that the user can see them.
+/// The maximum number of stray lines (output that is not part of the protocol) that are kept to show to the user.
 const KEPT: usize = 20;
 
 /// The settings with which a program is started.
@@ -459,7 +459,7 @@ impl Drop for StdioClient {
     }
 }
 
-/// Opens the log file of a node in this directory. All programs of the node write to it, one after the other.
+/// Opens the log file of a node in this directory. All successive programs of the node write to the same file.
 fn kept(directory: &Path, node: &str) -> io::Result<Stdio> {
     fs::create_dir_all(directory)?;
     let path = directory.join(format!("{node}.log"));

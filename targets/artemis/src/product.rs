@@ -124,7 +124,7 @@ fn clients(access: Arc<Access>, options: &Options, space: &str) -> Clients {
     }
 }
 
-/// Returns the workload that is served, and what is promised for it.
+/// Returns the workload that the system supports, and the guarantee that it gives for this workload.
 fn serving(system: impl System + 'static, clients: Clients) -> Service {
     let open = move |node| {
         let opening = clients.clone().open(node);

@@ -1,5 +1,5 @@
-//! The state that all clients of a run share: the published files, and what was done on each node. It takes the place of the web
-//! site on which real users find torrents.
+//! The state that all BitTorrent clients of a run share: the published files, and what was done on each node. This state takes
+//! the place of the web site on which real users find torrents.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -20,8 +20,8 @@ use crate::{
     publishing::Desk,
 };
 
-/// The pause between two files that a node publishes is this time, multiplied by the number of nodes. All nodes have to add each
-/// new torrent, and they can only do so one after another.
+/// The pause per node in the swarm: between two files that it publishes, a node waits this long times the number of nodes. The
+/// reason is that all nodes have to add each new torrent, and they can only do so one after another.
 const PAUSE: Duration = Duration::from_millis(700);
 /// The longest pause between two files of a node.
 const LONGEST: Duration = Duration::from_secs(3);
@@ -88,7 +88,7 @@ impl Swarm {
         lock(&self.remarks).iter().cloned().collect()
     }
 
-    /// Returns whether a node publishes a file at this moment.
+    /// Returns whether any node is publishing a file at this moment.
     pub(crate) fn publishes(&self) -> bool {
         let mut members = self.members.values();
         members.any(|member| lock(&member.desk).is_busy())
@@ -117,14 +117,14 @@ impl Swarm {
     /// Lets a node download all published files from now on.
     pub(crate) fn tend(self: &Arc<Self>, node: &Node) {
         let mut tending = lock(&self.member(node).tending);
-        // The task ends with the runtime of the client that began it.
+        // The task ends with the async runtime of the client that spawned it, so it may have to be spawned again.
         if tending.as_ref().is_none_or(AbortHandle::is_finished) {
             let task = tokio::spawn(tend(Arc::downgrade(self), node.clone()));
             *tending = Some(task.abort_handle());
         }
     }
 
-    /// Returns the files that are complete on the node at this connection.
+    /// Returns the files that are complete on the node at the other end of `link`.
     pub(crate) async fn whole(&self, link: &mut Link) -> Result<Vec<Arc<File>>, RpcError> {
         let torrents = link.torrents().await?;
         let is_whole = |file: &Arc<File>| torrents.get(&file.hash).is_some_and(Torrent::is_whole);

@@ -1,4 +1,4 @@
-//! Writes bytes as text.
+//! Encodes bytes as hexadecimal text.
 
 /// Returns bytes as lowercase hexadecimal digits.
 pub(crate) fn hex(bytes: &[u8]) -> String {

@@ -1,4 +1,4 @@
-//! Opens connections. Each connection leads to a single node, and this node asks the other nodes if necessary.
+//! Opens connections to Cassandra. Each connection leads to a single node, and this node asks the other nodes if necessary.
 
 use std::{net::SocketAddr, path::Path, sync::Arc, time::Duration};
 
@@ -94,7 +94,7 @@ fn encryption(tls: &Tls) -> Result<Option<OpenSsl010Config>, String> {
         Tls::Off | Tls::Unverified => builder.set_verify(SslVerifyMode::NONE),
         Tls::Verified { ca: Some(file) } => trust(&mut builder, file)?,
         Tls::Verified { ca: None } => {
-            // An OpenSSL that is built into the program does not know where the system keeps its certificates.
+            // A statically linked OpenSSL does not know where the system keeps its certificates.
             if let Some(file) = &openssl_probe::probe().cert_file {
                 trust(&mut builder, file)?;
             }

@@ -37,8 +37,8 @@ const LOGGING: &str = r#"<configuration>
 </configuration>
 "#;
 
-/// Runs a server. Java's options make the server start quickly. They also make it slower in the long term, but no run takes that
-/// long. The server does not wait for unknown nodes to appear, because it knows all nodes.
+/// Runs a server. The JVM options favour a quick start over peak speed, which only matters over longer times than a run takes.
+/// The server does not wait for unknown nodes to appear, because it knows all nodes.
 const RUN: &str = r#"
 cd "$2" || exit 1
 opened=
@@ -82,7 +82,7 @@ impl Cassandra {
         format!("{HOME}/data")
     }
 
-    /// Checks that all servers have met, and creates the keyspace of the run.
+    /// Checks that all servers know each other, and creates the keyspace of the run.
     fn begin(&self) -> Result<(), String> {
         let met = async |node: &Node| {
             let met = keyspace::others(&self.access.open(node).await?).await? + 1;

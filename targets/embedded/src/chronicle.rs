@@ -1,5 +1,5 @@
 //! Writes the log of a server process. Each message is a line of JSON with the time on the node's clock, which a fault may have
-//! set wrong. The messages go to standard error, which is redirected to the node's `server.log`.
+//! skewed. The messages go to standard error, which is redirected to the node's `server.log`.
 
 use std::io::{self, Write};
 

@@ -24,7 +24,7 @@ pub struct Client {
 /// The reason why a call did not succeed.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum ClientError {
-    /// A compare-and-set found another value than the expected one. The call did not happen.
+    /// A compare-and-set found a value other than the expected one. The call did not happen.
     #[error("another value")]
     Mismatch,
     /// The store does not support the call in its mode of replication. The call did not happen.

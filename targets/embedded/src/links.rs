@@ -1,7 +1,8 @@
-//! The links of one node, with the cuts and delays on them. The cuts are in the file `cuts.json` in the node's directory. This
-//! file maps each fault to the peers whose messages the node does not receive. The node checks the file whenever a message
-//! arrives, which costs one call of stat(2). A cut is therefore in force as soon as it is in the file. It remains in force if
-//! the node is killed and started again, and it also applies to messages that arrived while the node was paused.
+//! Simulates network faults (cuts, delays and losses) on the links to one node of the embedded store. The cuts are in the file
+//! `cuts.json` in the node's directory. This file maps each fault to the peers whose messages the node does not receive. The node
+//! checks the file whenever a message arrives, which costs one call of stat(2). A cut is therefore in force as soon as it is in
+//! the file. It remains in force if the node is killed and started again, and it also applies to messages that arrived while the
+//! node was paused.
 //!
 //! A message from a cut peer is dropped as a packet filter would drop it: read, counted, and never answered. This applies to
 //! requests, and also to the peer's answers to this node's requests, since they are packets from the peer too. Messages that this
@@ -145,8 +146,8 @@ impl Links {
     }
 }
 
-/// Returns the `n`th number of a pseudorandom sequence, from 0 to 1. The seed determines the sequence (Steele, Lea, Flood, "Fast
-/// splittable pseudorandom number generators", OOPSLA 2014).
+/// Returns the `n`th number of a pseudorandom sequence of numbers between 0 and 1. The seed determines the sequence (Steele, Lea,
+/// Flood, "Fast splittable pseudorandom number generators", OOPSLA 2014).
 fn share(seed: u64, n: u64) -> f64 {
     let mut z = seed.wrapping_add((n + 1).wrapping_mul(0x9e37_79b9_7f4a_7c15));
     z = (z ^ (z >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);

@@ -1,5 +1,5 @@
-//! The sending side of a node's links. Each request to another node ends with an answer or a timeout. The answer arrives through
-//! [`Links`](crate::links::Links), like all messages from that peer.
+//! Sends requests from one node of the embedded store to the other nodes, its peers. Each request ends with an answer or a
+//! timeout. Like all messages from a peer, the answer passes through [`Links`](crate::links::Links), which may drop or delay it.
 
 use std::{
     future::pending,
@@ -28,7 +28,7 @@ pub(crate) const TOKEN: &str = "x-schism-token";
 /// The other nodes, as seen by one node.
 #[derive(Debug)]
 pub(crate) struct Peers {
-    /// The position of this node among the members.
+    /// The index of this node in the list of members.
     pub(crate) me: usize,
     layout: Layout,
     links: Arc<Links>,
@@ -81,12 +81,12 @@ impl Peers {
     pub(crate) fn members(&self) -> &[Member] {
         &self.layout.members
     }
-    /// Returns the positions of the other nodes.
+    /// Returns the indices of the other nodes.
     pub(crate) fn others(&self) -> impl Iterator<Item = usize> {
         let me = self.me;
         (0..self.layout.members.len()).filter(move |i| *i != me)
     }
-    /// Returns whether a node answered the last request to it. This node always answers itself.
+    /// Returns whether a node answered the last request to it. For this node itself, the result is always `true`.
     pub(crate) fn answers(&self, node: usize) -> bool {
         node == self.me || self.answering[node].load(Ordering::Relaxed)
     }

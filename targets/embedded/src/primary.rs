@@ -1,6 +1,6 @@
-//! The store with a primary and copies of it. The primary performs all writes. The other nodes ask it again and again for the
-//! entries of its log that they lack. If the primary does not answer several times in a row, the next node takes over. What a
-//! client can rely on depends on [`Commits`]:
+//! The primary-backup mode of the embedded store. The primary performs all writes. The other nodes, the replicas, poll it for the
+//! log entries that they lack. If the primary does not answer several times in a row, the next node takes over. What a client can
+//! rely on depends on [`Commits`]:
 //!
 //! - *Asynchronous*: the primary acknowledges a write at once, and each node answers reads from its own copy, as in PostgreSQL's
 //!   documentation, "Log-Shipping Standby Servers". Replicas can return old values, and a failover loses the writes that no
@@ -301,7 +301,7 @@ impl Primary {
         }
     }
 
-    /// Copies the log of the primary again and again. Takes over if the primary does not answer.
+    /// Polls the primary for new log entries. Takes over if the primary does not answer.
     async fn follow(self: Arc<Self>) {
         let mut vain = 0;
         loop {
@@ -374,8 +374,8 @@ impl Primary {
         Ok(())
     }
 
-    /// Makes this node the primary of a new epoch if enough nodes answer. The node then starts with the latest log among their
-    /// logs and its own.
+    /// Makes this node the primary of a new epoch if enough nodes answer. The node then starts with the most recent of their logs
+    /// and its own.
     async fn take_over(&self) -> io::Result<()> {
         let ask = {
             let mut replica = self.lock();

@@ -1,5 +1,6 @@
-//! The store on one node. The first node has all data, and the others forward their calls to it. This is the simplest of the
-//! primary-based protocols (M. van Steen and A. S. Tanenbaum, "Distributed Systems", 3rd edition, chapter 7), without replicas.
+//! The single-node mode of the embedded store. The first node has all data, and the others forward their calls to it. This is the
+//! simplest of the primary-based protocols (M. van Steen and A. S. Tanenbaum, "Distributed Systems", 3rd edition, chapter 7),
+//! without replicas.
 //!
 //! The first node performs one call after the other, so all results are linearizable. While this node is down or cut off,
 //! nothing works.
@@ -19,7 +20,7 @@ use crate::{
 
 /// The position of the node that has the data.
 const OWNER: usize = 0;
-/// The longest time that a node waits for an answer of the node that has the data.
+/// The timeout for a call that is forwarded to the node with the data.
 const PATIENCE: Duration = Duration::from_secs(1);
 
 /// A node of the store: the node that has the data, or a node that forwards calls to it.

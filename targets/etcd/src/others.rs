@@ -1,4 +1,5 @@
-//! Tests etcd members that other people run. All keys of a run have the same prefix, and they are removed at the end of the run.
+//! Lets a run test etcd members that schism did not start. All keys of the run have the same prefix, and these keys are removed
+//! at the end of the run.
 
 use control::{Cluster, Error, Primaries};
 use kit::{Attachment, Node};

@@ -31,7 +31,7 @@ impl Counter for EthereumClient {
     }
 }
 
-/// Returns the address of a counter's account. Its digits are those of the counter's name.
+/// Returns the address of a counter's account. The address contains the counter's name in hexadecimal.
 fn account(counter: &Key) -> String {
     let name = counter.to_string();
     let digits: String = name.bytes().map(|byte| format!("{byte:02x}")).collect();

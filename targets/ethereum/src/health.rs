@@ -1,4 +1,4 @@
-//! Checks whether the nodes have one growing chain.
+//! Checks whether all Ethereum nodes agree on one chain, and whether this chain grows.
 
 use kit::Node;
 use serde_json::json;
@@ -34,14 +34,14 @@ pub(crate) async fn look(node: &Rpc, mark: Option<usize>) -> Result<View, RpcErr
     })
 }
 
-/// Watches the chains of all nodes grow. The first check marks the number of the last block of the longest chain. The nodes agree
-/// once they all have the same block at this number, and enough blocks after it. By then, payments that a node had removed from
-/// its chain are in the chain again, and are confirmed.
+/// Watches the chains of all nodes grow. The first check records the height of the longest chain as the *mark*. The nodes agree
+/// once they all have the same block at the mark, and enough blocks after it. By then, payments that a node had removed from its
+/// chain are in the chain again, and are confirmed.
 #[derive(Debug)]
 pub(crate) struct Growth {
     /// The number of the block that the nodes must have in common.
     pub(crate) mark: Option<usize>,
-    /// How many blocks must follow it.
+    /// How many blocks must follow the mark.
     more: usize,
 }
 
@@ -50,7 +50,7 @@ impl Growth {
     pub(crate) fn new(confirmations: usize) -> Self {
         Self {
             mark: None,
-            // A payment that comes while a block is being made is in the next block.
+            // Add a margin, because a payment that arrives while a block is being made only gets into the next block.
             more: confirmations + 2,
         }
     }

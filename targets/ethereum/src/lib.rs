@@ -3,8 +3,9 @@
 //!
 //! - [`Product`] is the entry point of `schism run ethereum`, and [`Options`] are its settings.
 //! - [`Ethereum`] manages the nodes: it builds, starts and kills them, and collects logs.
-//! - [`EthereumClient`] pays, and waits until the payment is confirmed. It makes the calls of the workloads `set` and `counter`.
-//! - [`errors`] says what each error means for the call that it ended.
+//! - [`EthereumClient`] sends payments and waits until they are confirmed. It makes the calls of the workloads `set` and
+//!   `counter`.
+//! - [`errors`] says for each error whether the failed call may have taken effect.
 
 mod access;
 mod accounts;

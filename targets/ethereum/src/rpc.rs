@@ -1,4 +1,4 @@
-//! Sends requests to a node: JSON-RPC over HTTP (Ethereum's "Execution API Specification"). No request is sent twice.
+//! Sends requests to an Ethereum node, as JSON-RPC over HTTP (see the "Execution API Specification"). No request is sent twice.
 
 use std::{fmt, time::Duration};
 
@@ -18,7 +18,7 @@ pub(crate) enum RpcError {
     Unconnected(String),
     /// The request was sent, perhaps only in part, but there was no complete answer.
     Unanswered(String),
-    /// The answer is not one that a node gives.
+    /// The answer does not have the form that an Ethereum node uses.
     Strange(String),
     /// The node answered with an error.
     Refused(String),

@@ -1,4 +1,4 @@
-//! Checks whether a cluster is complete, by asking its servers.
+//! Checks whether an HDFS cluster is complete, by asking its servers.
 
 use serde_json::Value;
 
@@ -7,8 +7,8 @@ use crate::web::{Web, WebError};
 /// The number of files that are written to test a new cluster.
 const FILES: u32 = 12;
 
-/// Checks that the NameNode accepts changes, and that `datanodes` DataNodes have told it which blocks they have. A DataNode that
-/// is gone still counts for some seconds, until the NameNode notices this.
+/// Checks that the NameNode accepts changes, and that `datanodes` DataNodes have reported their blocks to it. A dead DataNode
+/// still counts for some seconds, until the NameNode notices that it is gone.
 pub(crate) async fn of_namenode(web: &Web, datanodes: usize) -> Result<(), String> {
     let state = web.namenode_says("FSNamesystemState").await;
     whole(&state.map_err(|e| e.to_string())?, datanodes)
@@ -58,7 +58,7 @@ fn whole(state: &Value, datanodes: usize) -> Result<(), String> {
     }
 }
 
-/// Returns whether a DataNode is registered. Its answer describes the links to NameNodes as JSON in a string.
+/// Returns whether a DataNode is registered. In the DataNode's answer `info`, the connections to NameNodes are JSON inside a string.
 fn is_registered(info: &Value) -> bool {
     let text = info["BPServiceActorInfo"].as_str().unwrap_or_default();
     let links: Vec<Value> = serde_json::from_str(text).unwrap_or_default();

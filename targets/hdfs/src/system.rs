@@ -42,8 +42,8 @@ log4j.logger.datanode.webhdfs=WARN
 log4j.logger.http.requests=WARN
 ";
 
-/// Runs a server. A NameNode without data, perhaps because a fault removed them, first creates an empty filesystem. Java's
-/// options make the server start quickly. They also make it slower in the long term, but no run takes that long.
+/// Runs a server. If the NameNode has no data, perhaps because a fault removed it, the script first formats an empty filesystem.
+/// The JVM options favour a quick start over peak speed, which only matters over longer times than a run takes.
 const RUN: &str = r#"
 cd "$2" || exit 1
 hadoop() {

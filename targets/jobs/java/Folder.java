@@ -1,4 +1,5 @@
-// The folder of a job in HDFS, which clients, the launcher and the tasks share. src/client.rs describes its files.
+// Accesses the folder of a job in HDFS. The clients, the launcher and the tasks share this folder. src/client.rs describes its
+// files.
 import java.io.FileNotFoundException;
 import java.io.IOException;
 import java.io.InputStream;

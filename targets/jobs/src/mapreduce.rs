@@ -135,7 +135,7 @@ fn files(
     ];
     let own = own.each_ref().map(|(name, value)| (*name, value.as_str()));
     let settings = hdfs::xml(&[&own, SHARED, HDFS_CLIENT].concat());
-    // Each part of Hadoop reads its own file after its own defaults, so every file has all settings.
+    // Each part of Hadoop loads its defaults and then its own file, so write all settings to every file.
     let names = [
         "core-site.xml",
         "hdfs-site.xml",

@@ -65,12 +65,12 @@ pub const ROWS: &[Row] = &[
     Row::new(Open, MayHaveHappened, "perhaps-committed", OPEN),
 ];
 
-/// Creates an error of a call that sent nothing.
+/// Creates the error for a call that sent nothing.
 pub(crate) fn unsent(error: &KrafkaError) -> CallError {
     of(Unsent, error)
 }
 
-/// Creates an error of a call that changes something and was sent.
+/// Creates the error for a call that changes data and was sent.
 pub(crate) fn of_change(error: &KrafkaError) -> CallError {
     match error {
         KrafkaError::Broker { code, .. } => of(Code(*code), error),
@@ -78,7 +78,7 @@ pub(crate) fn of_change(error: &KrafkaError) -> CallError {
     }
 }
 
-/// Creates an error of a call that only reads.
+/// Creates the error for a read-only call.
 pub(crate) fn of_read(error: &KrafkaError) -> CallError {
     CallError::unsent("no-answer", kit::causes(error))
 }
@@ -87,7 +87,7 @@ fn of(why: Why, error: &KrafkaError) -> CallError {
     because(why, kit::causes(error))
 }
 
-/// Creates an error with this text, of a call that failed for this reason.
+/// Creates the error for a call that failed for the reason `why`, with the message `text`.
 pub(crate) fn because(why: Why, text: String) -> CallError {
     let known = ROWS.iter().find(|known| known.why == why);
     let (certainty, class) = known.map_or((MayHaveHappened, "error"), |k| (k.certainty, k.class));

@@ -1,4 +1,4 @@
-//! Checks whether a cluster is complete, and finds the leaders of its partitions. Each server reports the state that it knows.
+//! Checks whether a Kafka cluster is complete, and finds the leaders of its partitions. Each server reports the state that it knows.
 
 use krafka::{BrokerInfo, Kafka as Connection, TopicInfo};
 

@@ -1,5 +1,5 @@
-//! Tests Kafka servers that other people run. The names of all topics and groups of a run have the same prefix. They are removed at
-//! the end of the run.
+//! Lets a run test Kafka servers that schism did not start. The names of all topics and consumer groups of the run have the same
+//! prefix. These topics and groups are removed at the end of the run.
 
 use std::{collections::HashMap, sync::Arc, time::Duration};
 
@@ -54,8 +54,8 @@ impl Attachment for Others {
                 .iter()
                 .any(|topic| topic.starts_with(&format!("{ours}{of}-")))
         };
-        // Remove the groups before the topics. If the removal is interrupted, the topics that are left show the next attempt that
-        // there may be a group to remove.
+        // Remove the groups before the topics. If the removal is interrupted, the next attempt sees from the remaining topics
+        // that there may still be a group to remove.
         if any("queue") {
             self.remove_settings(&admin).await?;
             remove_group(&admin, &self.space).await?;

@@ -40,9 +40,9 @@ logger.settings.level=warn
 rootLogger.appenderRef.stderr.ref=stderr
 ";
 
-/// Runs a server. If there is no data, perhaps because a fault removed it, the script first tells the server to which cluster it
-/// belongs, and which version of transactions the cluster uses, if the user chose one. Java's options make the server start
-/// quickly. They also make it slower in the long term, but no run takes that long.
+/// Runs a server. If there is no data, perhaps because a fault removed it, the script first formats the storage with the
+/// cluster's ID, and with the transaction version if the user chose one. The JVM options favour a quick start over peak speed,
+/// which only matters over longer times than a run takes.
 const RUN: &str = r#"
 cd "$2" && printf %s "$3" >log4j2.properties || exit 1
 options='-Xms256m -Xmx256m -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:+ExitOnOutOfMemoryError -Dlog4j2.configurationFile=log4j2.properties'
@@ -157,8 +157,8 @@ impl DataFiles for Kafka {
 }
 
 impl Primaries for Kafka {
-    /// Returns the server that leads most partitions, according to most servers. A server that is cut off does not know which
-    /// partitions it lost.
+    /// Returns the server that leads the most partitions. The reports of all servers are added up, because a server that is cut
+    /// off does not know which partitions it no longer leads.
     fn primaries(&self, _: &Cluster) -> Result<Vec<Node>, Error> {
         let views = self.views().into_iter();
         let seen = views.filter_map(|(_, view)| Some(view.ok()?.leaders()));

@@ -16,8 +16,8 @@ use crate::{
 
 /// A client that can submit jobs and read their output.
 pub trait Job: Session {
-    /// Starts the processes of the first job before the run, so that faults hit its tasks instead of its start. The job must not
-    /// count anything until it is submitted. By default, does nothing.
+    /// Starts the processes of the first job before the run, so that faults hit the job's tasks and not its start-up. The job
+    /// must not count anything until it is submitted. By default, does nothing.
     fn warm_up(
         &mut self,
         _job: &Key,
@@ -31,8 +31,8 @@ pub trait Job: Session {
         job: &Key,
         records: u32,
     ) -> impl Future<Output = Result<(), Self::Error>> + Send;
-    /// Returns the state of a job, and each record as often as the job counted it. An implementation must read the state before
-    /// the records: otherwise a job that succeeds in between seems to have lost records.
+    /// Returns the state of a job, and its records. Each record appears as many times as the job counted it. An implementation
+    /// must read the state before the records: otherwise a job that succeeds in between seems to have lost records.
     fn output(
         &mut self,
         job: &Key,

@@ -57,8 +57,8 @@ impl<S: Queue> Client<ops::Queue> for Via<S> {
                     match self.0.dequeue(&queue).await {
                         Ok(Some(message)) => all.push(message),
                         Ok(None) => return Outcome::Ok(QueueReturn::Messages(all)),
-                        // The outcome `Fail` means that the call removed no messages. So it is only possible while `all` is
-                        // empty.
+                        // The outcome `Fail` means that the call removed no messages. So this outcome is only possible while
+                        // `all` is empty.
                         Err(error) if all.is_empty() => {
                             return match S::classify(&error).0 {
                                 Certainty::DidNotHappen => Outcome::Fail(reason::<S>(&error)),

@@ -35,8 +35,8 @@ pub trait Speaks<W: Workload>: Client<W::Op> {
     const AWAITS_REPLICAS: bool = false;
 
     /// Creates the objects that the calls need, such as tables or accounts. Returns the functions of the workload that this
-    /// target lacks. A run does this before its first call, through a single node. If it fails, the run tries again through the
-    /// next node.
+    /// target lacks. A run calls this method before its first call, on a single node. If the method fails, the run tries again on
+    /// the next node.
     fn prepare(
         &mut self,
         _settings: &W::Settings,

@@ -1,4 +1,4 @@
-//! A client with one connection to one node. The calls of each workload are in a separate file.
+//! A MariaDB client with one connection to one node. The calls of each workload are in a separate file.
 //!
 //! All values are integers or lists of integers. They are written into the text of the statements, so there are no prepared
 //! statements.
@@ -36,7 +36,7 @@ pub struct MariadbClient {
     /// The connection. It is `None` after the server refused to end a transaction: on the old connection, this transaction may
     /// still be open, and the next transaction would commit its changes.
     connection: Option<Conn>,
-    /// Whether the server knows `SKIP LOCKED`, as far as this client knows.
+    /// Whether the server supports `SKIP LOCKED`, as far as this client knows.
     pub(crate) skips_locked: bool,
 }
 
@@ -67,7 +67,7 @@ impl MariadbClient {
         text.replace('~', &self.space)
     }
 
-    /// Returns the connection. Returns an error if it is closed, and schism then opens another client.
+    /// Returns the connection. If the connection is closed, returns an error, and schism then opens another client.
     fn connection(&mut self) -> Result<&mut Conn, CallError> {
         let ended = || CallError::unsent(NO_CONNECTION, "a transaction could not be ended");
         self.connection.as_mut().ok_or_else(ended)
@@ -91,7 +91,7 @@ impl MariadbClient {
         Ok(self.connection()?.affected_rows())
     }
 
-    /// Returns the id that the server gave to the last row.
+    /// Returns the `AUTO_INCREMENT` id of the row that was inserted last.
     pub(crate) fn last_id(&self) -> Option<u64> {
         self.connection.as_ref()?.last_insert_id()
     }
@@ -150,7 +150,7 @@ impl MariadbClient {
     }
 }
 
-/// Returns a key as a number. Tables have no other keys.
+/// Returns a key as a number, because the tables only have numeric keys.
 pub(crate) fn id(key: &Key) -> Result<i64, CallError> {
     match key {
         Key::Int(id) => Ok(*id),

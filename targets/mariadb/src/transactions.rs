@@ -36,7 +36,7 @@ impl Transactions for MariadbClient {
 }
 
 impl MariadbClient {
-    /// Runs the steps of a transaction that was begun.
+    /// Runs the steps of a transaction that has already begun.
     async fn run(&mut self, steps: &[TxnStep]) -> Result<Vec<Read>, CallError> {
         let has_lists = self.workload == ListAppend::NAME;
         let mut reads = Vec::new();
@@ -78,7 +78,7 @@ impl MariadbClient {
             }
             Writes::ReadThenUpdate => match self.list(id).await? {
                 Some(text) => {
-                    // The text goes back into a statement, so it must have nothing but numbers.
+                    // The text is inserted into an SQL statement, so check that it contains only numbers.
                     elements(&text)?;
                     format!("UPDATE ~.lists SET val = '{text},{value}' WHERE id = {id}")
                 }

@@ -1,7 +1,7 @@
 //! Decides whether a call that ended with an error may have taken effect.
 //!
-//! If an error comes before the commit is sent, a transaction certainly has no effect, because the server undoes it. For errors
-//! of commits, and of changes outside of transactions, [`CODES`] says whether the change may have taken effect.
+//! If an error comes before the commit is sent, a transaction certainly has no effect, because the server rolls it back. For
+//! errors of commits, and of changes outside of transactions, [`CODES`] says whether the change may have taken effect.
 
 use Certainty::{DidNotHappen, MayHaveHappened};
 use kit::{CallError, Certainty};
@@ -18,7 +18,7 @@ pub struct Code {
     pub certainty: Certainty,
     /// A short name.
     pub class: &'static str,
-    /// The source for this meaning.
+    /// The source that documents the meaning of this code.
     pub source: &'static str,
 }
 
@@ -48,7 +48,7 @@ const COMMIT: &str = "Transactions specification, UnknownTransactionCommitResult
 /// The error code IllegalOperation. A server that is not in a replica set refuses transactions with this code.
 const ALONE: i32 = 20;
 
-/// The errors whose meaning was looked up. After any other error, a change may have happened.
+/// The errors whose meaning is known. After any other error, a change may have happened.
 pub const CODES: &[Code] = &[
     code(13, DidNotHappen, "refused", ITSELF),
     code(18, DidNotHappen, "refused", ITSELF),

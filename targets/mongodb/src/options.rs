@@ -1,4 +1,4 @@
-//! The settings of the clients, and the directory of the server's program.
+//! The settings of a run against MongoDB: how clients read and write, and where the server's program is.
 
 use std::{fmt, str::FromStr};
 
@@ -14,8 +14,8 @@ pub struct Options {
     pub read_concern: ReadConcern,
     /// The node that answers reads outside of transactions.
     pub read_preference: ReadPreference,
-    /// The directory on the nodes that has `mongod`. If it is empty, the `mongod` on the `PATH` is used. If there is none,
-    /// schism downloads one.
+    /// The directory on the nodes that contains `mongod`. If the setting is empty, the `mongod` on the `PATH` is used. If the
+    /// `PATH` has no `mongod`, schism downloads one.
     pub binaries: String,
 }
 
@@ -61,9 +61,9 @@ pub enum ReadConcern {
     /// Changes that a majority of the nodes has. The primary first makes sure that it still leads.
     #[default]
     Linearizable,
-    /// Changes that a majority of the nodes has, as far as the node that answers knows.
+    /// Changes that a majority of the nodes has, as far as the answering node knows.
     Majority,
-    /// All changes that the node that answers has. They may be undone later.
+    /// All changes that the answering node has. They may be rolled back later.
     Local,
 }
 

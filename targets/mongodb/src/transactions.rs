@@ -30,8 +30,8 @@ impl MongodbClient {
         begun.await.map_err(|e| without_effect(&e))
     }
 
-    /// Ends a transaction: commits it if all went well, and undoes it if not. The values that a transaction read are only
-    /// certain after the commit.
+    /// Ends a transaction: commits it if all went well, and aborts it if not. The values that a transaction read are only certain
+    /// after the commit.
     pub(crate) async fn end<T>(&mut self, done: Result<T, CallError>) -> Result<T, CallError> {
         match done {
             Ok(value) => {
@@ -47,9 +47,9 @@ impl MongodbClient {
         }
     }
 
-    /// Undoes a transaction.
+    /// Aborts a transaction.
     pub(crate) async fn undo(&mut self) {
-        // If this fails, the server undoes the transaction by itself.
+        // If this fails, the server aborts the transaction by itself.
         let _ = self.session.abort_transaction().await;
     }
 

@@ -1,4 +1,4 @@
-//! Opens connections: selects the server, the user, and the encryption.
+//! Opens connections to NATS servers, with the configured login and encryption, and sends requests over them.
 
 use std::{collections::BTreeMap, time::Duration};
 

@@ -1,4 +1,4 @@
-//! Checks whether a cluster is complete, and finds its leader.
+//! Checks whether a NATS cluster is complete, and finds its leader.
 
 use serde_json::{Value, json};
 

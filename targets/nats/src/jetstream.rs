@@ -58,7 +58,7 @@ impl Link {
         self.get(stream, &json!({ "last_by_subj": subject })).await
     }
 
-    /// Returns the first message of a subject from this sequence number on, as the leader of the stream knows it.
+    /// Returns the first message of a subject whose sequence number is at least `from`, as the leader of the stream knows it.
     pub(crate) async fn next(
         &self,
         stream: &str,
@@ -90,8 +90,8 @@ impl Link {
     ) -> Result<Option<Delivery>, Ended> {
         let subject = format!("$JS.API.CONSUMER.MSG.NEXT.{stream}.{consumer}");
         let one = json!({ "batch": 1, "no_wait": true }).to_string();
-        // The answer keeps the subject of the message. The driver cannot match such an answer to its request, so the request
-        // needs its own inbox.
+        // The answer arrives with the subject of the stored message. The client library cannot match such an answer to its
+        // request, so the request needs its own inbox.
         let one = saying(one).inbox(self.inbox());
         let answer = self.request(subject, one).await?;
         match answer.status {

@@ -1,4 +1,4 @@
-//! The settings of the servers.
+//! The settings of the NATS servers under test.
 
 use serde::{Deserialize, Serialize};
 
@@ -10,13 +10,13 @@ const MOST: usize = 5;
 #[serde(default, deny_unknown_fields)]
 pub struct Options {
     /// When a message reaches the disk (`sync_interval`). `always` means before the message is acknowledged, and a duration such
-    /// as `2m` means up to two minutes later. If the setting is empty, `always` is used, provided that the server knows it
-    /// (version 2.10 and later).
+    /// as `2m` means up to two minutes later. If the setting is empty, `always` is used, provided that the server supports this
+    /// value (version 2.10 and later).
     pub sync_interval: String,
     /// The number of replicas of each stream. If it is 0, there is one on each server, up to five.
     pub replicas: u8,
-    /// The directory on the nodes that has another version of `nats-server`. If it is empty, the program of the system's package
-    /// is used.
+    /// A directory on the nodes that contains another version of `nats-server`. If the setting is empty, the program from the
+    /// operating system's package is used.
     pub binaries: String,
 }
 

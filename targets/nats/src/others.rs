@@ -1,5 +1,5 @@
-//! Tests NATS servers that other people run. The names of all streams of a run have the same prefix, and these streams are
-//! removed at the end of the run.
+//! Lets a run test NATS servers that schism did not start. The names of all streams of the run have the same prefix, and these
+//! streams are removed at the end of the run.
 
 use std::sync::Arc;
 

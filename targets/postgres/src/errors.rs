@@ -30,7 +30,7 @@ pub struct State {
     pub certainty: Certainty,
     /// A short name.
     pub class: &'static str,
-    /// The source for this meaning.
+    /// The source that documents the meaning of this code.
     pub source: &'static str,
 }
 
@@ -54,7 +54,7 @@ const RETRIES: &str = "PostgreSQL's documentation, Serialization Failure Handlin
 const SHUTDOWN: &str =
     "src/backend/tcop/postgres.c, ProcessInterrupts: it may come between a commit and its answer";
 
-/// The SQLSTATEs whose meaning was looked up. All others are errors of a statement, and roll back its transaction.
+/// The SQLSTATEs with a known special meaning. All others are errors of a statement, and roll back its transaction.
 pub const STATES: &[State] = &[
     state("08", MayHaveHappened, "connection-lost", APPENDIX),
     state("08001", DidNotHappen, "refused", APPENDIX),

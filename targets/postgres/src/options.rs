@@ -1,4 +1,4 @@
-//! The settings of the servers and of their clients.
+//! The settings of the PostgreSQL servers under test, and of their clients.
 
 use serde::{Deserialize, Serialize};
 
@@ -20,12 +20,13 @@ pub struct Options {
     pub replication: Replication,
     /// Whether a standby takes over when the process of the primary is gone.
     pub failover: bool,
-    /// The directory on the nodes that has PostgreSQL's programs. If it is empty, the programs of the system's package are used.
+    /// The directory on the nodes that contains PostgreSQL's programs. If the setting is empty, the programs from the operating
+    /// system's package are used.
     pub binaries: String,
     /// The directory on the nodes that has the programs of another version. If it is set, the fault `maintenance` upgrades
     /// servers to this version, and back, while the other servers continue to serve.
     pub upgrade: String,
-    /// The database on a server that other people run. If it is empty, the database with the user's name is used.
+    /// The database to use on a server that other people run. If the setting is empty, the database with the user's name is used.
     pub database: String,
 }
 
@@ -52,7 +53,7 @@ impl Default for Options {
 pub enum Isolation {
     /// Each statement sees what was committed before it.
     ReadCommitted,
-    /// All statements see what was committed before the first one. This is snapshot isolation.
+    /// All statements see what was committed before the transaction's first statement. This is snapshot isolation.
     RepeatableRead,
     /// Transactions behave as if they ran one after the other.
     #[default]
@@ -125,7 +126,7 @@ impl FindBy {
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Replication {
-    /// As many standbys as form a majority together with the primary.
+    /// Enough standbys to form a majority together with the primary.
     #[default]
     Quorum,
     /// All standbys.

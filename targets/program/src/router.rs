@@ -39,7 +39,7 @@ use crate::{
     trace::{self, Fate, Trace},
 };
 
-/// The largest number of events that may wait. If there are more, their senders have to wait, too.
+/// The capacity of the queue of events. If the queue is full, senders block.
 const EVENTS: usize = 4096;
 /// The timeout for writing an answer to a client's socket.
 const TAKE: Duration = Duration::from_secs(1);
@@ -57,7 +57,7 @@ pub(crate) enum Event {
     },
     /// A program ended.
     Ended { node: usize, life: u32 },
-    /// Somebody connected.
+    /// A client or a command connected to the socket.
     Opened(u64, UnixStream),
     /// A connection sent a line.
     Asked(u64, String),

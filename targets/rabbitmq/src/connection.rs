@@ -1,4 +1,4 @@
-//! Opens connections: selects the server and the user.
+//! Opens connections to RabbitMQ servers and logs in. Also asks a server for its version.
 
 use std::collections::BTreeMap;
 
@@ -41,7 +41,7 @@ impl Access {
                 "connections to RabbitMQ are not encrypted here: target.tls=off".to_owned(),
             );
         }
-        // A new server has this user name and this password.
+        // On a newly installed server, both the user name and the password are `guest`.
         let usual = || "guest".to_owned();
         let password = self.login.password.as_ref();
         let to = AMQPUri {
@@ -83,8 +83,8 @@ impl Access {
     }
 }
 
-/// Finds the version among the properties in a `connection.start` message. Before each name, the message has the length of the
-/// name. Before each text, it has an `S` and the length of the text in four bytes.
+/// Finds the version among the properties in a `connection.start` message. In this message, each name is preceded by its length.
+/// Each string value is preceded by an `S` and its length in four bytes.
 fn version_in(said: &[u8]) -> Option<String> {
     const NAME: &[u8] = b"\x07versionS";
     let at = said.windows(NAME.len()).position(|found| found == NAME)?;

@@ -14,7 +14,7 @@ use crate::{
     log::Position,
 };
 
-/// The time within which replicas must have a change, in milliseconds.
+/// How long a client waits until replicas have a change, in milliseconds.
 const REPLICATED: u32 = 1000;
 
 /// The settings with which clients are opened.

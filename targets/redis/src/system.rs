@@ -22,7 +22,7 @@ use crate::{
 
 /// The port at which servers serve clients.
 pub const PORT: u16 = 6379;
-/// The port at which sentinels answer which server leads.
+/// The port at which sentinels tell clients which server is the primary.
 pub const SENTINEL_PORT: u16 = 26379;
 
 const HOME: &str = "/var/lib/schism-redis";
@@ -217,8 +217,8 @@ impl DataFiles for Redis {
 }
 
 impl Primaries for Redis {
-    /// Returns the server that most sentinels name as the primary. In a cluster, returns the servers that have slots according to
-    /// most servers.
+    /// Returns the server that most sentinels name as the primary. In a Redis Cluster, returns the servers that own hash slots,
+    /// according to most servers.
     fn primaries(&self, cluster: &Cluster) -> Result<Vec<Node>, Error> {
         if self.access.guide() == Guide::Nobody {
             return Ok(cluster.nodes().to_vec());

@@ -11,8 +11,8 @@ use crate::RedisClient;
 impl Transactions for RedisClient {
     async fn txn(&mut self, steps: &[TxnStep]) -> Result<TxnReturn, CallError> {
         let has_lists = self.workload == ListAppend::NAME;
-        // In a Redis Cluster, the part in braces decides which server has a key. All keys have the same part, so they are on the
-        // same server.
+        // In a Redis Cluster, the part of a key in braces (the hash tag) decides which server has the key. All keys have the same
+        // hash tag, so they are on the same server.
         let kind = if has_lists { "{list}" } else { "{cell}" };
         let mut all = pipe();
         all.atomic();

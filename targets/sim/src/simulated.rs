@@ -1,4 +1,4 @@
-//! A simulated system: its name, its promise or its bug, and the way to run it.
+//! Describes a simulated system: its name, the guarantee that it promises or the bug that it has, and how to run it.
 
 use history::{Event, Operation};
 

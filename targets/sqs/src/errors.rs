@@ -13,7 +13,7 @@ pub(crate) enum SqsError {
     Unconnected(String),
     /// The request was sent, perhaps only in part, but there was no complete answer.
     Unanswered(String),
-    /// The answer is not one that SQS gives.
+    /// The answer does not have the form that SQS uses.
     Strange { status: u16, body: String },
     /// The server answered with the error of this name.
     Refused { name: String, message: String },
@@ -37,7 +37,7 @@ pub enum Why {
     Unconnected,
     /// The request was sent, perhaps only in part, but there was no complete answer.
     Unanswered,
-    /// The answer is not one that SQS gives.
+    /// The answer does not have the form that SQS uses.
     Strange,
     /// The server answered with the error of this name.
     Refused(&'static str),
@@ -97,7 +97,7 @@ pub(crate) fn of_change(error: &SqsError) -> CallError {
 }
 
 /// Returns the error of a call that had changed nothing yet. A failed receive is such a call: if the server sent a message that
-/// never arrived, it delivers the message again.
+/// never arrived, the server delivers this message again later.
 pub(crate) fn before_change(error: &SqsError) -> CallError {
     CallError::unsent(judge(error).1, error.to_string())
 }

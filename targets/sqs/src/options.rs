@@ -1,4 +1,4 @@
-//! The settings of the queues, of their consumers, and of the server.
+//! The settings of a run against SQS or ElasticMQ: those of the queues, of their consumers, and of the server.
 
 use serde::{Deserialize, Serialize};
 

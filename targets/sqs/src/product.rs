@@ -110,7 +110,7 @@ impl kit::Product for Product {
     }
 }
 
-/// Returns the workload that is served, and what is promised for it.
+/// Returns the workload that the system supports, and the guarantee that it gives for this workload.
 fn serving(
     system: impl System + 'static,
     access: Access,

@@ -1,4 +1,4 @@
-//! Decisions: clients propose values and learn which value was decided.
+//! The workload `consensus`: clients propose values and learn which value was decided.
 
 use checkers::Agreement;
 use history::{

@@ -1,9 +1,9 @@
 //! The calls that a workload makes after all faults were healed, to find out which data the system has kept.
 //!
 //! Each call must succeed once: on any client, or on every client if the workload needs this. Every client must make at least one
-//! call: if a node never catches up with the others, only a client that calls this node notices it. A call that failed is repeated
-//! after a pause, since a cluster that was just healed may need a moment. The number of attempts is limited, since the cluster may
-//! never recover.
+//! call. The reason is that a node may never catch up with the others, and only a client of that node would notice. A failed call
+//! is retried after a pause, since a cluster that was just healed may need a moment. The number of attempts is limited, since the
+//! cluster may never recover.
 
 use std::{
     collections::{BTreeMap, VecDeque},
@@ -27,8 +27,8 @@ pub(crate) fn each_once<O: Operation>(
     last(calls, |_| true, false)
 }
 
-/// Lets every client repeat every call until `enough` accepts an answer. So this also finds what only one client knows, such as
-/// messages that it has fetched from a queue but not returned yet.
+/// Lets every client repeat every call until `enough` accepts an answer. Because all clients take part, this also finds data that
+/// only one client has, such as messages that it has fetched from a queue but not returned yet.
 pub(crate) fn until<O: Operation>(
     calls: impl FnOnce() -> Vec<O::Call> + Send + 'static,
     enough: fn(&O::Return) -> bool,
@@ -154,7 +154,7 @@ impl<O: Operation> Generator<O> for Last<O> {
             }
         }
         if task.tries > TRIES {
-            // Perhaps another client gets an answer.
+            // Let any client try the call, since another client may get an answer. Give up if that was already allowed.
             if task.on.take().is_none() {
                 return;
             }

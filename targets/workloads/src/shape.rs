@@ -123,7 +123,8 @@ impl Shape {
             self.steps.extend(names.cloned());
         } else if matches!(op.kind, Kind::Invoke | Kind::Ok) && !op.value.is_nil() {
             let is_pair = match op.value.as_seq() {
-                // The value of a cas is always a pair, so only its second part shows whether there is a key.
+                // The value of a cas is always a pair: `[old new]` without a key, and `[key [old new]]` with a key. So only the
+                // second part shows whether there is a key.
                 Some([_, value]) if &*f == "cas" => value.as_seq().is_some(),
                 Some([_, _]) => true,
                 _ => false,
@@ -212,7 +213,7 @@ impl Shape {
         self.seen.iter().eq([&Seen::List])
     }
 
-    /// Returns whether reads return the set of the written values that are present.
+    /// Returns whether reads return sets: lists without duplicates, not all of them empty, from reads that name no keys.
     pub fn reads_sets(&self) -> bool {
         self.reads_lists() && !self.reads_name_keys && self.lists.hold && !self.lists.repeat
     }

@@ -1,11 +1,11 @@
 #!/bin/bash
-# Tests schism against three etcd containers of a private Podman. Needs root.
+# Tests schism against three etcd containers in a private Podman instance. Needs root.
 #   podman.sh SCHISM FOLDER
 . "$(dirname "$0")/common.sh"
 go_apart "$@"
 needs podman runc etcd jq nft iptables /usr/lib/podman/{netavark,aardvark-dns}
 
-# Podman has no server, so only its files keep it apart from the machine's Podman.
+# Podman has no daemon, so separate files are enough to isolate this instance from the machine's Podman.
 mount -t tmpfs none /var/lib
 mount -t tmpfs none /etc/containers
 echo '{ "default": [{ "type": "insecureAcceptAnything" }] }' >/etc/containers/policy.json

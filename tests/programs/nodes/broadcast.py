@@ -1,3 +1,4 @@
+# A node program for the tests of schism, which implements the workload `broadcast`.
 """Every node tells its neighbours what they have not confirmed yet, until they confirm it."""
 
 from node import Error, Node

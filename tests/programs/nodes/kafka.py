@@ -1,3 +1,4 @@
+# A node program for the tests of schism, which implements the workload `kafka`: append-only logs with offsets.
 """Each log lives on one node, and the others pass requests on to it."""
 
 from node import Node

@@ -1,4 +1,5 @@
-//! Three models of queues: a FIFO queue, a queue that returns its messages in any order, and a priority queue.
+//! Three models of queues for the linearizability checker: a FIFO queue, a queue that returns its messages in any order, and a
+//! priority queue.
 //!
 //! A drain empties the queue. It stands for many calls: one dequeue for each message in its answer, and one that found the
 //! queue empty. Each of these dequeues has the start and the end of the drain. Other calls may take effect between them, so a

@@ -1,4 +1,4 @@
-//! The model of a stack, where the last item in is the first one out.
+//! The model of a stack for the linearizability checker: the last item in is the first one out.
 
 use history::{
     Outcome, Span,

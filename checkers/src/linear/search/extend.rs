@@ -33,7 +33,7 @@ impl<M: Model> Search<'_, M> {
             self.steps += self.next.insert(target, &used, trail);
         }
         self.absorb(state, &row, trail, returning);
-        // Let other calls take effect. Of identical calls in the same condition, only try the one that returns first.
+        // Let other calls take effect. Among identical calls that are all free or all not free, only try the one that returns first.
         let mut best: SmallVec<[(u32, bool, u32, u32); 16]> = SmallVec::new();
         for w in 0..n {
             let mut left = moves[w];
@@ -136,8 +136,8 @@ impl<M: Model> Search<'_, M> {
         (0..n).any(|w| self.open[Effect::Overwrites as usize][w] & !row[w] & !row[n + w] != 0)
     }
 
-    /// Returns the row of the configuration in which a call has led to the state `target`. If the call has a slot, the row
-    /// marks the call as used.
+    /// Returns the row (the record of free and used calls) of the configuration in which a call has led to the state `target`. If
+    /// the call has a slot, the row marks the call as used.
     fn used(&mut self, row: &[u64], target: u32, slot: Option<u32>) -> SmallVec<[u64; 8]> {
         self.look(target);
         let n = self.layout.words;
@@ -164,7 +164,7 @@ impl<M: Model> Search<'_, M> {
         }
     }
 
-    /// Returns whether an open call could go right after an overwriting call that leaves this state.
+    /// Returns whether an open call could take effect right after a call that leads to the state `target`.
     fn useful(&mut self, row: &[u64], target: u32) -> bool {
         self.look(target);
         let n = self.layout.words;

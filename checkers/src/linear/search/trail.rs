@@ -1,4 +1,4 @@
-//! Reconstructs the legal order of the calls that a search found.
+//! Reconstructs the linearization (the legal order of all calls) after a successful linearizability search.
 //!
 //! Whenever a call returns, the search decides which open calls took effect. It follows many *configurations*: possible states
 //! of the model, each with the open calls that took effect. Each configuration has a *trail*: the calls that took effect
@@ -23,9 +23,9 @@ use super::{
 /// A call that took effect.
 #[derive(Clone, Copy)]
 pub(super) enum Used {
-    /// The call in a slot.
+    /// The open call that occupies this slot of the search.
     Slot(u32),
-    /// One of the calls in a class with unknown outcomes.
+    /// One of the calls of unknown outcome in this class of identical calls.
     Class(u32),
 }
 
@@ -41,7 +41,7 @@ struct Step {
     at: u32,
 }
 
-/// The trails of all configurations. They share their beginnings.
+/// The trails of all configurations. Trails with a common prefix share the steps of this prefix.
 #[derive(Default)]
 pub(super) struct Trails {
     steps: Vec<Step>,

@@ -1,4 +1,5 @@
-//! The rows of the catalogue of anomalies for transactions that did not see a write, although they should have seen it.
+//! Describes the anomalies in which a transaction missed a write that it should have seen. Each is a row of the catalogue of
+//! anomalies.
 
 use super::{Entry, Level, Level::*, Row, View};
 

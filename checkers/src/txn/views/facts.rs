@@ -1,8 +1,8 @@
-//! Collects the facts that the levels below snapshot isolation need. For each committed transaction: its position in its
-//! session, its writes, and its reads of values from other transactions, each with the writer of the value. For each key: its
-//! writers, session by session.
+//! Collects the facts that are needed to check the isolation levels below snapshot isolation. For each committed transaction, the
+//! facts are its position in its session, its writes, and its reads of values from other transactions, each with the writer of
+//! the value. For each key, they are its writers, grouped by session.
 //!
-//! A session is a process. It ends with the first call whose outcome is unknown. O(steps).
+//! A session is a client process. It ends with the first call whose outcome is unknown. O(n) for n steps of transactions.
 
 use super::super::{
     fractured::Versions,
@@ -45,7 +45,7 @@ pub(super) struct Run {
     to: u32,
 }
 
-/// What a read shows about a transaction that wrote the key, and that the reader should see.
+/// What a read shows about a *writer*: a transaction that wrote the same key, and that the reader should see.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Sight {
     /// The reader sees the writer, or nothing is known.

@@ -1,13 +1,13 @@
-//! Judges the isolation level read atomic, with sessions: a transaction sees all writes of another transaction or none, and the
-//! past of its own session.
+//! Checks the isolation level read atomic, with sessions. A transaction must see either all writes of another transaction or
+//! none. It must also see the earlier writes of its own session.
 //!
 //! The rule of the level: there is an order of commits that keeps the order of each session. *If T3 read the value that T1 wrote
 //! to x, and T2 also wrote x, and T3 read something from T2 or comes after T2 in the same session, then T2 comes before T1*
 //! (Biswas & Enea 2019). Without sessions, this is the definition of Bailis et al. 2014, 3.1.
 //!
-//! In the past of a session, only the last writer of x matters, because the order of commits keeps the order of the session
-//! anyway. O(n^1.5) as for read committed (Møldrup & Pavlogiannis 2025, section 3). The writes of a session are found by a
-//! look-up.
+//! Among the earlier transactions of a session, only the last writer of x matters, because the order of commits keeps the order
+//! of the session anyway. O(n^1.5) as for read committed (Møldrup & Pavlogiannis 2025, section 3). The writes of a session are
+//! found by a look-up.
 
 use super::{
     Ties, View,

@@ -18,7 +18,7 @@ use super::{
     overlap::{Keys, each_shared},
 };
 
-/// Finds transactions that the reader saw at first, and later did not see.
+/// Finds transactions whose writes the reader saw in one read, but missed in a later read.
 pub(super) fn find(facts: &Facts, reader: u32, keys: &Keys, ties: &mut Ties) {
     let reads = facts.reads(reader);
     for (seen_at, source) in super::overlap::sources(reads, reader) {

@@ -1,4 +1,4 @@
-//! Wrong clocks for single processes, while the machine's own clock stays right: `schism node clock …`.
+//! `schism node clock …`: skews the clocks of single processes, while the machine's own clock stays correct.
 //!
 //! ```text
 //! apply --name N (--pid-file FILE | --pid PID)… [--offset MS] [--drift PPM] [--strobe-to MS --period MS]

@@ -1,4 +1,4 @@
-//! Changes the clock of one process, and makes it right again.
+//! Skews the clock of one process, and later restores it.
 //!
 //! Processes read the time with code from the vDSO, a small library that the kernel maps into their memory. To make a clock
 //! wrong, schism writes replacement code there, the *shim*. This stops the process for a moment. Later changes only write new
@@ -158,7 +158,7 @@ impl Victim {
     }
 
     /// Changes the error of a clock that is already wrong. Stops the process only if the kernel refuses to write while the
-    /// process runs. Returns the new turn, which says where the current parameters are stored.
+    /// process runs. Returns the new value of the counter `turn`, which selects the slot with the current parameters.
     pub(super) fn update(&self, vdso: &Vdso, turn: u8, skew: Skew) -> Result<u8, Trouble> {
         let next = turn.wrapping_add(1);
         let slot = (vdso.state() + shim::slot(next), skew.to_bytes().to_vec());

@@ -1,6 +1,6 @@
-//! Mounts and unmounts the filesystem that can fail like a disk. It is mounted over the directory whose files it shows, and the
-//! path of this directory identifies the mount. Each mount has its own daemon. Unmounting also works if the daemon is dead, and
-//! leaves nothing behind.
+//! Mounts and unmounts a FUSE filesystem that simulates disk faults. The filesystem is mounted over the directory whose files it
+//! shows, and the path of this directory identifies the mount. Each mount has its own daemon. Unmounting works even if the daemon
+//! is dead, and leaves nothing behind.
 
 use std::{
     fs::File,
@@ -197,8 +197,8 @@ pub(super) fn mounted(dir: &Path, owner: &str) -> Result<bool, Error> {
 pub(super) fn serve(dir: &Path, most: u64) -> Result<(), Error> {
     let place = Place::of(dir)?;
     let named = |what: &Path| io_error(format!("{}", what.display()));
-    // This leaves the session of a caller that started the command by hand. It always fails for a daemon that [`mount`] started,
-    // because that daemon leads a process group. It then stays in the session of its parent, which does no harm.
+    // If somebody started this command by hand, leave the caller's session. `setsid` always fails for a daemon that [`mount`]
+    // started, because that daemon leads a process group. The daemon then stays in the session of its parent, which does no harm.
     let _ = setsid();
     umask(Mode::empty());
     let files = getrlimit(Resource::Nofile).maximum;

@@ -1,5 +1,5 @@
-//! The main loop of the process that delays packets. Packets arrive from a queue of the kernel, wait in a heap for their time,
-//! and are released. One thread handles all packets.
+//! The main loop of the process that delays packets. Packets arrive from a queue of the kernel, and wait in a heap until their
+//! release time. One thread handles all packets.
 
 use std::{
     cmp::Reverse,
@@ -36,7 +36,7 @@ pub(super) struct Delayer {
     count: u64,
 }
 
-/// A packet that waits for its time. Packets with the same time are released in the order of their arrival.
+/// A packet that waits for its release time. Packets with the same release time leave in the order of their arrival.
 #[derive(Debug, PartialEq, Eq, PartialOrd, Ord)]
 struct Waiting {
     at: Duration,

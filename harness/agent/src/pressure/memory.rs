@@ -1,4 +1,5 @@
-//! Makes a node short of memory. Memory is taken by writing to it, and kept by writing to it again and again.
+//! Makes a node short of memory. The process allocates memory and writes to every page. It repeats these writes periodically, so
+//! that the pages stay in use.
 
 use std::{fs, thread, time::Duration};
 
@@ -6,7 +7,7 @@ use crate::answer::Failure;
 
 /// The memory that always remains for other processes, in MiB. The node must be short of memory, not dead.
 const LEFT: u64 = 256;
-/// The smallest page size of all machines.
+/// The smallest page size that any machine uses.
 const PAGE: usize = 4096;
 /// The time between two writes to all pages. If it were longer, the kernel could consider the pages idle.
 const AGAIN: Duration = Duration::from_secs(1);
@@ -25,7 +26,7 @@ impl Held {
                 "only {free} MiB of memory are free, and {LEFT} are left in any case"
             )));
         }
-        // If this is still too much, the kernel should kill this process and not the system under test.
+        // If the node still runs out of memory, the kernel should kill this process and not the system under test.
         let _ = fs::write("/proc/self/oom_score_adj", "1000");
         let refused = || Failure(format!("{megabytes} MiB of memory cannot be had"));
         let bytes = usize::try_from(megabytes << 20).map_err(|_| refused())?;

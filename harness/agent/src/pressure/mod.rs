@@ -1,5 +1,5 @@
-//! Makes a node short of processor time, memory or file descriptors, as if a backup, another program on the same machine or a
-//! leak had taken them.
+//! Makes a node short of processor time, memory or file descriptors. This simulates a backup, another program on the same
+//! machine, or a leak.
 //!
 //! ```text
 //! schism node pressure start REQUEST          takes the resource, and returns when it is taken

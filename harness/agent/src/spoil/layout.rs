@@ -1,8 +1,7 @@
 //! Divides a file into chunks, and says which of them this node may damage. The chunks of this node are its *stripe*. Different
 //! nodes have different stripes, so that no chunk is damaged on all of them.
 
-/// The share of each file that a node may damage. It begins with the chunk at position `index`, and has every `of`-th chunk from
-/// there on.
+/// The share of each file that a node may damage: the chunks at the positions `index`, `index + of`, `index + 2 * of`, and so on.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Stripe {
     /// The size of a chunk in bytes.

@@ -1,5 +1,5 @@
-//! Tests the keeper, which is the daemon that keeps the clocks of processes wrong. The tests follow it from its start to its
-//! end, with very small processes.
+//! Tests the life cycle of the keeper, the daemon that skews the clocks of processes during a clock fault. The tests use very
+//! small processes as its targets.
 
 use std::{fs, process::Command};
 

@@ -1,3 +1,4 @@
+# The common beginning of the scripts that control a daemon. Takes the pid file and the log file from the first two arguments.
 pid_file=$1 log=$2
 shift 2
 # Sets `pid` and `state` to the ID and the state of the process in the pid file. Fails if the process is gone or a zombie.

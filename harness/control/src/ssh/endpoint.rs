@@ -103,7 +103,7 @@ impl Endpoint {
         self.patience = patience;
         self
     }
-    /// Sets the name under which the host has its key in `known_hosts`, if that is not its address.
+    /// Sets the name under which `known_hosts` lists the host's key, if that name is not the host's address.
     pub fn key_name(mut self, name: Option<String>) -> Self {
         self.key_name = name;
         self

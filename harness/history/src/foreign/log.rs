@@ -8,7 +8,7 @@
 use super::{Caller, Draft, Field, Foreign, Kind, reader::Step};
 use crate::edn::{Names, Scanner, Trouble};
 
-/// The name of the logger, which stands before each op in a log.
+/// The name of the logger, which precedes each op in a log.
 const LOGGER: &[u8] = b"jepsen.util";
 
 /// What the reader keeps between two ops.

@@ -62,8 +62,8 @@ impl Default for Ops {
     }
 }
 
-/// Remembers which transactions have ended, by their session and their number in it. These numbers usually grow, so a comparison
-/// with the last number of the session usually shows that a transaction is new.
+/// Remembers which transactions have ended, by their session and their number within the session. These numbers usually grow, so
+/// a comparison with the session's last number is usually enough to show that a transaction is new.
 #[derive(Default)]
 struct Numbers {
     growing: BTreeMap<i64, Vec<i64>>,
@@ -268,7 +268,7 @@ fn line_of(text: &[u8]) -> &[u8] {
     text.trim_ascii()
 }
 
-/// Returns whether a line has only the character `of`, at least three times.
+/// Returns whether a line is a separator: the character `of` at least three times, and nothing else.
 pub(super) fn rule(line: &[u8], of: u8) -> bool {
     line.len() >= 3 && line.iter().all(|b| *b == of)
 }

@@ -1,4 +1,5 @@
-//! Locks: clients acquire and release them. A client holds a lock from the answer to its acquire until it sends the release.
+//! The calls of the lock workload and their results: clients acquire and release locks. A client holds a lock from the answer to
+//! its acquire until it sends the release.
 
 use serde_json::value::RawValue;
 

@@ -1,5 +1,5 @@
-//! Semaphores: clients acquire and release permits. A call that does not state a number of permits is about one permit, as in
-//! Jepsen.
+//! The calls of the semaphore workload: clients acquire and release permits. A call that does not state a number of permits means
+//! one permit, as in Jepsen.
 
 use serde_json::value::RawValue;
 

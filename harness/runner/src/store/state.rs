@@ -1,4 +1,4 @@
-//! The contents of `state.json`: the process of a run and its current phase.
+//! The contents of a run's `state.json`: the process that executes the run, and the run's current phase.
 
 use std::fs;
 

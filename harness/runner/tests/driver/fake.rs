@@ -1,4 +1,5 @@
-//! A fake target for the tests of the driver, whose nodes can misbehave, and a generator that keeps all workers busy.
+//! Test doubles for the driver, which makes the calls of a run: a fake target whose nodes can misbehave, and a generator that
+//! keeps all workers busy.
 
 use std::{
     collections::BTreeMap,

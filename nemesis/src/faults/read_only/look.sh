@@ -1,5 +1,5 @@
-# Prints `read-only` if none of the directories is writable. In most shells, `-w` asks the kernel. In BusyBox, it is always true for
-# root, so the options of the mount count, too.
+# Prints `read-only` if none of the directories in the arguments is writable. In most shells, the test `-w` asks the kernel. In
+# BusyBox, this test is always true for root, so the script also checks the options of the mount.
 for data; do
   mounts "$(readlink -f "$data")"
   [ -w "$data" ] && [ "${top%%,*}" != ro ] && { echo writable; exit 0; }

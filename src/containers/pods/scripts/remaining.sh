@@ -1,4 +1,4 @@
-# Prints the names of the cuts in the network of the pod.
+# Prints the names of the network partitions (cuts) that are still in force in the pod. Each cut is an nftables table.
 list
 look "$node" && equipped || exit 0
 tables=$(within nft list tables) || exit 1

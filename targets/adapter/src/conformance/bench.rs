@@ -1,5 +1,5 @@
-//! The environment for the checks of an adapter: workers that make calls as in a run, and keys that were never used before. An
-//! adapter tells schism how to call a database.
+//! The test bench that checks an adapter, which tells schism how to call a database. The bench provides workers that make calls
+//! as in a run, and keys that were never used before.
 
 use std::{
     io,
@@ -187,8 +187,8 @@ impl Worker {
     }
 }
 
-/// Returns whether the worker gave up before the adapter answered. Returns `false` if the adapter itself reported a timeout: the
-/// adapter's reports have a detail, and those of the worker have none.
+/// Returns whether the worker gave up before the adapter answered. Returns `false` if the adapter itself reported a timeout. The
+/// two cases differ in their reasons: those of the adapter have a detail, and those of the worker have none.
 pub(super) fn was_given_up<R>(told: &Outcome<R>) -> bool {
     matches!(told, Outcome::Info(why) if why.class() == "timeout" && why.detail().is_empty())
 }

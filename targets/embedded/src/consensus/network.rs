@@ -1,4 +1,4 @@
-//! Raft's messages, sent through [`Peers`].
+//! The network layer of Raft in the embedded store: sends Raft's messages to the other nodes through [`Peers`].
 
 use std::{iter::repeat, sync::Arc, time::Duration};
 

@@ -1,9 +1,9 @@
-//! The store whose nodes learn of each other, of failures and of messages only by gossip. Source: A. Das, I. Gupta and A.
-//! Motivala, "SWIM: Scalable weakly-consistent infection-style process group membership protocol", DSN 2002.
+//! The gossip mode of the embedded store: nodes learn of each other, of failures and of messages only by gossip. Source: A. Das,
+//! I. Gupta and A. Motivala, "SWIM: Scalable weakly-consistent infection-style process group membership protocol", DSN 2002.
 //!
-//! At first, a node knows only itself and the first node. Again and again, it *probes* the next member that it knows
-//! (`probes.rs`). Each probe and each answer contain everything that the sender knows of the members (`members.rs`). An answer
-//! also brings messages of clients that the prober lacks (`messages.rs`). So each message reaches every node in the end.
+//! At first, a node knows only itself and the first node. Periodically, it *probes* the next member that it knows (`probes.rs`).
+//! Each probe and each answer contain everything that the sender knows of the members (`members.rs`). An answer also carries the
+//! clients' messages that the probing node lacks (`messages.rs`). So each message eventually reaches every node.
 //!
 //! Each node chooses as its leader the first member that it believes to be alive. Nobody votes. So the sides of a partition have
 //! different leaders.
@@ -47,7 +47,7 @@ struct News {
     messages: Vec<Batch>,
 }
 
-/// A line of the file that the node reads after it was killed.
+/// A line of the journal, the file from which the node recovers after it was killed.
 #[derive(Debug, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 enum Record {
@@ -58,7 +58,7 @@ enum Record {
 struct State {
     members: Members,
     messages: Messages,
-    /// The suspicions that nobody has contradicted yet, each with the time at which this node heard of it.
+    /// The suspicions that nobody has refuted yet, each with the time at which this node heard of it.
     suspicions: BTreeMap<usize, (Rumour, Instant)>,
     journal: Journal,
 }
@@ -184,7 +184,8 @@ impl Gossip {
         self.change(|members| members.hear(&news.members, self.peers.me))
     }
 
-    /// Changes what this node knows of the members, and stores it. So the node does not return to an earlier term after a kill.
+    /// Changes what this node knows of the members, and saves the result, so that the node does not go back to an earlier term
+    /// after it is killed.
     fn change(&self, change: impl FnOnce(&mut Members)) -> io::Result<()> {
         let mut state = self.lock();
         let mut members = state.members.clone();

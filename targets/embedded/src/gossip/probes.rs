@@ -1,6 +1,7 @@
-//! Finds out which members are alive. In each period, a node probes the next member that it knows. If the member does not answer,
-//! the node asks some others to probe it (an *indirect probe*). If they get no answer either, the node *suspects* the member. A
-//! suspected member has some time to contradict. If it does not, it has *failed*.
+//! The failure detector of the gossip store: finds out which members are alive. In each period, a node probes the next member
+//! that it knows. If the member does not answer, the node asks some other members to probe it (an *indirect probe*). If they get
+//! no answer either, the node *suspects* the member. A suspected member has some time to refute the suspicion. If it does not, it
+//! counts as *failed*.
 //!
 //! Unlike in the SWIM paper (see `mod.rs`), members that have failed are still probed, so that the sides of a partition find each
 //! other again when it ends.
@@ -21,11 +22,11 @@ use crate::{chronicle::Level, peers::Reply};
 
 /// The time between two probes.
 const PERIOD: Duration = Duration::from_millis(100);
-/// The longest time for the answer to a probe.
+/// The timeout for the answer to a probe.
 const PATIENCE: Duration = Duration::from_millis(150);
 /// The number of members that are asked for an indirect probe.
 const HELPERS: usize = 3;
-/// The time that a suspected member has to contradict.
+/// The time that a suspected member has to refute the suspicion.
 const SUSPICION: Duration = Duration::from_millis(500);
 
 impl Gossip {
@@ -82,8 +83,8 @@ impl Gossip {
         self.note(self.change(|members| members.suspect(member)));
     }
 
-    /// Probes a member, and learns what it knows. Returns its members and the messages that it has seen, or `None` if it does not
-    /// answer.
+    /// Probes a member, and merges what it reports into this node's state. Returns that member's list of members and the messages
+    /// that it has seen, or `None` if it does not answer.
     pub(super) async fn probe(&self, member: usize) -> Option<(Members, Seen)> {
         let ours = self.tell(Vec::new());
         let path = "/peer/gossip/probe";

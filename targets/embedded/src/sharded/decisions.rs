@@ -1,5 +1,5 @@
-//! The decisions of a coordinator, the node that received a transaction and decides whether it is committed. The coordinator
-//! only records the transactions that it commits. A transaction without a record was aborted ("presumed abort").
+//! Records the commit decisions of a coordinator, the node that receives a transaction and decides whether to commit it. The
+//! coordinator only records the transactions that it commits. A transaction without a record was aborted ("presumed abort").
 
 use std::{
     collections::BTreeSet,
@@ -15,9 +15,9 @@ use crate::journal::Journal;
 /// The name of a transaction.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub(crate) struct Id {
-    /// The position of the coordinator.
+    /// The index of the coordinator among the nodes.
     pub(crate) by: usize,
-    /// The number of times that the coordinator had been started.
+    /// The number of times that the coordinator had been started when the transaction began.
     start: usize,
     /// The number of the transaction, counted from the coordinator's last start.
     nth: u64,

@@ -1,5 +1,5 @@
-//! The tasks of the nodes, and the data on which a node performs them. A task is the part of a transaction that concerns one
-//! node.
+//! Defines the tasks of the sharded store, and the data on which a node performs them. A task is the part of a transaction that
+//! concerns one node.
 
 use std::collections::BTreeMap;
 
@@ -32,15 +32,15 @@ pub(crate) enum Task {
 pub(crate) enum Told {
     Value(Option<Value>),
     Done,
-    /// A compare-and-set found another value than the expected one.
+    /// A compare-and-set found a value other than the expected one.
     Mismatch,
     /// The results of the reads of a transaction.
     Seen(Vec<Option<Value>>),
     Balances(Vec<(Key, i64)>),
     /// The task is impossible. Nothing was changed.
     Refused,
-    /// Some keys are not on this node. Nothing was changed. Contains the locations of their slots, except for a slot that is
-    /// still being moved.
+    /// Some keys are not on this node. Nothing was changed. Contains the location of each slot (group of keys) that holds such a
+    /// key, unless the slot is still being moved.
     Moved(BTreeMap<u64, Location>),
 }
 
@@ -122,7 +122,7 @@ impl Contents {
         self.accounts.extend(changes.accounts);
     }
 
-    /// Returns a copy of all values and accounts for whose key `belongs` returns true.
+    /// Returns a copy of all values and accounts whose keys satisfy `belongs`.
     pub(super) fn part(&self, belongs: impl Fn(&str) -> bool) -> Changes {
         let values = self.values.iter().filter(|(key, _)| belongs(key));
         let accounts = self.accounts.iter();
@@ -133,7 +133,7 @@ impl Contents {
         }
     }
 
-    /// Removes all values and accounts for whose key `belongs` returns true.
+    /// Removes all values and accounts whose keys satisfy `belongs`.
     pub(super) fn remove(&mut self, belongs: impl Fn(&str) -> bool) {
         self.values.retain(|key, _| !belongs(key));
         self.accounts.retain(|key, _| !belongs(&key.to_string()));

@@ -1,5 +1,6 @@
-//! Tests clusters of real processes that an ordinary user can start. The tests start this binary again in other roles. With
-//! `node embedded …` it is a server or its guard. With `owner DIR` it is a process that is killed while it owns a cluster.
+//! Tests the embedded store as a cluster of real processes, without root. The tests start this test binary again in other roles.
+//! With the arguments `node embedded …`, it is a server or the server's guard process. With `owner DIR`, it is a process that is
+//! killed while it owns a cluster.
 
 #![expect(
     clippy::unwrap_used,
@@ -568,7 +569,7 @@ fn terminated() {
     let node = &up.nodes()[0];
     run(&up.cluster.terminate(node).unwrap());
     assert_eq!(run(&up.cluster.state(node)), "gone");
-    // It is no error if there is no server to end.
+    // Terminating a server that is not running is not an error.
     run(&up.cluster.terminate(node).unwrap());
     run(&Processes::start(&up.cluster, node));
     assert_eq!(run(&up.cluster.state(node)), "running");

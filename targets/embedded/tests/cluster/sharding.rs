@@ -1,4 +1,4 @@
-//! Tests where keys are in the sharded store, and what becomes of them when they move.
+//! Tests how the sharded store assigns keys to nodes, and whether writes survive when keys move to another node.
 
 use super::*;
 

@@ -21,7 +21,7 @@ const LAST_WORDS: usize = 5;
 #[derive(Debug)]
 pub(super) struct Member {
     name: String,
-    /// The number of processes that the node has had.
+    /// The number of times that the node's program has been started.
     pub(super) life: u32,
     stage: Stage,
 }
@@ -84,7 +84,7 @@ impl Member {
 }
 
 impl Router {
-    /// Starts the program of a node, unless it runs.
+    /// Starts the program of a node, unless it is already running.
     pub(super) fn start(&mut self, node: usize) -> io::Result<()> {
         match self.members[node].process().map(Process::state) {
             None => {}

@@ -1,4 +1,5 @@
-//! The store `lin-kv`, a service for the programs of nodes. It is linearizable: every request sees the newest state.
+//! The key-value store `lin-kv`, a service that the programs under test can call. It is linearizable: every request sees the
+//! newest state.
 
 use std::collections::BTreeMap;
 

@@ -1,4 +1,4 @@
-//! A simulated set with a bug: if a client tries an add again, the element is in the set twice.
+//! A simulated set with a bug: if a client retries an add, the element is in the set twice.
 
 use rand::RngExt;
 

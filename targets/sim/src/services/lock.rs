@@ -15,7 +15,7 @@ use crate::{
 
 /// The behaviour of a lock service. The default methods are those of the honest lock service, which has no bug.
 pub(crate) trait Rules {
-    /// Returns whether the service takes a lock back although the owner's session has not ended.
+    /// Returns whether the service revokes a lock although the owner's session has not ended.
     fn takes_back(&self, _: &mut Rng) -> bool {
         false
     }

@@ -2,7 +2,7 @@
 
 use crate::Datum;
 
-/// Parses long integers, `7N`, ratios, decimals and floating-point numbers.
+/// Parses long or hexadecimal integers, big integers such as `7N`, ratios, decimals and floating-point numbers.
 pub(super) fn rare(token: &[u8]) -> Option<Datum> {
     let text = std::str::from_utf8(token).ok()?;
     let whole = |digits: &str| {

@@ -110,7 +110,7 @@ impl Scanner<'_> {
     /// Parses a character, starting at its backslash.
     pub(super) fn character(&mut self) -> Scan<Datum> {
         let start = self.at;
-        // The first character always belongs to the token, even if it would normally end one.
+        // The first character after the backslash always belongs to the token, even if it is a delimiter.
         let first = match self.text.get(start + 1) {
             None => return self.ended("a character"),
             Some(0xf0..) => 4,
