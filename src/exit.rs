@@ -74,7 +74,7 @@ impl Exit {
         matches!(self, Self::Interrupted | Self::Terminated)
     }
 
-    /// Returns the word for this kind of error in the output for machines.
+    /// Returns the name of this kind of error in machine-readable output.
     pub(crate) fn class(self) -> &'static str {
         match self {
             Self::Usage => "usage",
@@ -84,9 +84,8 @@ impl Exit {
         }
     }
 
-    /// Interprets the exit code of one run of a campaign. An unknown code, such as a death by signal, counts as a bug.
-    /// A usage error counts as infrastructure: the target refused the run, and whoever provides the target must look at
-    /// it.
+    /// Interprets the exit code of one run of a campaign. An unknown code, such as a death by signal, counts as a bug. A usage
+    /// error counts as an infrastructure error: the target refused the run, and whoever provides the target must fix the cause.
     pub(crate) fn of_case(code: u8) -> Self {
         match code {
             0 => Self::Pass,

@@ -12,7 +12,7 @@ use crate::exit::Failure;
 pub(crate) const LEDGER: &str = "ledger.jsonl";
 /// The file with the steps of all faults.
 pub(crate) const FAULTS: &str = "faults.jsonl";
-/// The file with the orders to the nemesis, which injects the faults, and with its answers.
+/// The file with the orders to the nemesis (the fault injector) and its answers.
 pub(crate) const ORDERS: &str = "orders.jsonl";
 /// The file that says how to reach the run's nodes.
 pub(crate) const ACCESS: &str = "cluster.json";
@@ -83,7 +83,7 @@ fn meta(path: &Path) -> Result<RunMeta, Failure> {
     }
 }
 
-/// Computes the numbers of a run, such as its speed, from its history. Only calls of the workload count, and not the final
+/// Computes the statistics of a run, such as its speed, from its history. Only calls of the workload count, and not the final
 /// reads. The result is empty if nothing was recorded.
 pub(crate) fn numbers(dir: &Path) -> Numbers {
     let meta = std::fs::read(dir.join(META)).ok();

@@ -10,7 +10,7 @@ use runner::store::Store;
 
 use crate::{args::Cli, exit::Failure, style::Decoration};
 
-/// The output of the program, with its decorations.
+/// The output streams of the program, with their decorations: whether they use colours and non-ASCII characters.
 #[derive(Debug, Clone)]
 pub(crate) struct Terminal {
     runs: std::path::PathBuf,
@@ -35,7 +35,7 @@ impl Terminal {
         }
     }
 
-    /// Returns an output that prints nothing, for one of many runs.
+    /// Returns an output that prints nothing, for a run that is one of many.
     pub(crate) fn muted(&self) -> Self {
         Self {
             mute: true,

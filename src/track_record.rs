@@ -1,5 +1,6 @@
-//! The track record as data. The track record is a page of Markdown with a table for each version of a system, and a row for each
-//! case that was run against it. `schism index --track-record` updates such a page, and `schism list targets` quotes schism's own.
+//! Parses and updates a track record: a Markdown page with a table for each version of a system, and a row for each case that was
+//! run against that version. `schism index --track-record` updates such a page, and `schism list targets` quotes the page that
+//! comes with schism.
 
 use std::{
     collections::{BTreeMap, BTreeSet},

@@ -1,4 +1,4 @@
-//! The checker `counter`: every value that was read can be explained by the additions.
+//! The checker `counter`: every value that was read from a counter must be explained by the additions and subtractions.
 //!
 //! The lower bound of a read is the sum of all additions that were acknowledged before it began, minus all subtractions that
 //! may have happened. The upper bound of a read is the sum of all additions that may have happened, minus all subtractions that
@@ -6,8 +6,8 @@
 //! failed addition did not happen.
 //!
 //! **Sound**: all reported violations are real. **Incomplete**: the checker only compares a value with the bounds. It does not
-//! check whether some of the additions add up to the value, nor whether the reads agree with each other. O(n log n). The
-//! checker follows `checker/counter` of Jepsen, by Kyle Kingsbury, which does not support subtractions.
+//! check whether some of the additions add up to the value, nor whether the reads agree with each other. O(n log n). The checker
+//! follows Jepsen's `checker/counter`, by Kyle Kingsbury. That checker does not support subtractions.
 
 use std::{
     cmp::Reverse,

@@ -1,13 +1,13 @@
 //! The checker `monotonic`: if two rows are inserted one after the other, the timestamps that the system gives them have the
 //! same order.
 //!
-//! Each add reads the largest value of a table, and inserts the next value with the timestamp of its transaction. This gives the
-//! following rules:
+//! Each `add` call reads the largest value of a table, and inserts the next value with the timestamp of its transaction. This
+//! gives the following rules:
 //! - In every read, values grow with timestamps. A row with a later timestamp and a smaller value is `order-reversed`. Rows
 //!   with the same timestamp may be in any order.
-//! - No value occurs twice. If a value does, one of two adds did not see the row of the other: `duplicate-value`.
-//! - A row that was acknowledged before a read began is in the read. If the row is missing, it is a `lost-row`. If the row has
-//!   another timestamp than the add returned, it is a `changed-row`.
+//! - No value occurs twice. If a value occurs twice, one of two adds did not see the row of the other: `duplicate-value`.
+//! - A row that was acknowledged before a read began is in the read. If the row is missing, it is a `lost-row`. If the row has a
+//!   different timestamp from the one that the add returned, it is a `changed-row`.
 //! - If an add began after another add was acknowledged, the later add has the larger value, and no smaller timestamp.
 //!   Otherwise the finding is `timestamp-backwards`.
 //!
@@ -371,7 +371,7 @@ mod tests {
         assert!(caught > 100, "{caught} caught");
     }
 
-    /// Compares the checker with a test of all pairs of rows.
+    /// Compares the checker with a brute-force check of all pairs of rows.
     #[test]
     fn agrees_with_the_definition() {
         let mut rng = Pcg64Mcg::seed_from_u64(5);

@@ -1,5 +1,5 @@
-//! The conclusions of checkers. The whole program uses four words: `pass`, `fail`, `unknown` and `error`. `error` is not a
-//! verdict: it means that the test program or the cluster broke, so that nothing was judged.
+//! The verdicts that checkers return. The whole program uses four words for results: `pass`, `fail`, `unknown` and `error`.
+//! `error` is not a verdict: it means that the test program or the cluster broke, so that nothing was judged.
 
 use std::time::Duration;
 
@@ -67,8 +67,7 @@ pub struct Precedence {
     pub after: Index,
     /// The kind of order between them.
     pub kind: Dependency,
-    /// The evidence, in words that call the first transaction of the cycle T1, and the second T2: `T2 read [1 2] of key x; T1
-    /// appended 2`.
+    /// The evidence, as text. The transactions of the cycle are called T1, T2 and so on: `T2 read [1 2] of key x; T1 appended 2`.
     pub because: String,
 }
 

@@ -1,9 +1,10 @@
 //! The checker `write-skew`: of all guarded inserts into one group, at most one succeeds.
 //!
 //! A guarded insert checks whether its group has a row, and inserts one if it has none, in one transaction. If two inserts into
-//! one group both succeed, neither saw the row of the other. This is called G2: a cycle of anti-dependencies on a predicate, in
-//! which each transaction missed a row that the other inserted (Adya, "Weak Consistency", 1999, section 3.2.3). Serializability
-//! excludes it, but repeatable read and snapshot isolation do not, because the two transactions write different rows.
+//! one group both succeed, neither saw the row of the other. This anomaly is called G2: a cycle of anti-dependencies on a
+//! predicate, in which each transaction missed a row that the other inserted (Adya, "Weak Consistency", 1999, section 3.2.3).
+//! Serializability excludes it, but repeatable read and snapshot isolation do not, because the two transactions write different
+//! rows.
 //!
 //! **Sound and complete** for this property. An insert of unknown outcome does not count as a success. O(n log n). The checker
 //! follows Jepsen's `adya` workload.

@@ -1,5 +1,5 @@
-//! Tests that the checker finds each anomaly of transactions by its name. For each anomaly, a file has a history and everything
-//! that the checker finds in it, word for word.
+//! Tests that the isolation checker finds each anomaly of transactions, and reports it under the right name. For each anomaly, a
+//! file has a history and everything that the checker finds in it, word for word.
 //!
 //! The files are `tests/textbook/CODE.txt`. Each begins with a comment that explains and draws the events. Then comes the
 //! history, and after a line `---` the findings. `UPDATE_DOCS=1 cargo test -p schism-checkers --test textbook` replaces the

@@ -1,6 +1,6 @@
 //! The ledger: a journal of undos, which are the commands that heal faults. It is in the run directory, on the machine where
-//! schism runs. An undo is written to the ledger, and synced to disk, before its fault is applied. When the undo has run, this
-//! is recorded too. If schism dies, `schism heal` needs only this file to heal all faults.
+//! schism runs. An undo is written to the ledger, and synced to disk, before its fault is applied. The ledger also records that
+//! the undo has run. If schism dies, `schism heal` needs only this file to heal all faults.
 //!
 //! The format is JSON Lines. Lines are only appended, and each is synced before the call returns. For each fault, the journal
 //! has the whole plan, and the [`Order`] that led to it. So the faults of a run can be repeated from this file.
@@ -36,7 +36,7 @@ pub struct Owed {
     pub kind: Kind,
     /// The description of the fault, for people.
     pub what: String,
-    /// The node, the undo, and the probe that shows whether it is needed.
+    /// The node, the undo, and the probe that shows whether the undo is needed.
     pub action: Action,
 }
 
@@ -76,11 +76,11 @@ enum Entry {
     Undone { fault: FaultId, node: String },
     /// A timer runs on the node, and undoes the faults there if schism dies. The command `stop` ends the timer.
     Timer { node: String, stop: Command },
-    /// This program was copied to a path on a node, and undos may run it.
+    /// The schism binary was copied to a path on a node, and undos may run it.
     Program { node: String, path: String },
 }
 
-/// The present state, as the result of all entries.
+/// The current state, which results from applying all entries.
 #[derive(Debug, Default)]
 struct Account {
     plans: BTreeMap<FaultId, (Kind, String)>,
@@ -195,7 +195,7 @@ impl Ledger {
         })
     }
 
-    /// Records the path of this program's copy on a node.
+    /// Records the path of the schism binary on a node.
     pub(crate) fn program(&self, node: &str, path: &str) -> Result<(), LedgerError> {
         self.write(Entry::Program {
             node: node.to_owned(),
@@ -203,7 +203,7 @@ impl Ledger {
         })
     }
 
-    /// Returns the paths of this program's copies, by node.
+    /// Returns the path of the schism binary on each node.
     pub(crate) fn programs(&self) -> BTreeMap<String, String> {
         self.account().programs.clone()
     }

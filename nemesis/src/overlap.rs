@@ -1,9 +1,9 @@
-//! Faults that cannot be in force on a node at the same time. All other faults can overlap in any way and heal in any order.
-//! Each fault marks everything that it creates on a node with its own name, so that no undo affects another fault.
+//! Decides which faults cannot be in force on a node at the same time. All other faults can overlap in any way and heal in any
+//! order. Each fault marks everything that it creates on a node with its own name, so that no undo affects another fault.
 //!
-//! Two faults never affect the same process, because the second one chooses other nodes (`choice`). Other resources that exist
-//! only once on a node are named in the plan ([`Plan::sole`]). If a second fault needs such a resource, it is skipped, with the
-//! reason.
+//! Two faults never affect the same process, because the second one chooses other nodes (see the module `choice`). Other
+//! resources that exist only once on a node are named in the plan ([`Plan::sole`]). If a second fault needs such a resource, it
+//! is skipped, with the reason.
 
 use std::fmt;
 
@@ -11,7 +11,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::plan::{Action, Plan, Role};
 
-/// A resource that exists only once on a node. If two faults used it, neither could restore the original state.
+/// A resource that exists only once on a node. If two faults used it at once, neither could restore the original state.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Sole {

@@ -1,9 +1,10 @@
-//! Makes a script from the record of a run. The script repeats the same faults at the same times and for the same durations.
-//! Each fault is planned with its old random seed, and as if the same other faults were in force.
+//! Makes a fault script from the record of a run. The script repeats the same faults at the same times and for the same
+//! durations. Each fault is planned with its old random seed, and as if the same other faults were in force.
 //!
 //! The old plan of a fault cannot be used again, because its commands contain addresses, ports and directories of the old
-//! cluster. So a new plan is made from the old order. The order contains everything that the old plan depended on, except the
-//! leader. So a fault on the leader affects the new leader; [`Line::was`] names the old one.
+//! cluster. A new plan is therefore made from the old *order*, which is the request to inject the fault. The order contains
+//! everything that the old plan depended on, except which node was the leader. So a fault that was aimed at the leader affects
+//! the new leader; [`Line::was`] names the old one.
 
 use std::{path::Path, time::Duration};
 
@@ -14,8 +15,8 @@ use history::{
 
 use crate::{Among, LedgerError, Line, Order, Time, TimeRange, ledger::planned_in};
 
-/// Returns the script that repeats the faults in this ledger. `steps` are the steps of the same run. A fault that was never
-/// healed lasts until the end of the run.
+/// Returns the script that repeats the faults in this ledger (a run's journal of faults). `steps` are the fault events of the
+/// same run. A fault that was never healed lasts until the end of the run.
 pub fn script(ledger: &Path, steps: &[FaultEvent]) -> Result<Vec<Line>, LedgerError> {
     // Round up to whole milliseconds, the smallest unit in a script.
     let when = |fault: FaultId, step: FaultStep| {
@@ -35,7 +36,7 @@ pub fn script(ledger: &Path, steps: &[FaultEvent]) -> Result<Vec<Line>, LedgerEr
             Order::Inject { fault, spec, seed } => (fault, spec, seed, Among::default()),
             Order::Watch { .. } | Order::Heal { .. } => continue,
         };
-        // The fault is in the ledger but has no steps: schism died before it began.
+        // The fault is in the ledger but has no steps: schism died before the fault began.
         let Some(at) = when(fault, FaultStep::Plan) else {
             continue;
         };

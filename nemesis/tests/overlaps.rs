@@ -1,5 +1,5 @@
-//! Tests two faults on one node, for every pair of kinds. The real injector carries them out on fake nodes, which record the
-//! commands and do nothing.
+//! Tests two overlapping faults on one node, for every pair of kinds of fault. The real injector carries them out on fake nodes,
+//! which record the commands and do nothing.
 //!
 //! Each fault marks what it creates on a node with its own name. Some things, such as a clock, cannot have a mark, so only one
 //! fault may use them at a time. So the test models a node as a set of marks and one process. Healing one fault must leave

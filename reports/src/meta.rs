@@ -47,13 +47,13 @@ pub struct RunMeta {
     pub config: String,
     /// Whether the run was stopped before its end.
     pub interrupted: bool,
-    /// Whether the history came from a file. We cannot vouch for its clock and its connections, and nothing is known of
-    /// its faults. The field `run` names the file.
+    /// Whether the history came from a file. Schism then cannot vouch for the clock and the connections with which it was
+    /// recorded, and knows nothing of its faults. The field `run` names the file.
     pub imported: bool,
     /// The facts that a reader must know before blaming the target:
     /// `reads are serializable, which etcd documents as possibly stale`.
     pub caveats: Vec<String>,
-    /// The nodes on which the target had ended by itself: it was not running there after every fault had been undone.
+    /// The nodes on which the target had exited by itself: it was not running there after every fault had been undone.
     pub ended: Vec<String>,
     /// The name of the control node.
     pub host: String,

@@ -13,7 +13,7 @@ use crate::{
 pub(crate) const MAX_NODES: usize = 30;
 const MAX_BARS: usize = 200;
 const ROW: usize = 26;
-/// The height of the room for signs about a node's log.
+/// The height of the strip with the markers for a node's log lines.
 const MARKS: usize = 14;
 
 /// Returns the drawing of the ribbons. Returns `None` if there are no nodes, no times, or neither faults nor log lines
@@ -145,7 +145,7 @@ impl Bar<'_> {
     }
 }
 
-/// Draws signs for the log lines of a node. The most important signs are drawn last, over the others.
+/// Draws markers for the log lines of a node. The most important markers are drawn last, over the others.
 fn marks(svg: &mut String, said: &NodeLines, y: usize, x: &dyn Fn(Nanos) -> f64) {
     for kind in LogKind::ALL.into_iter().rev() {
         let at: Vec<f64> = said
@@ -165,7 +165,7 @@ fn marks(svg: &mut String, said: &NodeLines, y: usize, x: &dyn Fn(Nanos) -> f64)
     }
 }
 
-/// Returns the sign for a kind of line: a cross, an exclamation mark, a diamond, a triangle, or a stroke.
+/// Returns the marker for a kind of log line: a cross, an exclamation mark, a diamond, a triangle, or a stroke.
 fn sign(kind: LogKind, x: f64, y: f64) -> String {
     match kind {
         LogKind::Panic => format!("M{:.1} {:.1}l8 8m0-8l-8 8", x - 4.0, y - 4.0),

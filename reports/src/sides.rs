@@ -1,4 +1,4 @@
-//! Counts the successful reads and writes on each side of each partition, over the time in which the partition was in
+//! Counts the successful reads and writes on each side of each network partition, over the time in which the partition was in
 //! force.
 
 use checkers::cap::Use;

@@ -95,7 +95,7 @@ pub struct CallStats {
     pub latency: Option<[Nanos; 3]>,
 }
 
-/// An example of an error: the call that met it.
+/// An example of a call that ended with an error.
 #[derive(Debug, Clone, PartialEq, Serialize)]
 pub struct Example {
     /// The time at which the call was made.
@@ -104,7 +104,8 @@ pub struct Example {
     pub node: String,
     /// The index of the call's invocation.
     pub index: u32,
-    /// The system's own words about the error, made inert (see [`escape`](crate::escape)); empty if there were none.
+    /// The system's own error message, escaped so that it is safe to show (see [`escape`](crate::escape)); empty if there was
+    /// none.
     pub detail: String,
 }
 
@@ -157,7 +158,7 @@ impl Stats {
     /// The largest number of error classes that are listed.
     pub const MAX_ERRORS: usize = 100;
 
-    /// Computes the numbers. O(n log n) in the number of calls.
+    /// Computes the statistics. O(n log n) in the number of calls.
     pub(crate) fn new<O: Codec>(history: &History<O>, workload: Window, timed: bool) -> Self {
         let mut counts = Counts::default();
         let mut by_f: Vec<(&'static str, Counts, Vec<u64>)> = Vec::new();

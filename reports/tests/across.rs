@@ -1,4 +1,4 @@
-//! Tests the reports about many runs together: the index page and the track record.
+//! Tests the reports that summarize many runs: the index page and the track record.
 
 use chrono::{DateTime, TimeDelta, TimeZone, Utc};
 use history::fault::{FaultEvent, FaultId, FaultSpan, FaultStep};
@@ -192,7 +192,7 @@ fn hostile_index(attack: &str) -> Index {
     Index::parse(&Index::new([pass(0), fail(1, "stale read on key 1"), hostile]).to_jsonl())
 }
 
-/// Tries the hostile texts with which all outputs are tested.
+/// Tries each hostile text in `hostile.json`. The tests of the other outputs use the same texts.
 #[test]
 fn no_attack_comes_through_the_index_or_the_track_record() {
     let attacks: Vec<String> =

@@ -148,7 +148,8 @@ impl Gate {
         })
     }
 
-    /// Returns a message if the limit is exceeded. A rate gets worse when it falls, everything else when it grows.
+    /// Returns a message if the limit is exceeded. The rate of calls gets worse when it falls. Every other measure gets worse
+    /// when it grows.
     fn broken(&self, c: &Comparison) -> Option<String> {
         let change = c.changes.iter().find(|change| change.name == self.name)?;
         let worse = match change.name {

@@ -63,7 +63,7 @@ struct Written {
     program: String,
 }
 
-/// Writes the first node of a user's own distributed system.
+/// Writes a node program as the starting point for a user's own distributed system.
 fn node(name: &str, language: NodeIn, terminal: &Terminal) -> Result<Exit, Failure> {
     let Written {
         file,
@@ -192,7 +192,7 @@ pub(crate) fn new(args: &NewArgs, terminal: &Terminal) -> Result<Exit, Failure> 
         }
         (None, None, _) => format!("{OPS}{OUTCOMES}"),
     };
-    // The created program uses SQLite, which has no server. So the address is commented out.
+    // The created program uses SQLite, which has no server. So the port is commented out.
     let unless_served = if program.is_some() { "# " } else { "" };
     let port = at.port;
     let adapter = format!("adapter: {name}\n{unless_served}port: {port}\n{how}{LAUNCH}");

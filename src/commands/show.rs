@@ -30,8 +30,8 @@ pub(crate) fn show(args: &ShowArgs, terminal: &Terminal) -> Result<Exit, Failure
     if let (Part::Whole, Some(ended)) = (part, rejudge::broken(&dir)) {
         return tell_broken(&dir, &ended.error, args.json, terminal);
     }
-    // Check the record again instead of reading the stored result, which may come from another version of schism. Checking is
-    // cheap.
+    // Run the checkers on the recorded history again instead of reading the stored result, which may come from another version of
+    // schism. Checking is cheap.
     let judged = rejudge::run(&dir, terminal)?;
     let report = &judged.report;
     let style = terminal.report_style();
@@ -127,7 +127,7 @@ mod tests {
         assert_eq!(part("latest").unwrap(), ("latest", Part::Whole));
         assert_eq!(part("latest/2").unwrap(), ("latest", Part::Finding(2)));
         assert_eq!(part("-2/op/27413").unwrap(), ("-2", Part::Op(27_413)));
-        // The format that proofs use.
+        // Proofs print numbers with a thousands separator.
         assert_eq!(part("ab/op/27,413").unwrap(), ("ab", Part::Op(27_413)));
         let wrong = part("latest/op/x").unwrap_err();
         assert!(

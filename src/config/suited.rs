@@ -1,4 +1,4 @@
-//! Replaces defaults that do not suit the chosen target or workload.
+//! Adjusts those defaults of a run's configuration that do not suit the chosen target or workload.
 
 use serde_yaml::{Mapping, Value};
 

@@ -1,5 +1,5 @@
-//! A system that runs in containers that the user configured. Faults act on it through whatever runs the containers: an engine
-//! or a cluster.
+//! A system that runs in containers that the user configured. Faults act on it through the container engine or the Kubernetes
+//! cluster that runs the containers.
 
 use std::{sync::Arc, time::Duration};
 

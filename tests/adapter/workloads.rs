@@ -1,5 +1,5 @@
-//! Tests adapters that support more workloads than registers. Correct adapters pass. Adapters that lie are caught, by the checks
-//! for adapters or by a run.
+//! Tests adapters for workloads other than registers. An adapter tells schism how to call a database. Correct adapters must pass.
+//! Adapters that lie about their calls must be caught, by `schism adapter test` or by a run.
 
 use std::sync::{Mutex, PoisonError};
 

@@ -1,4 +1,4 @@
-//! Tests that a run that was killed in any phase can be healed, read and judged.
+//! Kills schism in each phase of a run, and tests that the run can still be healed, read and judged.
 
 use std::{
     path::Path,
@@ -7,8 +7,8 @@ use std::{
 
 use super::{PATIENCE, Shell, nothing_left, processes, support::eventually};
 
-/// A run in which every phase takes long enough for a kill. It makes so many calls that even the checkers and the pages need a
-/// tenth of a second.
+/// A run in which every phase takes long enough for a kill. It makes so many calls that even the checks and the writing of the
+/// reports take a tenth of a second.
 const RUN: [&str; 12] = [
     "run",
     "embedded",

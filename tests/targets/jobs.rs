@@ -1,4 +1,5 @@
-//! Tests jobs on Spark in a lab: nodes that schism creates on this machine. Schism downloads what Spark needs. The lab needs root.
+//! Tests Spark jobs in a lab, which is a cluster that schism creates on this machine. Schism downloads what Spark needs. The lab
+//! needs root.
 
 use crate::{root, support::Shell};
 

@@ -1,4 +1,5 @@
-//! The anomalies of jobs that count records, as rows of the catalogue. `schism explain CODE` prints them.
+//! Describes the anomalies of data-processing jobs that count records. The descriptions are part of the catalogue of anomalies,
+//! which `schism explain CODE` prints.
 
 use super::Row;
 

@@ -1,4 +1,5 @@
-//! The anomalies of logs of messages, as rows of the catalogue. `schism explain CODE` prints them.
+//! Describes the anomalies of message logs, such as Kafka's. The descriptions are part of the catalogue of anomalies, which
+//! `schism explain CODE` prints.
 
 use super::Row;
 

@@ -1,4 +1,4 @@
-//! Collects the offset of each message in each log, and finds the violations that follow from the offsets alone.
+//! Collects the offset of each message in each message log, and finds the violations that follow from the offsets alone.
 
 use std::collections::BTreeMap;
 
@@ -298,7 +298,7 @@ fn unsent(logs: &Logs<'_>, words: &Words<'_, Log>, findings: &mut Findings<'_, L
     }
 }
 
-/// Finds messages that were never polled, although a later message of the same log was.
+/// Finds messages that were never polled, although a later message of the same log was polled.
 fn below_the_highest(logs: &Logs<'_>, history: &History<Log>, findings: &mut Findings<'_, Log>) {
     let words = Words(history);
     let may_have_polled = |span: &Span<Log>| match (&span.call, &span.outcome) {

@@ -1,6 +1,6 @@
-//! Judges the accesses to one list, which is a key that transactions append to. A read returns all elements of the list, so it
-//! shows the order in which they were appended. The longest read therefore shows the order of all appends that were seen. Every
-//! other read must return the beginning of the longest one.
+//! Judges the reads and appends that transactions made on one list. A read returns all elements of the list, so it shows the
+//! order in which they were appended. The longest read therefore shows the order of all appends that were seen. Every other read
+//! must return a prefix of the longest one.
 //!
 //! A transaction may read a list after its own appends. These appends are then removed from the end of the result, because other
 //! transactions could not see them yet. Appends that no read saw come after all that were seen, in an unknown order. At snapshot

@@ -1,5 +1,5 @@
-//! Finds the edges of the graph of transactions that follow from the record itself: from the order of the transactions of each
-//! process, and from real time.
+//! Finds two kinds of edges for the dependency graph of transactions: the order of each process's transactions, and real-time
+//! order. Both follow from the recorded history alone, without the values that were read or written.
 //!
 //! In real time, a transaction comes before every transaction that began after it had ended. There may be n² such pairs, but the
 //! number of edges here is linear. Additional nodes, called hubs, stand for moments, and each moment leads to the next. A

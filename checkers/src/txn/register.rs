@@ -1,6 +1,7 @@
-//! Judges the accesses to one register: finds violations, and the order of the register's versions as far as it is certain.
+//! Judges the reads and writes that transactions made on one register. Finds violations, and infers the order of the register's
+//! versions as far as it is certain.
 //!
-//! Two facts about this order are certain at every level:
+//! Two facts about this order are certain at every isolation level:
 //! - The initial version, which is usually the absent value, comes first.
 //! - The version that a transaction read comes before the version that it then wrote.
 //!

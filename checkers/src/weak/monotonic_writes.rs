@@ -1,7 +1,7 @@
-//! Monotonic writes: the writes of a session to a key are seen in the session's order.
+//! Checks the guarantee *monotonic writes*: the writes of a session to a key are seen in the session's order.
 //!
-//! A register shows the order of writes only to a session that reads it more than once. So this is a violation: a session A read
-//! a write of a session B, and then an earlier write of B to the same key. The definition is in Terry et al., "Session
+//! A register shows the order of writes only to a session that reads it more than once. So a violation has this form: session A
+//! read a write of session B, and then read an earlier write of B to the same key. The definition is in Terry et al., "Session
 //! guarantees for weakly consistent replicated data", 1994, section 3.4. The guarantee is judged together with monotonic reads,
 //! because PRAM implies both. Sound, and complete if one key and one reading session are considered at a time. O(n log n).
 

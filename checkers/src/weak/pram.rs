@@ -1,5 +1,5 @@
-//! Finds the sessions for which a system broke the guarantee PRAM (pipelined RAM). A session has this guarantee if all writes and
-//! its own reads can be put in one order, in which each read returns the last value that was written to its key before. In this
+//! Finds the sessions for which a system violated PRAM (pipelined RAM) consistency. A session has this guarantee if there is one
+//! order of its own reads and the writes of all sessions in which each read returns the latest value written to its key. In this
 //! order, the calls of every session must come in the order in which that session made them.
 //!
 //! Each session may have an order of its own. PRAM is equivalent to read your writes, monotonic reads and monotonic writes

@@ -1,5 +1,5 @@
-//! Sequential consistency of each single key: there is one order of its reads and writes that respects the order of every
-//! session, and in which each read sees the last write before it (Lamport 1979; for one location it is called coherence).
+//! Checks each key for sequential consistency: there must be one order of the key's reads and writes that respects the order of
+//! every session, and in which each read sees the last write before it (Lamport 1979; for one location it is called coherence).
 //!
 //! If values are written once, a write and its reads are next to each other in this order. So it is sufficient to find an order
 //! of the versions, in which the versions that a session wrote or read are in the session's order. If there is such an order,

@@ -1,4 +1,5 @@
-//! Writes follow reads: if a session reads a value of a key and then writes to the key, its write is seen after that value.
+//! Checks the guarantee *writes follow reads*: if a session reads a value of a key and then writes to the key, its write is seen
+//! after that value.
 //!
 //! So in the order of versions, each value that a session read comes before the session's later writes to the key. A violation
 //! is a cycle in this order, or a session that reads two versions in the opposite order. The definition is in Terry et al.,

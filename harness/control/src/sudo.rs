@@ -1,21 +1,21 @@
 //! Runs commands as root through sudo.
 //!
-//! Schism has to know whether sudo refused to run a command. The messages of sudo do not show it, because they differ by
-//! version and language. The exit status does not show it either, because it may be the status of the command. So sudo first
-//! runs a line of shell, which writes a *mark* to standard error. If the mark is missing, sudo refused, and standard error
+//! Schism has to know whether sudo refused to run a command. The messages of sudo do not show it, because they differ by version
+//! and language. The exit status does not show it either, because it may be the status of the command. So sudo first runs a
+//! one-line shell script, which writes a *mark* to standard error. If the mark is missing, sudo refused, and standard error
 //! contains only the message of sudo.
 //!
-//! A password is sent over standard input, and never as an argument. sudo does not always ask for the password (`NOPASSWD`,
-//! or a cached ticket), and a password that sudo did not read must not become the input of the command. So the mark also
-//! follows the password in the input, and the line of shell reads everything up to the mark. Neither sudo nor read(1) takes
-//! more than its own line from a pipe, so the command gets its whole input.
+//! A password is sent over standard input, and never as an argument. sudo does not always ask for the password (`NOPASSWD`, or a
+//! cached ticket), and a password that sudo did not read must not become the input of the command. So the mark also follows the
+//! password in the input, and the shell script reads everything up to the mark. Neither sudo nor read(1) takes more than its own
+//! line from a pipe, so the command gets its whole input.
 
 use crate::Error;
 
 /// The mark. It follows the password in the input, and precedes the output of the command on standard error.
 const MARK: &str = "schism: begin";
 
-/// Returns the words that run a command as root, and the text that must precede the input of the command.
+/// Returns the command line that runs a command as root, and the text that must precede the input of the command.
 pub(crate) fn wrap(words: Vec<String>, password: Option<&str>) -> (Vec<String>, String) {
     let sudo: &[&str] = match password {
         // -k makes sudo ask even if it asked a moment ago. Otherwise, an old ticket would hide a wrong password.

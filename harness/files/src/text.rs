@@ -1,4 +1,4 @@
-//! Reads short texts that people write, such as settings.
+//! Reads small text files that people write, such as settings in YAML.
 
 use std::{
     env, io,

@@ -32,7 +32,7 @@ impl<R: BufRead> Frames<R> {
                     self.begun = true;
                     return Ok(true);
                 }
-                // Skip data of other programs, which the format allows between frames.
+                // Ignore skippable frames, in which the format lets other programs store their own data.
                 Err(FrameDecoderError::ReadFrameHeaderError(ReadFrameHeaderError::SkipFrame {
                     length,
                     ..

@@ -25,7 +25,7 @@ pub trait Codec: Operation {
     fn encode_call(call: &Self::Call) -> Fields;
     /// Returns the result of `call` as JSON text; `None` if the only result is that the call succeeded.
     fn encode_return(call: &Self::Call, ret: &Self::Return) -> Option<String>;
-    /// Returns the call with these fields. An error is a part of a sentence that says what is wrong with the fields. It begins
+    /// Returns the call with these fields. An error says what is wrong with the fields. It is a sentence fragment that begins
     /// with a lowercase letter.
     fn decode_call(
         f: &str,

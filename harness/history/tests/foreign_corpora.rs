@@ -1,5 +1,5 @@
-//! Tests with real histories of other programs. Each of them must be readable. If one is damaged, it must either still be
-//! readable, or be refused with the place of the error.
+//! Tests the parsers with real histories that other programs recorded. Each history must be readable. A damaged copy must either
+//! still be readable, or be refused with the position of the error.
 #![expect(
     clippy::print_stderr,
     clippy::unwrap_used,
@@ -146,7 +146,7 @@ fn apply(text: &mut Vec<u8>, damage: Damage) {
     }
 }
 
-/// Reads and converts a text in all formats. Checks that every error has a place in the text.
+/// Reads and converts a text in all formats. Checks that every error has a position in the text.
 fn survives(text: &[u8]) -> Result<(), TestCaseError> {
     let lines = text.split(|b| *b == b'\n').count() as u64;
     for format in [
@@ -162,7 +162,7 @@ fn survives(text: &[u8]) -> Result<(), TestCaseError> {
             Err(ForeignError::Wrong { place, .. } | ForeignError::Malformed { place, .. }) => {
                 prop_assert!((1..=lines).contains(&place.line));
                 let line = text.split(|b| *b == b'\n').nth(place.line as usize - 1);
-                // If something is missing at the end of a line, the place is one column after the end.
+                // If something is missing at the end of a line, the position is one column after the end.
                 prop_assert!(place.column >= 1 && place.column <= line.unwrap().len() as u64 + 1);
             }
             Err(ForeignError::Unrecognized(_) | ForeignError::Io(_)) => prop_assert!(false),

@@ -62,7 +62,7 @@ impl Identity {
             Err(errno) => return Err(errno.into()),
         };
         // The kernel may have given the PID to another process before the descriptor was opened. From now on, the descriptor
-        // always refers to the same process. So check now whether this is the right one.
+        // always refers to the same process. So check now whether that process is the right one.
         Ok(self.is_alive().then_some(fd))
     }
 }

@@ -7,8 +7,9 @@
 //! never makes the recorded duration of a call longer.
 //!
 //! A driver lasts for the whole run. [`Driver::run`] is called once for each phase, with the generator of this phase. The clock,
-//! the connections and the sinks stay the same from phase to phase, and new processes get numbers that no earlier process had.
-//! `stop.rs` describes how a phase ends, and `worker.rs` describes what a worker reports about its calls.
+//! the connections and the sinks (the receivers of recorded events) stay the same from phase to phase. New client processes get
+//! numbers that no earlier process had. `stop.rs` describes how a phase ends, and `worker.rs` describes what a worker reports
+//! about its calls.
 
 use std::{mem, pin::pin, sync::Arc, time::Duration};
 
@@ -163,8 +164,8 @@ impl<O: Operation, T: Target<O>> Driver<O, T> {
         })
     }
 
-    /// Returns the record of nodes that are cut off from most others. Calls to a node in this record are given up after a fifth
-    /// of their deadline.
+    /// Returns the shared set of nodes that are cut off from most other nodes. Calls to a node in this set are given up after a
+    /// fifth of the usual timeout.
     pub fn cut_off(&self) -> CutOff {
         self.cut_off.clone()
     }

@@ -24,8 +24,7 @@ pub struct Descriptors {
         skip_serializing_if = "Vec::is_empty"
     )]
     pub at: Vec<Aim>,
-    /// The number of further files that the process may open. If it closes files, it may not open others instead. The default is
-    /// zero.
+    /// The number of additional files that the process may open. Closing files does not let it open more. The default is zero.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub spare: Option<u64>,
 }

@@ -1,4 +1,5 @@
-//! Common parts of the faults that act on processes, such as killing and pausing. The state of the processes shows the effect.
+//! Common parts of the faults that act on processes, such as killing and pausing. Probes confirm such a fault by checking the
+//! state of the processes.
 
 use control::{Command, Node, Processes};
 use rand::SeedableRng;
@@ -14,7 +15,7 @@ use crate::{
 /// An action on processes.
 pub(super) struct Deed {
     pub(super) kind: Kind,
-    /// The command for people to read: `kill -9`.
+    /// The action as it is shown to people: `kill -9`.
     pub(super) words: &'static str,
     pub(super) apply: fn(&dyn Processes, &Node) -> Command,
     pub(super) undo: fn(&dyn Processes, &Node) -> Command,

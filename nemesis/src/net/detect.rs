@@ -1,5 +1,5 @@
-//! Finds out which packet filter each node has. The filter's program must be installed, and must also work for root. In a
-//! container without `CAP_NET_ADMIN`, it does not work.
+//! Finds out which packet filter each node has. The filter's program must be installed, and must also work for root. For example,
+//! it does not work in a container without `CAP_NET_ADMIN`.
 
 use std::{collections::BTreeMap, fmt, time::Duration};
 

@@ -1,5 +1,5 @@
-//! Cuts links with nftables. Each fault has its own table. To remove a table that may not exist, the table is added and then
-//! deleted in one transaction. (Version 1.0.6 of `nft` has no `destroy`, which would do the same.)
+//! Cuts network links between nodes with nftables. Each fault has its own table. To remove a table that may not exist, the table
+//! is added and then deleted in one transaction. (Version 1.0.6 of `nft` has no `destroy`, which would do the same.)
 
 use std::{fmt::Write as _, net::IpAddr};
 

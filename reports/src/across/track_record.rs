@@ -1,11 +1,12 @@
-//! Writes `TRACK_RECORD.md`: everything that was ever found, in which version, how often, and how to see it again.
+//! Writes `TRACK_RECORD.md`: every violation that a run has ever found, in which version of the system, how often, and how to see
+//! it again.
 
 use crate::{
     across::{Board, Row},
     escape::markdown,
 };
 
-/// Returns the track record as Markdown. The finding that was found first comes first.
+/// Returns the track record as Markdown. The oldest finding comes first.
 pub fn track_record(board: &Board) -> String {
     let mut page = String::from(
         "# Track record\n\nWhat was found, and how to see it again. Written by schism whenever a run ends; a row stays \

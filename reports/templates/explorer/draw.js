@@ -1,4 +1,5 @@
-// Draws a view: counts where calls are many, boxes where they are few, words where there is room.
+// Draws the timeline explorer of a report on a canvas. If many calls are in view, they are drawn as a histogram. If few are in
+// view, each call is a box, with a label if there is room.
 
 const LEFT = 92, TOP = 26, FAULT = 16, AXIS = 24;
 
@@ -8,7 +9,7 @@ function palette() {
   return { outcomes: [of("ok"), of("opfail"), of("info")], fg: of("fg"), muted: of("muted"), line: of("line"), grid: of("grid"), card: of("card"), sunk: of("sunk"), fault: of("fault"), faultfg: of("faultfg"), bad: of("bad"), unknown: of("unknown"), link: of("link") };
 }
 
-// Faults in rows: those that overlap get rows of their own.
+// Assigns each fault to a row. Overlapping faults get separate rows, up to six.
 function faultRows(d) {
   const ends = [];
   return d.tables.faults.slice(0, 500).map((fault) => {
@@ -145,9 +146,9 @@ function blame(filter) {
   return set.length ? "drop " + set.join(" or ") : "choose more outcomes";
 }
 
-// Many calls: each column of pixels is a stack of the calls that began there, by outcome, as tall as the root of their
-// number; what is rare gets two pixels.
-// What has no known end is a line with an open end, never a box: it would cover everything.
+// Draws many calls as a histogram. Each column of pixels shows the calls that began at that time, stacked by outcome. Its height
+// grows with the square root of their number. Failed and unknown outcomes get at least two pixels, so that rare ones are visible.
+// A call without a known end is drawn as an arrow, because a box would cover everything else.
 function columns(ctx, x, Y, laneHeight, firstLane, count, room) {
   const { d, view, lanes, choice } = x, width = Math.ceil(room), span = view.until - view.from;
   const cells = new Uint32Array(count * width * 3);
@@ -173,7 +174,7 @@ function columns(ctx, x, Y, laneHeight, firstLane, count, room) {
   }
   let most = 1;
   for (let at = 0; at < cells.length; at += 3) most = Math.max(most, cells[at] + cells[at + 1] + cells[at + 2]);
-  // One path an outcome: the fill is set three times, not once a column.
+  // Use one path per outcome, so that the fill colour is set three times and not once per column.
   const full = laneHeight - 3, paths = [new Path2D(), new Path2D(), new Path2D()];
   for (let lane = 0; lane < count; lane++) {
     const floor = Y(lane + firstLane) + laneHeight - 1;
@@ -198,7 +199,7 @@ function columns(ctx, x, Y, laneHeight, firstLane, count, room) {
   whiskers(ctx, x, Y, laneHeight, firstLane, count);
 }
 
-// As many open ends as can be told apart.
+// The largest number of arrows for calls without a known end. More arrows could not be told apart.
 const MAX_WHISKERS = 600;
 
 function whiskers(ctx, x, Y, laneHeight, firstLane, count) {
@@ -220,7 +221,7 @@ function whiskers(ctx, x, Y, laneHeight, firstLane, count) {
   ctx.globalAlpha = 1;
 }
 
-// Few calls: boxes, those that overlap in a lane beneath each other, with words where there is room.
+// Draws each call as a box, with a label if there is room. Calls that overlap in a lane are drawn in separate rows.
 function boxes(ctx, x, X, Y, laneHeight, firstLane, count) {
   const { d, view, lanes, choice, filter, picked } = x, p = x.palette, ends = [], opened = [], worded = [], proof = [];
   x.drawn = [];
@@ -239,7 +240,7 @@ function boxes(ctx, x, X, Y, laneHeight, firstLane, count) {
     const lastEnds = (ends[lane] ||= new Array(rows).fill(-1));
     let row = lastEnds.findIndex((end) => end <= from);
     if (row < 0) row = lastEnds.indexOf(Math.min(...lastEnds));
-    // What is open must not keep others from its row, and takes the lowest that it can.
+    // Open calls do not block a row for other calls. They take the rows in turn, starting from the bottom.
     if (open) row = rows - 1 - ((opened[lane] = (opened[lane] || 0) + 1) - 1) % rows;
     else lastEnds[row] = to;
     const y = Y(lane + firstLane) + 2 + row * tall, h = tall - 2, colour = p.outcomes[d.outcome[i]];
@@ -280,7 +281,7 @@ function boxes(ctx, x, X, Y, laneHeight, firstLane, count) {
     x.drawn.push(i, from, to, y, h);
     if (ops && ops.has(d.index[i])) proof.push([i, from, to, y, h]);
   });
-  // The calls of a finding are named, however short they are.
+  // Label every call of the selected finding. If the label does not fit in the box, put it beside the box.
   for (const [i, from, to, y, h] of proof) {
     const words = d.text(i), wide = ctx.measureText(words).width + 8;
     if (to - from >= wide) continue;
@@ -292,7 +293,7 @@ function boxes(ctx, x, X, Y, laneHeight, firstLane, count) {
   }
 }
 
-// The whole run in a strip, with the part that is shown.
+// Draws an overview strip of the whole run, with a frame around the part that is in view.
 function drawMap(canvas, x) {
   const { d, view } = x, p = x.palette, width = canvas.clientWidth, height = canvas.clientHeight;
   canvas.width = width;

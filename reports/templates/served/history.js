@@ -1,3 +1,4 @@
+// The script of the history page of `schism serve`. It fetches the events of a time window and shows them in a table.
 const LIMIT = 1000, SHOWN = 200;
 const seconds = (id) => Math.max(0, Number($(id).value) || 0);
 const show = (from, to) => {
@@ -48,12 +49,12 @@ const ask = async (more, first) => {
   try {
     const answer = await fetch(`../api/${run}/history?${query}`);
     if (!answer.ok) throw new Error(await answer.text());
-    // A number that JavaScript cannot keep is shown as it was written.
+    // Keep the source text of a number that is not a safe integer, so that it is shown without rounding.
     const window = JSON.parse(await answer.text(), (_, value, at) =>
       typeof value === "number" && !Number.isSafeInteger(value) && at && at.source ? at.source : value);
     if (mine !== asked) return;
     all = window.events;
-    // The first window is wherever the first events are: a cluster takes its time to come up.
+    // Begin at the first events and not at time zero, because the cluster needs some time to start.
     if (first && all.length > 0) show(all[0].time / 1e9, all[all.length - 1].time / 1e9);
     window_ = [seconds("from") * 1e9, seconds("to") * 1e9];
     after = window.next;

@@ -1,3 +1,4 @@
+// The script of the live page of `schism serve`. It follows a run through server-sent events and updates the page.
 const EVENTS = 200, LINES = 400, RATES = 180;
 const rates = [];
 let lines = [];

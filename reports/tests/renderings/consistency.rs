@@ -1,4 +1,4 @@
-//! Tests what reports say about each model under each kind of fault, and about each side of a partition.
+//! Tests what reports say about each consistency model under each kind of fault, and about each side of a partition.
 
 use checkers::{
     Finding, Verdict,

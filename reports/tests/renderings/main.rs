@@ -1,4 +1,4 @@
-//! Tests whole reports, from a history made up in code to the bytes of each output.
+//! Tests whole reports, end to end: builds histories in code, and checks each rendered output.
 
 mod attacks;
 mod consistency;

@@ -51,7 +51,7 @@ fn judged<O: Codec>(history: &History<O>, checker: &dyn Checker<O>, meta: RunMet
     Report::new(meta, history, vec![check], faults)
 }
 
-/// Returns the report on two transactions that each read what the other one replaced: a circle of two.
+/// Returns the report on two transactions that each read what the other one replaced: a cycle of two.
 pub(crate) fn write_skew() -> Report {
     let meta = RunMeta {
         workload: "list-append".to_owned(),

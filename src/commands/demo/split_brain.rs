@@ -1,4 +1,4 @@
-//! `schism demo split-brain`: shows what happens if both sides of a cut network accept writes of the same key.
+//! `schism demo split-brain`: shows what happens if both sides of a network partition accept writes to the same key.
 
 use history::{History, Register, fault::FaultSpan};
 use reports::Conclusion;

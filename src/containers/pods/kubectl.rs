@@ -1,5 +1,5 @@
 //! Calls the user's own `kubectl`. Every call names its context and its namespace. So a run stays with its cluster, even if the
-//! user chooses another one for other work.
+//! user switches to another context in the meantime.
 
 use std::time::Duration;
 
@@ -10,13 +10,13 @@ use crate::{containers::machine::Machine, exit::Failure, nodes::PodsSpec};
 
 /// The timeout of one call.
 const PATIENCE: Duration = Duration::from_secs(20);
-/// The largest number of characters of an answer in an error message.
+/// The largest number of characters of `kubectl`'s output that an error message quotes.
 const ANSWER: usize = 500;
 
 /// The command line of `kubectl`, with a context and a namespace.
 #[derive(Debug, Clone)]
 pub(super) struct Kubectl {
-    /// The words with which every call begins. The first one is the path of a program.
+    /// The beginning of every command line. The first word is the path of a program.
     pub(super) words: Vec<String>,
     /// The context and the namespace, for people to read.
     pub(super) place: String,
@@ -74,7 +74,7 @@ impl Kubectl {
         Machine::Here.exec(&self.command(words))
     }
 
-    /// Returns whether the user may do something with pods, or with a part of them such as `exec`.
+    /// Returns whether the user may do something with pods, or with one of their subresources, such as `exec`.
     pub(super) fn may(&self, verb: &str, part: Option<&str>) -> Result<bool, Failure> {
         let part = part.map(|part| format!("--subresource={part}"));
         let words = ["auth", "can-i", verb, "pods"].map(str::to_owned);
@@ -98,9 +98,9 @@ pub(super) fn told(said: &Output) -> String {
     }
 }
 
-/// Returns the words that give `kubectl` the configuration of this process, if a variable names it. They are needed after the
-/// run, when `schism heal` may have other variables. Paths become absolute, because the timers that undo faults run in another
-/// directory.
+/// Returns a command prefix that passes this process's `KUBECONFIG` to `kubectl`, if the variable is set. The prefix is needed
+/// after the run, when `schism heal` may have a different environment. Paths become absolute, because the timers that undo faults
+/// run in another directory.
 fn configuration() -> Result<Vec<String>, Failure> {
     let Some(files) = std::env::var_os("KUBECONFIG").filter(|files| !files.is_empty()) else {
         return Ok(Vec::new());

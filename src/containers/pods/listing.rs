@@ -1,4 +1,4 @@
-//! The details of pods, as `kubectl get pods -o json` prints them.
+//! Lists Kubernetes pods and parses their details, as `kubectl get pods -o json` prints them.
 
 use std::{collections::BTreeMap, net::IpAddr};
 
@@ -233,7 +233,7 @@ pub(super) mod tests {
     /// The recorded answer of a cluster with three members of etcd.
     const RECORDED: &str = include_str!("../../../tests/containers/kubectl/recorded/pods.out");
 
-    /// Returns the recorded pods, after texts in the answer were replaced.
+    /// Returns the recorded pods, after applying these text replacements to the recorded answer.
     pub(in super::super) fn recorded(changes: &[(&str, &str)]) -> Vec<Pod> {
         let mut text = RECORDED.to_owned();
         for (from, to) in changes {

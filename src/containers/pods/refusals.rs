@@ -1,4 +1,5 @@
-//! Refuses faults that the cluster or the pods do not allow, before anything is changed there.
+//! Checks which of the requested faults a Kubernetes cluster and its pods allow. The others are refused before anything in the
+//! cluster is changed.
 
 use nemesis::{FaultSpec, Faults, Kind, Refusal};
 
@@ -8,7 +9,7 @@ use super::{
 };
 use crate::exit::Failure;
 
-/// The container of a pod that has the tools for faults.
+/// The container, within a pod, that has the tools needed to inject faults.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) enum Tools {
     /// The container of the system itself.
@@ -28,7 +29,7 @@ pub(super) struct Wish<'a> {
     pub(super) faults: &'a Faults,
 }
 
-/// A reason, and the advice for the user.
+/// The reason why a fault is refused, and advice for the user.
 type Reason = (String, String);
 
 /// The faults that delete pods.

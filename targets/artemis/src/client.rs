@@ -1,4 +1,4 @@
-//! A client with a connection to the active broker. The calls of the workload are in a separate file.
+//! An Artemis client with a connection to the active broker. The calls of the workload are in a separate file.
 
 use std::{
     collections::BTreeMap,
@@ -75,7 +75,7 @@ fn queue() -> Array<Symbol> {
     Array::from(vec![Symbol::from("queue")])
 }
 
-/// Creates the error of a request that leaves all messages where they are. The runner then opens another client.
+/// Creates the error for a failed request that cannot have added or removed a message. The runner then opens another client.
 pub(crate) fn lost(error: &dyn std::error::Error) -> CallError {
     CallError::unsent(NO_CONNECTION, kit::causes(error))
 }

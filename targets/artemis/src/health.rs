@@ -1,4 +1,4 @@
-//! Judges the state of the brokers by their own answers, and decides which one an operator would restart.
+//! Judges the health of the Artemis brokers from the status that they report, and decides which broker an operator would restart.
 
 use std::time::{Duration, Instant};
 
@@ -9,7 +9,7 @@ pub(crate) const PRIMARY: usize = 0;
 /// The position of the backup.
 const BACKUP: usize = 1;
 
-/// The time for which both brokers of a pair may be active. While the primary takes over again, this happens for a moment.
+/// The time for which both brokers of a pair may be active. Both are briefly active when the primary takes over again.
 const APART: Duration = Duration::from_secs(5);
 /// The time that a passive broker has to copy all messages. If its connection fails in the meantime, it gives up for good.
 const COPYING: Duration = Duration::from_secs(60);
@@ -28,9 +28,9 @@ pub(crate) struct Active {
 pub(crate) enum Health {
     /// The primary serves, and its backup has all messages.
     Whole,
-    /// Something is missing, and may still come.
+    /// The brokers are not healthy, but may still recover.
     Ill {
-        /// What is missing.
+        /// A description of the problem.
         why: String,
         /// The restart that is needed if this state lasts.
         cure: Option<Cure>,
@@ -44,7 +44,7 @@ pub(crate) struct Cure {
     pub(crate) broker: usize,
     /// Whether the broker has forgotten its ID. If so, the restart restores the ID and deletes the broker's messages.
     pub(crate) forgot: bool,
-    /// The time after which it is restarted.
+    /// The time after which the broker is restarted.
     after: Duration,
 }
 
@@ -85,7 +85,7 @@ pub(crate) fn judge(answers: &[(Node, Result<Active, String>)]) -> Health {
     judge_each(answers)
 }
 
-/// Returns the state of brokers that all have to be active, except for the backup.
+/// Checks that every broker except the backup is active, and returns the resulting state.
 fn judge_each(answers: &[(Node, Result<Active, String>)]) -> Health {
     let all = answers.iter().enumerate();
     let mut silent = all.filter_map(|(at, (node, answer))| match answer {

@@ -34,11 +34,13 @@ const TOLD: Duration = Duration::from_secs(3);
 /// Creates the directory of a node. The script reads the configuration from its standard input.
 const PREPARE: &str = r#"mkdir -p "$1/etc" && cat >"$1/etc/broker.xml""#;
 
-/// Runs a broker, which keeps its data in the subdirectory `data`. Its log does not have a line for each message. Java's options
-/// make the broker start quickly. They also make it slower in the long term, but no run takes that long.
+/// Runs a broker, which keeps its data in the subdirectory `data`. The audit log is off, so that not every message is logged.
+/// Java's options make the broker start quickly. They would slow down a long-running broker, but runs are too short for that to
+/// matter.
 ///
 /// The process of a backup ends when the primary takes over again, and has to be started again to be a backup. The process of a
-/// primary ends when the others do not let it continue. If it were started again while it is cut off, it would serve old messages.
+/// primary ends when the other brokers do not let it continue. If it were started again while it is cut off, it would serve old
+/// messages.
 const RUN: &str = r#"
 cd "$2" || exit 1
 set -- java -Xms256m -Xmx256m -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:+ExitOnOutOfMemoryError \
@@ -90,7 +92,7 @@ impl Artemis {
         format!("{HOME}/data")
     }
 
-    /// Asks these brokers about themselves.
+    /// Asks each of these brokers for its ID, and whether its backup is in sync.
     fn ask(&self, nodes: &[Node]) -> Vec<(Node, Result<Active, String>)> {
         kit::ask_all(nodes, TOLD, async |node: &Node| {
             let mut link = self.access.open(&server(node)).await?;
@@ -102,7 +104,7 @@ impl Artemis {
         })
     }
 
-    /// Starts the brokers whose processes have ended. A primary ends its process if the others do not let it continue.
+    /// Starts the brokers whose processes have ended. A primary ends its process if the other brokers do not let it continue.
     fn revive(&self, cluster: &Cluster) -> Result<(), Error> {
         cluster.on_all(&self.nodes, |node, remote| {
             match remote.run(&self.state(node))?.text().trim() {
@@ -112,8 +114,8 @@ impl Artemis {
         })
     }
 
-    /// Restarts a broker of a pair, as an operator would do. It then copies the messages of the other one, and no longer serves its
-    /// own.
+    /// Restarts a broker of a pair, as an operator would do. The restarted broker copies the messages of the other broker, and no
+    /// longer serves its own messages.
     fn restart(&self, cluster: &Cluster, cure: Cure) -> Result<(), Error> {
         let node = &self.nodes[cure.broker];
         let remote = cluster.remote(&node.name);

@@ -1,4 +1,5 @@
-//! Sends requests to the daemons, as Transmission's `docs/rpc-spec.md` describes them.
+//! Sends RPC requests to the daemons of Transmission, a BitTorrent client. The protocol is described in Transmission's
+//! `docs/rpc-spec.md`.
 
 use std::{collections::BTreeMap, time::Duration};
 
@@ -12,7 +13,7 @@ use crate::{PORT, configuration::USER, errors::RpcError, file::File};
 
 /// The time limit for opening a connection. A node that is cut off does not even refuse connections.
 const CONNECT: Duration = Duration::from_secs(2);
-/// The time limit for a whole answer. A paused daemon only answers when it continues.
+/// The time limit for a whole answer. A paused daemon answers only after it is resumed.
 const ANSWER: Duration = Duration::from_secs(10);
 /// The interval for polling whether a file is complete.
 const LOOK: Duration = Duration::from_millis(50);
@@ -68,7 +69,8 @@ impl Torrent {
 }
 
 impl Access {
-    /// Returns the address at which each daemon asks for the addresses of its peers. A daemon asks itself.
+    /// Returns the tracker URL, from which a daemon gets the addresses of its peers. The URL points to the daemon's own web
+    /// server.
     pub(crate) fn tracker(&self) -> String {
         let password = self.password.reveal();
         format!("http://{USER}:{password}@127.0.0.1:{PORT}/transmission/web/peers")
@@ -120,7 +122,7 @@ impl Link {
             let daemon = answer.headers().get(DAEMON).cloned();
             let body = answer.text().await.map_err(lost)?;
             match daemon {
-                // The daemon has started since the last request, and has refused this one.
+                // The daemon has restarted since the last request, and has refused this one.
                 Some(daemon) if status == 409 && daemon != self.daemon => self.daemon = daemon,
                 _ => return read(status, &body),
             }

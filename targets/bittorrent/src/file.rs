@@ -28,8 +28,8 @@ pub(crate) struct File {
 }
 
 impl File {
-    /// Creates a file with these messages, and returns it with its content. `tracker` is the address at which a daemon asks for
-    /// the addresses of its peers.
+    /// Creates a file with these messages, and returns it with its content. `tracker` is the URL from which a daemon gets the
+    /// addresses of its peers.
     pub(crate) fn new(publisher: &str, messages: Vec<i64>, tracker: &str) -> (Self, Vec<u8>) {
         let name = messages.first().copied().unwrap_or_default().to_string();
         let content = content(&messages);
@@ -63,7 +63,7 @@ fn content(messages: &[i64]) -> Vec<u8> {
     let mut content = format!("{messages:?}\n").into_bytes();
     let mut state = messages.first().copied().unwrap_or_default() as u64;
     while content.len() < SIZE {
-        // The generator MMIX, by Donald Knuth.
+        // This is the linear congruential generator of Donald Knuth's MMIX.
         state = state
             .wrapping_mul(6_364_136_223_846_793_005)
             .wrapping_add(1_442_695_040_888_963_407);

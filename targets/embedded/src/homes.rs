@@ -6,7 +6,7 @@ use std::{
     hash::{DefaultHasher, Hash, Hasher},
 };
 
-/// A node to which a call on a key goes.
+/// A node that receives the calls on a key: a home, or a substitute for a home.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Place {
     pub(crate) node: usize,
@@ -34,8 +34,8 @@ pub(crate) fn preferred(key: &(impl Hash + ?Sized), nodes: usize) -> Vec<usize> 
     order
 }
 
-/// Returns the places for a call on a key. The first `homes` nodes that the key prefers are its homes. If a home does not answer,
-/// the next node that does answer replaces it. If no such node is left, the place remains with the home.
+/// Returns the nodes that receive a call on a key. The key's homes are the first `homes` nodes in its order of preference. If a
+/// home does not answer, the next node that does answer replaces it. If no such node is left, the home itself is returned.
 pub(crate) fn places(
     key: &str,
     nodes: usize,

@@ -1,13 +1,13 @@
-//! The store without a leader. The node that receives a call coordinates it. To write a value, the coordinator stores it, sends
-//! it to all other nodes, and answers once `w` replicas have it. To read a value, the coordinator asks all nodes, waits for the
-//! answers of `r` replicas, itself included, and merges their values. Before it returns the result, it sends the result to those
-//! of the `r` replicas that were behind (read repair). Source: G. DeCandia et al., "Dynamo: Amazon's highly available key-value
-//! store", SOSP 2007.
+//! The leaderless mode of the embedded store. The node that receives a call coordinates it. To write a value, the coordinator
+//! stores it, sends it to all other nodes, and answers once `w` replicas have it. To read a value, the coordinator asks all
+//! nodes, waits for the answers of `r` replicas, itself included, and merges their values. Before it returns the result, it sends
+//! the result to those of the `r` replicas that were behind (read repair). Source: G. DeCandia et al., "Dynamo: Amazon's highly
+//! available key-value store", SOSP 2007.
 //!
 //! With `r + w > n` and correct clocks, no read is stale as long as there are no faults. With `r = w = 1`, or with wrong clocks,
 //! reads can be stale.
 //!
-//! [`Conflicts`](crate::Conflicts) decides what becomes of two writes at the same time. Either each value has the time of its
+//! [`Conflicts`](crate::Conflicts) decides how concurrent writes are resolved. Either each value has the time of its
 //! coordinator's wall clock, and the latest one wins ([`Stamped`]), or the store keeps both ([`Siblings`]).
 //!
 //! With *sloppy* quorums ([`Quorums`](crate::Quorums), section 4.6 of the paper), each key has three replicas, its *homes*, and
@@ -56,7 +56,8 @@ impl Quorum<Stamped> {
 }
 
 impl Quorum<Siblings> {
-    /// Performs a client's call. A client that writes without a context knows no other write, so it replaces none.
+    /// Performs a client's call. A write without a context replaces no earlier write, because the context lists the writes that
+    /// the client has seen.
     pub(crate) async fn perform(&self, request: Request) -> Answer {
         match request.op {
             Op::Read => match self.read(&request.key).await {
@@ -68,7 +69,7 @@ impl Quorum<Siblings> {
         }
     }
 
-    /// Writes a value in place of all writes that its client knows.
+    /// Writes a value that replaces all writes that the client has seen (`known`).
     pub(crate) async fn replace(&self, key: &str, value: Value, known: &Context) -> Answer {
         let me = self.latest.peers.me;
         let change = |old: Option<&Siblings>| {

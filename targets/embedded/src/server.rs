@@ -1,10 +1,11 @@
-//! One server process: `schism node embedded serve`. It serves HTTP on a loopback port, with three groups of paths:
+//! One server process of the embedded store: `schism node embedded serve`. It serves HTTP on a loopback port, with three groups
+//! of paths:
 //!
 //! - `/kv/KEY` for clients: `GET`, `PUT {"value": 1}`, `POST /kv/KEY/cas {"from": 1, "to": 2}`; and `POST /command`. If the store
 //!   keeps conflicts, `GET` returns `{"values": [1, 2], "context": …}`, and `PUT` takes this context, too. `GET /leader` asks a
-//!   node with gossip who leads;
+//!   node in gossip mode for the leader;
 //! - `/peer/…` for the other nodes, which must send the cluster's token;
-//! - `/admin/…` for schism, also with the token. No cut affects these paths.
+//! - `/admin/…` for schism, also with the token. Simulated network cuts do not affect these paths.
 
 use std::{
     future::pending,
@@ -145,7 +146,8 @@ impl Store {
         }
     }
 
-    /// Returns whether this node reaches all others and has the same data. Modes in which no promise depends on this always agree.
+    /// Returns whether this node reaches all others and has the same data. Always returns `true` in modes whose guarantees do not
+    /// depend on such agreement.
     async fn agrees(&self) -> bool {
         match self {
             Self::Quorum(store) => store.latest.agrees().await,
@@ -411,7 +413,7 @@ async fn agrees(State(server): State<Arc<Server>>) -> Response {
     Json(server.store.agrees().await).into_response()
 }
 
-/// Returns how many calls the keys of this node have got. Only a store in which each key belongs to one node counts them.
+/// Returns the number of calls on the keys that this node owns. Only the sharded store counts these calls.
 async fn calls(State(server): State<Arc<Server>>) -> Result<Response, Answer> {
     match &server.store {
         Store::Sharded(store) => Ok(Json(store.calls_here()).into_response()),

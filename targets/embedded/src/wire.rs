@@ -1,4 +1,4 @@
-//! The requests and answers of the store on the wire. The status code alone tells the caller what is certain:
+//! The HTTP requests and answers of the embedded store. The status code alone tells the caller whether the call took effect:
 //!
 //! | status | meaning | did it happen? |
 //! |---|---|---|

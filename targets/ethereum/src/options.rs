@@ -1,4 +1,4 @@
-//! The settings of the payments, and of the nodes.
+//! The settings of a run against Ethereum: how clients pay, and how the geth nodes run.
 
 use serde::{Deserialize, Serialize};
 

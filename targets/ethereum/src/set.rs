@@ -1,5 +1,5 @@
-//! The set workload on Ethereum. An element is the data of a payment, and the set is the chain. Only confirmed payments are in
-//! the set: those whose block is followed by enough other blocks.
+//! The set workload on Ethereum. Each element is stored in the data field of a payment, and the chain holds the set. Only
+//! confirmed payments are in the set: those whose block is followed by enough other blocks.
 
 use kit::{CallError, Key, Set};
 

@@ -1,4 +1,4 @@
-//! Runs geth on its nodes. All of them seal blocks, one after the other, and each has the whole chain.
+//! Runs a private Ethereum chain, with geth on each node. The nodes take turns to seal blocks, and each has the whole chain.
 
 use std::{
     sync::Arc,
@@ -29,9 +29,9 @@ const PID_FILE: &str = "/run/schism-ethereum.pid";
 /// The time within which a node must answer.
 const TOLD: Duration = Duration::from_secs(3);
 
-/// The shortest and the longest time between the start of the nodes and the first block that they seal. All of them must be
-/// connected by then. If several seal this block before they know each other, each keeps its own, and waits for the others for
-/// ever (go-ethereum, issue 18402).
+/// The shortest and the longest time between the start of the nodes and the first block that they seal. All nodes must be
+/// connected by then. If several nodes seal this block before they are connected, each keeps its own block, and waits for the
+/// others forever (go-ethereum, issue 18402).
 const QUIET: [Duration; 2] = [Duration::from_secs(10), Duration::from_secs(40)];
 
 /// Writes the first block of the chain, and the settings of the network.
@@ -96,7 +96,7 @@ impl Ethereum {
         created.into_iter().collect()
     }
 
-    /// Asks all nodes for their chains, and checks that these grow and agree.
+    /// Checks that the chains of all nodes grow and agree.
     fn healthy(&self, growth: &mut Growth) -> Result<(), String> {
         let mark = growth.mark;
         let look = async |node: &Node| {

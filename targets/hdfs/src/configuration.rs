@@ -1,6 +1,6 @@
-//! Creates the configuration of a server: `core-site.xml` and `hdfs-site.xml`. The configuration contains the user's options,
-//! and short time limits. The defaults of HDFS are made for thousands of nodes, and would leave some faults unnoticed for
-//! minutes.
+//! Creates the configuration of an HDFS server: `core-site.xml` and `hdfs-site.xml`. The configuration contains the user's
+//! options, and short time limits. The defaults of HDFS are made for thousands of nodes, and would leave some faults unnoticed
+//! for minutes.
 
 use control::Node;
 
@@ -55,8 +55,8 @@ const SHARED: &[(&str, &str)] = &[
     ("dfs.namenode.rpc-bind-host", "0.0.0.0"),
 ];
 
-/// Returns the configuration of the server on a node, with its data in `data`. The first of all nodes has the NameNode.
-/// The settings in `more` come last, and so replace earlier ones.
+/// Returns the configuration of the server on a node, with its data in `data`. The NameNode runs on the first node of the
+/// cluster. The settings in `more` come last, and so replace earlier ones.
 pub(crate) fn text(
     node: &Node,
     all: &[Node],
@@ -69,7 +69,7 @@ pub(crate) fn text(
         ("fs.defaultFS", format!("hdfs://{namenode}:{RPC}")),
         ("dfs.namenode.name.dir", format!("file://{data}/names")),
         ("dfs.datanode.data.dir", format!("file://{data}/blocks")),
-        // The NameNode sends clients of this DataNode to this address.
+        // The NameNode gives clients this address for the DataNode.
         ("dfs.datanode.hostname", node.address.clone()),
         (
             "dfs.replication",

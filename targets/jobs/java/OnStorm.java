@@ -54,7 +54,7 @@ public class OnStorm extends Launcher {
     return job.name();
   }
 
-  /** Never returns FAILED, because Storm starts the workers of a topology again and again. */
+  /** Never returns FAILED, because Storm keeps restarting the workers of a topology. */
   String state(Folder job, String id) throws Exception {
     if (!job.names().contains("done")) return RUNNING;
     removeTopologies();
@@ -80,7 +80,7 @@ public class OnStorm extends Launcher {
     private final Queue<Object> unsent = new ArrayDeque<>();
     private Set<Object> unacknowledged;
     private SpoutOutputCollector out;
-    /** The time that the last record gets to arrive, in milliseconds. Without ackers, Storm acknowledges it when it is sent. */
+    /** Milliseconds to wait for the last record to arrive. Without ackers, Storm acknowledges a record as soon as it is sent. */
     private long grace;
     private long lastSent;
 

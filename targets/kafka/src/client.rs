@@ -24,10 +24,10 @@ use crate::{
     topics::Made,
 };
 
-/// The time that a message may wait until there is a server for it.
+/// The longest time that the producer waits until it has a server to send a message to.
 const QUEUED: Duration = Duration::from_secs(1);
-/// The time limit for an acknowledgement. Until then, the producer may send the message again. The message may then be written
-/// twice. Only with `acks=all`, Kafka recognizes a message that is sent again.
+/// The time limit for an acknowledgement. Until then, the producer may send the message again. Such a retry may write the message
+/// twice, because Kafka recognizes retries only with `acks=all`.
 const ACKNOWLEDGED: Duration = Duration::from_secs(3);
 
 /// The settings with which clients are opened.
@@ -40,7 +40,7 @@ pub(crate) struct Clients {
     /// The prefix of all names of topics and groups.
     pub(crate) space: Arc<str>,
     pub(crate) made: Arc<Made>,
-    /// The number of producers for transactions that clients have opened.
+    /// The number of transactional producers that clients have opened.
     pub(crate) producers: Arc<AtomicU64>,
 }
 
@@ -56,7 +56,7 @@ pub struct KafkaClient {
     /// The logs that the client reads.
     pub(crate) logs: Vec<Key>,
     pub(crate) reader: Reader,
-    /// The client's place in a consumer group, if it subscribed to its logs.
+    /// The client's membership in a consumer group, if it subscribed to its logs.
     pub(crate) member: Option<Member>,
     pub(crate) sets: Sets,
     pub(crate) queues: Queues,

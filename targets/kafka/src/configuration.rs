@@ -1,4 +1,4 @@
-//! Creates the configuration of a server, `server.properties`.
+//! Creates the configuration of a Kafka server, `server.properties`.
 
 use control::Node;
 
@@ -8,9 +8,10 @@ use crate::{Options, PORT};
 const CONTROLLERS: u16 = 9093;
 
 /// The settings that are the same on all nodes. The internal topics have few partitions, because each one costs files and time. A
-/// lost server is noticed after three seconds instead of nine, and a replica that does not follow after five instead of thirty. A
-/// transaction that takes too long is aborted a second later, instead of ten. A lost consumer is noticed after five seconds instead
-/// of 45. If a client does not acknowledge a message from a queue, another client gets it after two seconds instead of thirty.
+/// lost server is noticed after three seconds instead of nine. A lagging replica is noticed after five seconds instead of thirty.
+/// A transaction that has timed out is aborted within one second instead of ten. A lost consumer is noticed after five seconds
+/// instead of 45. If a client does not acknowledge a message from a queue, another client gets it after two seconds instead of
+/// thirty.
 const SHARED: &str = "\
 process.roles=broker,controller
 controller.listener.names=CONTROLLER

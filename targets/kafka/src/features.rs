@@ -1,4 +1,4 @@
-//! Asks a cluster which versions of its protocols it uses.
+//! Asks a Kafka cluster which version of each feature it uses.
 
 use krafka::{Kafka as Connection, KrafkaError, admin::DescribeFeaturesOptions};
 

@@ -1,8 +1,8 @@
-//! The common part of all systems that run one server on each node.
+//! Code shared by all tested systems that run one server on each node.
 
 use control::Node;
 
-/// Writes the methods of `impl control::System` that are the same for every system with one server on each node. `stop` calls
+/// Generates the methods of `impl control::System` that are the same for every system with one server on each node. `stop` calls
 /// [`clear`](crate::clear) for the nodes in the system's field `nodes`. The other methods return the port for clients and the log
 /// file, and let faults affect the processes and data files. If the macro gets the name `Primaries`, faults can also be aimed at
 /// the leader.

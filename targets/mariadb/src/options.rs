@@ -1,4 +1,4 @@
-//! The settings of the servers and of their clients.
+//! The settings of the MariaDB servers and of their clients.
 
 use serde::{Deserialize, Serialize};
 

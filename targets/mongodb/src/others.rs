@@ -1,5 +1,5 @@
-//! Tests MongoDB servers that other people run. A run keeps all its data in one database, which is removed at the end of the
-//! run.
+//! Lets a run use existing MongoDB servers, which schism does not start or manage. A run keeps all its data in one database,
+//! which is removed at the end of the run.
 
 use std::sync::Arc;
 
@@ -12,7 +12,7 @@ use crate::{Options, client::is_command, connection::Access, errors::words};
 const UNAUTHORIZED: i32 = 13;
 const WHO: &str = "say who you are: --set target.user=NAME --set 'target.password=${env:NAME}'";
 
-/// The access to servers that other people run.
+/// Existing servers, and the means to reach them.
 pub(crate) struct Others {
     pub(crate) access: Arc<Access>,
     /// The database of the run.
@@ -46,7 +46,7 @@ impl Attachment for Others {
         let database = self.access.open(node, &self.space, &Options::default())?;
         let made = database.list_collection_names().await;
         // Remove the collections one by one, because many users may write to a database, but may not remove it as a whole.
-        // MongoDB removes a database with its last collection.
+        // MongoDB removes a database when its last collection is removed.
         for name in made.map_err(|e| words(&e))? {
             let collection = database.collection::<Document>(&name);
             collection.drop().await.map_err(|e| words(&e))?;

@@ -167,7 +167,7 @@ impl DataFiles for Nats {
 }
 
 impl Primaries for Nats {
-    /// Returns the server that most servers name as the leader of the stream that the clients use.
+    /// Returns the leader of the clients' stream. If the servers disagree, returns the one that most of them name.
     fn primaries(&self, _: &Cluster) -> Result<Vec<Node>, Error> {
         if self.nodes.len() == 1 {
             return Ok(self.nodes.clone());

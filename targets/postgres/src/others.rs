@@ -1,5 +1,5 @@
-//! Tests servers that other people run: PostgreSQL, or another database that speaks its protocol. A run keeps all its data in
-//! one schema, which is removed at the end of the run.
+//! Lets a run use existing servers, which schism does not start or manage: PostgreSQL, or another database that speaks its
+//! protocol. A run keeps all its data in one schema, which is removed at the end of the run.
 
 use std::sync::Arc;
 
@@ -10,7 +10,7 @@ use crate::{
     errors::words,
 };
 
-/// The access to servers that other people run.
+/// Existing servers, and the means to reach them.
 pub(crate) struct Others {
     pub(crate) access: Arc<Access>,
     /// The schema of the run.
@@ -40,8 +40,8 @@ impl Attachment for Others {
     }
 
     fn stays(error: &str) -> bool {
-        // SQLSTATE class 28 means invalid authorization, and 3D that there is no such database. Errors about missing certificates
-        // and passwords have no code.
+        // SQLSTATE class 28 means invalid authorization, and class 3D means that there is no such database. Errors about missing
+        // certificates and passwords have no code.
         let told = ["[28", "[3D", "certificate", "TLS", "password"];
         told.iter().any(|sign| error.contains(sign))
     }

@@ -232,7 +232,7 @@ impl System for Postgres {
             remote.run(&Processes::start(self, node))
         })?;
         if self.options.failover && self.nodes.len() > 1 {
-            // A standby takes over only if `needed` standbys answer. If commits wait for standbys, `needed` is so large that
+            // A standby takes over only if `needed` standbys answer. If commits wait for standbys, `needed` is large enough that
             // every acknowledged commit is on at least one of the standbys that answer.
             let waited = self.options.replication.standbys(self.nodes.len());
             let standbys = self.nodes.len() - 1;
@@ -319,8 +319,8 @@ impl Daemons for Postgres {
         }
     }
 
-    /// Returns `INT`, which ends all sessions and the server. With `TERM`, the server would wait until its clients disconnect:
-    /// PostgreSQL's documentation, "Shutting Down the Server".
+    /// Returns the signal `INT`, which ends all sessions and the server. With `TERM`, the server would wait until its clients
+    /// disconnect (PostgreSQL's documentation, "Shutting Down the Server").
     fn ends_by(&self) -> &str {
         "INT"
     }

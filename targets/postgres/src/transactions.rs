@@ -1,4 +1,4 @@
-//! The transaction workloads on PostgreSQL, for lists and for registers. A list is stored as a text of numbers, as in Jepsen's
+//! The transaction workloads on PostgreSQL, for lists and for registers. A list is stored as a string of numbers, as in Jepsen's
 //! tests, because some databases that speak PostgreSQL's protocol have no arrays.
 
 use history::{Seen, TxnOp, TxnReturn, TxnStep};
@@ -52,7 +52,7 @@ impl PostgresClient {
         self.workload == ListAppend::NAME
     }
 
-    /// Runs the steps of a transaction that was begun.
+    /// Runs the steps in the open transaction.
     async fn run(&self, steps: &[TxnStep]) -> Result<Vec<Read>, PostgresError> {
         let select = self.select();
         let mut reads = Vec::new();
@@ -117,7 +117,7 @@ impl PostgresClient {
         })
     }
 
-    /// Appends an element to a list, in a transaction that was begun.
+    /// Appends an element to a list, in the open transaction.
     async fn append(&self, id: i64, value: i64) -> Result<(), PostgresError> {
         let element = value.to_string();
         let values: [Value<'_>; 2] = [(&id, Type::INT8), (&element, Type::TEXT)];
@@ -143,7 +143,7 @@ impl PostgresClient {
         }
     }
 
-    /// Sets a register of this table to a value, in a transaction that was begun.
+    /// Sets a register of this table to a value, in the open transaction.
     pub(crate) async fn write_value(
         &self,
         table: &str,

@@ -5,8 +5,9 @@
 //! Two runs with the same seed therefore treat the hundredth message from n1 to n2 alike, whatever happened on other links.
 //!
 //! A cut drops messages when they arrive, and not when they are sent. So it also drops messages that are under way when the cut
-//! begins. The senders do not learn of this. Messages to and from services are delayed like all others, but they are never lost
-//! or cut off, because programs rely on the services. Messages to and from clients arrive without a delay.
+//! begins. The senders do not learn of this. Messages to and from the built-in services, such as key-value stores, are delayed
+//! like all others, but they are never lost or cut off, because programs rely on the services. Messages to and from clients
+//! arrive without a delay.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -34,7 +35,8 @@ pub(crate) struct Usual {
 struct Effect {
     /// The peers whose messages are dropped.
     cut: BTreeSet<String>,
-    /// The peers whose messages are delayed or lost. The seed decides which messages are lost, and how long the others take.
+    /// The peers whose messages are delayed or lost. The seed decides which messages are lost, and how long the other messages
+    /// take.
     slow: BTreeMap<String, (u64, Slow)>,
     /// The number of messages that the cut dropped.
     dropped: u64,

@@ -1,9 +1,9 @@
-//! The process of a node: the program of the user, with threads that read its output and write its input.
+//! Runs the user's program as the process of a node, with threads that read its output and write its input.
 //!
 //! The program may be a script that starts other programs. So it has a process group of its own, and signals go to the whole
-//! group. The router is the parent of the group's first process. When that child has ended, the router kills the rest of the
-//! group, and only then calls `wait` for the first process. Until this call, the kernel cannot give the ID of the group to other
-//! processes.
+//! group. The router, which starts the nodes and forwards their messages, is the parent of the group's first process. When that
+//! child has ended, the router kills the rest of the group, and only then calls `wait` for the first process. Until that `wait`,
+//! the kernel cannot reuse the ID of the group.
 
 use std::{
     fs::{self, File},

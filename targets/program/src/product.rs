@@ -1,4 +1,5 @@
-//! The target `program`: its options, and the workloads that a program can serve.
+//! The target `program`, which tests a node program that the user wrote. Defines its options, and the workloads that such a
+//! program can serve.
 
 use std::{
     env,

@@ -1,4 +1,4 @@
-//! Decides whether a message may be in a queue although an error occurred.
+//! Classifies RabbitMQ's errors: decides whether a message may have reached its queue although sending it failed.
 
 use Certainty::{DidNotHappen, MayHaveHappened};
 use kit::{CallError, Certainty, NO_CONNECTION};
@@ -11,7 +11,7 @@ pub struct Refusal {
     pub code: u16,
     /// A short name.
     pub class: &'static str,
-    /// The source for the fact that a refused message is in no queue.
+    /// The document or source code that shows that a message refused with this code is in no queue.
     pub source: &'static str,
 }
 
@@ -71,8 +71,8 @@ pub(crate) fn of_message(error: &Error) -> CallError {
     }
 }
 
-/// Creates the error of a request that leaves all messages where they are. The server closes the channel after an error, so
-/// schism opens a new connection.
+/// Creates the error for a failed request that cannot have added or removed a message. The server closes the channel after an
+/// error, so schism opens a new connection.
 pub(crate) fn of_question(error: &Error) -> CallError {
     CallError::unsent(NO_CONNECTION, error.to_string())
 }

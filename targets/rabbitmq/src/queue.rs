@@ -8,9 +8,9 @@ use lapin::options::{BasicAckOptions, BasicGetOptions};
 
 use crate::{RabbitmqClient, client::number, errors::of_question};
 
-/// The time for which a client waits for a message. After that, the client closes its connection without an acknowledgement. If
-/// the server had sent a message, the message returns to the queue. So the call certainly had no effect. If the run's general
-/// time limit for calls ended the call instead, its outcome would be unknown.
+/// The timeout for receiving a message. After it, the client closes its connection without an acknowledgement. If the server had
+/// sent a message, the message returns to the queue. So the call certainly had no effect. If the run's general time limit for
+/// calls ended the call instead, its outcome would be unknown.
 const PATIENCE: Duration = Duration::from_secs(3);
 
 impl RabbitmqClient {

@@ -1,4 +1,4 @@
-//! Creates the configuration of a server and of its sentinel.
+//! Creates the configuration of a Redis server and of its sentinel.
 
 use control::{Node, Password};
 

@@ -1,5 +1,5 @@
-//! Turns a [`Service`] into a simulated [`System`]. A service is simpler to write: it answers each call in one stage or a few,
-//! and [`Served`] remembers between two stages how far each call is.
+//! Turns a [`Service`] into a simulated [`System`]. A service is simpler to write: it answers each call in one or more stages,
+//! and [`Served`] keeps the state of each call between the stages.
 
 use std::collections::BTreeMap;
 

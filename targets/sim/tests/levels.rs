@@ -1,6 +1,6 @@
 //! Tests the simulated stores for transactions. An honest store, which has no bug, must show the anomalies that theory allows at
-//! its level, and no others. The bug of a broken store must be found by its name, and the store must show nothing that is
-//! excluded at the levels that it still keeps.
+//! its level, and no others. The bug of a broken store must be reported as the expected anomaly. A broken store must also show no
+//! anomaly that is excluded by a level that it still provides.
 
 mod cases;
 
@@ -154,7 +154,7 @@ const SHOWN: [(&str, &[&str]); 18] = [
     ),
 ];
 
-/// Returns the level that a store promises under this name.
+/// Parses the name of a level that a store promises.
 fn level(name: &str) -> Level {
     match name {
         "prefix" => Level::PrefixConsistency,

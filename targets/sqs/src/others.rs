@@ -1,4 +1,5 @@
-//! Tests an SQS server that other people run. The queues of a run are removed at the end of the run.
+//! Lets a run use an existing SQS server, which schism does not start or manage. The queues of a run are removed at the end of
+//! the run.
 
 use std::{collections::BTreeSet, sync::Arc};
 
@@ -14,7 +15,7 @@ use crate::{
 /// The version of the SQS API. It is reported instead of the version of the server, which SQS does not reveal.
 const INTERFACE: &str = "2012-11-05";
 
-/// The access to a server that others run.
+/// An existing server, and the means to reach it.
 pub(crate) struct Others {
     pub(crate) access: Access,
     pub(crate) queues: Arc<Queues>,

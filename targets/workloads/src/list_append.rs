@@ -1,5 +1,5 @@
-//! Transactions on lists. The workload follows Elle (Kingsbury & Alvaro 2020): the content of a list shows the order of its
-//! appends, so cycles between transactions can be found in linear time.
+//! The workload of transactions that append to lists and read them. It follows Elle (Kingsbury & Alvaro 2020): the content of a
+//! list shows the order of its appends, so cycles between transactions can be found in linear time.
 
 use checkers::txn::Level;
 use generator::Rng;
@@ -48,8 +48,8 @@ impl Workload for ListAppend {
         shape.step("append") || !shape.step("w")
     }
 
-    /// Returns strict serializability for a history in which one process made all calls, because the order of the calls is then
-    /// known.
+    /// Returns strict serializability as the default level if one process made all calls of the history, because the order of the
+    /// calls is then known.
     fn usual(shape: &Shape) -> Option<&'static str> {
         shape
             .is_of_one_process()

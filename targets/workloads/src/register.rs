@@ -1,4 +1,4 @@
-//! Registers: clients read, write and compare-and-set many independent keys, and the history must be linearizable.
+//! The register workload: clients read, write and compare-and-set many independent keys, and the history must be linearizable.
 //!
 //! This is the first property to test in any store that claims to be consistent, and the cheapest to check. If the values are
 //! distinct per key ([`Values::Distinct`]), a history of any length and concurrency is decided in O(n log n), and a wrong value

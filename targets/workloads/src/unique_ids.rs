@@ -1,4 +1,5 @@
-//! Unique ids: clients ask for new ids, and no id may be returned twice. The workload follows `unique-ids` of Jepsen.
+//! The workload for unique ids: clients ask for new ids, and no id may be returned twice. It is modelled on Jepsen's
+//! `unique-ids`.
 
 use checkers::{Uniqueness, online};
 use generator::{GeneratorExt as _, repeat};

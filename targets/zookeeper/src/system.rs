@@ -28,7 +28,8 @@ const ANSWER: Duration = Duration::from_secs(1);
 const PREPARE: &str = r#"mkdir -p "$1" && cat >"$1/zoo.cfg""#;
 
 /// Runs a server. The file with the server's number is written at each start, because a fault may have removed it with the other
-/// data. A server that looks for the others asks them again after a second. By default, it may wait for up to a minute.
+/// data. During an election, a server contacts the other servers again after at most a second, instead of the default of a
+/// minute.
 const RUN: &str = r#"
 mkdir -p "$1/data" && echo "$2" >"$1/data/myid" || exit 1
 exec java -Xmx256m -XX:+UseSerialGC -cp "$3" -Dzookeeper.fastleader.maxNotificationInterval=1000 \
@@ -59,7 +60,7 @@ impl Zookeeper {
         format!("{HOME}/data")
     }
 
-    /// Opens a session at each server. A new session is a change, which the server sends to the leader, and applies itself
+    /// Opens a session at each server. Opening a session is a write: the server forwards it to the leader, and applies it locally
     /// before it answers. So the answer shows that the server is not behind.
     fn healthy(&self) -> Result<(), String> {
         let open = async |node: &Node| self.access.open(node).await.map(drop);
@@ -139,8 +140,8 @@ impl DataFiles for Zookeeper {
 }
 
 impl Primaries for Zookeeper {
-    /// Returns the servers that say that they lead and that have seen the newest epoch. An old leader that is cut off also says
-    /// so for a while, but its epoch is older.
+    /// Returns the servers that claim to be the leader and have seen the newest epoch. An old leader that is cut off keeps this
+    /// claim for a while, but its epoch is older.
     fn primaries(&self, _: &Cluster) -> Result<Vec<Node>, Error> {
         let ask = async |node: &Node| self.access.status(node).await;
         let said = kit::ask_all(&self.nodes, ANSWER, ask).into_iter();

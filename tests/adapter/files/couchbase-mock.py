@@ -25,12 +25,12 @@ UPDATE = re.compile(
     r"(?: WHERE (?P=of)\.(?P=field) = \$(?P<old>\d))? RETURNING RAW (?P=of)\.(?P=field)"
 )
 TIMEOUT = (1080, "Timeout 5s exceeded")
-# The errors after which a change may have happened, outside and inside of transactions.
+# The errors after which a change may have happened: outside a transaction (False), and inside one (True).
 OPEN = {
     False: [TIMEOUT, (12009, "DML Error, possible causes include CAS mismatch or concurrent modification")],
     True: [TIMEOUT, (17019, "Commit was ambiguous"), (17010, "Transaction timeout")],
 }
-# After these, it has happened, but may not be visible yet. The second one is a warning.
+# The errors after which a change has happened, but may not be visible yet. The second one is reported as a warning.
 COMMITTED = [(17018, "Failed post commit"), (17022, "Failed post commit")]
 
 documents, lock = {}, threading.Lock()  # each value is a new tuple, which stands for its CAS

@@ -155,7 +155,7 @@ struct One {
     first_end: Limit,
     /// The latest start among the calls that saw the element.
     last_start: Limit,
-    /// A number above all ranks.
+    /// A number above all ranks, which are the positions of the calls' starts and ends in the order of time.
     ranks: u32,
 }
 

@@ -158,9 +158,9 @@ fn unknown_outcomes() {
     // An insertion with a lost answer happened if its value came out, however late. Otherwise it has no influence.
     let late = calls(&[(Insert(1), 0, NEVER), (Empty, 1, 2), (Remove(1), 8, 9)]);
     let never = calls(&[(Insert(1), 0, NEVER), (Empty, 1, 2)]);
-    // A lost removal can have taken the value that would otherwise be inside.
+    // A removal with a lost answer may have taken the value that would otherwise be inside.
     let taken = calls(&[(Insert(1), 0, 1), (Lost, 2, NEVER), (Empty, 4, 5)]);
-    // A lost removal cannot have taken a value that another call removed.
+    // A removal with a lost answer cannot have taken a value that another call removed.
     let elsewhere = calls(&[
         (Insert(1), 0, 1),
         (Lost, 2, NEVER),

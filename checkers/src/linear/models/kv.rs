@@ -1,4 +1,4 @@
-//! The model of a string that clients can read, replace, and append to.
+//! The sequential model, for linearizability checks, of a string that clients can read, replace, and append to.
 
 use std::{
     hash::{Hash, Hasher},

@@ -1,4 +1,5 @@
-//! Two models of sets: one whose reads return all elements, and one with add, remove and contains for single elements.
+//! Two sequential models of sets, for linearizability checks: one whose reads return all elements, and one with add, remove and
+//! contains for single elements.
 
 use std::collections::BTreeSet;
 

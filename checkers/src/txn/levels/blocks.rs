@@ -6,7 +6,7 @@ use history::{History, Outcome, Txn, TxnOp};
 use super::{Does, Small, put};
 use crate::txn::executions::Saw;
 
-/// Calls `try_order` with each order of some transactions until it returns true.
+/// Calls `try_order` with each permutation of the given transactions, until `try_order` returns true.
 pub(in crate::txn) fn orders(
     of: &mut Vec<usize>,
     from: usize,
@@ -34,8 +34,8 @@ pub(in crate::txn) fn block(txn: &Small, key: usize, lists: bool) -> Saw {
     block
 }
 
-/// Returns the dependencies between transactions on one key, for an order of its writers; `None` if some read does not end
-/// between two blocks.
+/// Returns the dependencies between transactions on one key, for an order of its writers; `None` if some read does not end at a
+/// boundary between blocks.
 fn dependencies(
     txns: &[(usize, &Small)],
     key: usize,

@@ -2,14 +2,14 @@
 //! sessions), PRAM, causal and prefix consistency.
 //!
 //! All these levels have the same form (Biswas & Enea, "On the complexity of checking transactional consistency", OOPSLA 2019).
-//! There must be an order of all commits that keeps the order of each session, and in which every writer comes before its
-//! readers. This order must also keep a rule: *if T3 read the value that T1 wrote to x, and T2 also wrote x, and T3 should see
+//! There must be an order of all commits that respects the order of each session, and in which every writer comes before its
+//! readers. This order must also satisfy a rule: *if T3 read the value that T1 wrote to x, and T2 also wrote x, and T3 should see
 //! T2, then T2 comes before T1*. The levels differ in the transactions that a transaction should see, and each level has its own
 //! file.
 //!
 //! The module `facts` collects the reads and writes. The file of each level finds its *ties*, which are the constraints that the
-//! rule adds: T2 comes before T1. Then [`ties`] looks for a cycle, which proves that no order keeps all constraints. No cycle is
-//! needed if a read saw the initial value although it should have seen a write.
+//! rule adds: T2 comes before T1. Then [`ties`] looks for a cycle, which proves that no order satisfies all constraints. No cycle
+//! is needed if a read saw the initial value although it should have seen a write.
 //!
 //! **Sound and complete** for registers if each value is written once per key. Prefix consistency is an exception: for registers
 //! it is NP-complete, so the check is sound, but misses some violations. For lists, the order of versions is known, so the check
@@ -258,7 +258,7 @@ pub(super) fn find(
     found
 }
 
-/// To find the clearest missed write, at most this many are compared.
+/// The largest number of missed writes that are compared to find the one with the shortest explanation.
 const CLOSER: usize = 16;
 
 fn clearest<'t>(facts: &Facts, missed: impl Iterator<Item = &'t Tie>) -> Option<Link> {

@@ -1,5 +1,5 @@
-//! The rules of the filesystem with disk faults. They make operations of processes fail or slow. Each rule has the name of its
-//! fault, so that overlapping faults can be removed one by one.
+//! The rules by which the FUSE filesystem injects disk faults. A rule delays file operations or makes them fail. Each rule
+//! carries the name of its fault, so that overlapping faults can be removed one by one.
 
 use std::{
     collections::BTreeMap,
@@ -109,7 +109,7 @@ pub(super) struct Rules {
     all: Mutex<Vec<(Rule, Pcg64)>>,
     /// The number of rules. It is usually zero, and then no lock is needed.
     count: AtomicUsize,
-    /// The number of failures and delays by each rule. The count stays when the rule is removed.
+    /// The number of failures and delays that each rule has caused. The count stays when the rule is removed.
     struck: Mutex<BTreeMap<String, u64>>,
 }
 
@@ -138,7 +138,7 @@ impl Rules {
             .collect()
     }
 
-    /// Returns the number of failures and delays by each rule.
+    /// Returns the number of failures and delays that each rule has caused.
     pub(super) fn struck(&self) -> BTreeMap<String, u64> {
         lock(&self.struck).clone()
     }

@@ -48,8 +48,8 @@ pub(super) fn bind(queue: u16) -> Vec<u8> {
     config(queue, &[(1, &[BIND, 0, 0, 0])])
 }
 
-/// Encodes the settings of a queue: how many bytes of each packet to copy, whether packets come one by one or in larger pieces,
-/// and how many packets to hold at most. When the queue is full, further packets pass immediately.
+/// Encodes the settings of a queue: how many bytes of each packet to copy, whether packets come one by one or merged into larger
+/// ones (GSO), and how many packets to hold at most. When the queue is full, further packets pass immediately.
 pub(super) fn configure(queue: u16, bytes: u32, singly: bool, most: u32) -> Vec<u8> {
     const COPY_PACKET: u8 = 2;
     const FAIL_OPEN: u32 = 1;

@@ -1,5 +1,5 @@
-//! Makes a node short of open files, by opening thousands of them. Each open file is an entry in a table of the kernel, which
-//! all processes share.
+//! Opens thousands of files, so that few entries remain in the kernel's table of open files. All processes of a node share this
+//! table.
 
 use std::fs::{self, File};
 

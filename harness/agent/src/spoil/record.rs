@@ -1,5 +1,5 @@
-//! The record that undo needs to restore damaged files. It is written to disk before any damage. For each damaged piece of a
-//! file, it has the place, the old bytes and the new bytes.
+//! The record from which files are restored after a fault has damaged them. It is written to disk before any damage is done. For
+//! each damaged piece of a file, it has the position, the old bytes and the new bytes.
 
 use std::{
     fs::{self, DirBuilder, File},
@@ -23,7 +23,7 @@ pub(super) struct Piece {
     pub(super) file: PathBuf,
     pub(super) at: u64,
     pub(super) before: Vec<u8>,
-    /// The new bytes, as many as in `before`. If there are none, the file was cut off here.
+    /// The new bytes, as many as in `before`. If there are none, the file was truncated here.
     pub(super) after: Vec<u8>,
 }
 
@@ -77,7 +77,7 @@ fn write(record: &Path, pieces: &[Piece]) -> Result<(), Failure> {
     let (new, list) = (record.join("new"), record.join(PIECES));
     durably(&new, &[&text])?;
     fs::rename(&new, &list).map_err(Failure::io("creating", &list))?;
-    // Also sync the names in the directory, and the name of the directory itself.
+    // Also sync the record's directory and its parent, so that the new directory entries are on disk.
     for directory in [Some(record), record.parent()].into_iter().flatten() {
         File::open(directory)
             .and_then(|directory| directory.sync_all())

@@ -1,5 +1,5 @@
-//! Tests wrong clocks through libfaketime (`schism node clock library`). A Java virtual machine is started with this library. It
-//! shows a wrong time, and then the right one again.
+//! Tests wrong clocks through libfaketime (`schism node clock library`). A Java virtual machine is started with this library. The
+//! virtual machine must show a wrong time, and then the right one again.
 
 use std::{fs, path::PathBuf, process::Command};
 

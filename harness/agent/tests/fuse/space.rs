@@ -1,4 +1,5 @@
-//! Separate mount, process and network namespaces for a test. They end with the test, however the test ends.
+//! Gives each test of the FUSE filesystem its own mount, PID and network namespaces. They end with the test, however the test
+//! ends.
 #![expect(clippy::print_stdout, reason = "a test that did not run must say so")]
 
 use std::{
@@ -27,7 +28,7 @@ pub(crate) struct Ended {
 }
 
 impl Space {
-    /// Returns namespaces with a filesystem over an empty directory; `None` if such tests cannot run here.
+    /// Returns namespaces with the FUSE filesystem mounted over an empty directory; `None` if such tests cannot run here.
     pub(crate) fn mounted(programs: &[&str]) -> Option<Self> {
         let space = Self::new(programs)?;
         space.fuse("mount", &[]);
@@ -117,7 +118,7 @@ impl Space {
                 .to_owned(),
         }
     }
-    /// Runs a command of the filesystem, which must succeed. Returns its output.
+    /// Runs a subcommand of `schism node fuse`, which must succeed. Returns its output.
     #[track_caller]
     pub(crate) fn fuse(&self, verb: &str, more: &[&str]) -> String {
         let dir = self.dir();

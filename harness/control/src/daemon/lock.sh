@@ -1,4 +1,5 @@
-# Locks the directory $1 until the script ends. Fails after 20 seconds. It tries again and again, because BusyBox has no `flock -w`.
+# Locks the directory $1 until the script ends. Fails after 20 seconds. The script polls for the lock, because BusyBox has no
+# `flock -w`.
 lock() {
   exec 9<"$1"
   n=0

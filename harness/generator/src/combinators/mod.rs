@@ -1,5 +1,5 @@
-//! Ready-made generators. Those in `sources.rs` produce calls themselves. The others combine or change other generators, and
-//! are therefore called combinators.
+//! Ready-made generators, which decide which calls a workload makes and when. Those in `sources.rs` produce calls themselves. The
+//! others combine or change other generators, and are therefore called combinators.
 
 mod any;
 mod cycle;

@@ -24,7 +24,7 @@ pub(super) struct Step {
 /// The next part of a text.
 pub(super) enum Pulled {
     Op(Foreign),
-    /// A transaction in Plume's text, which has transactions instead of ops.
+    /// A transaction in Plume's text format, which records transactions instead of ops.
     Txn(plume::Ended, Place),
     /// The end of the text.
     Nothing,
@@ -39,7 +39,8 @@ pub(super) enum Notation {
 }
 
 impl Notation {
-    /// Returns the same notation for another thread, and whether it is JSON. Works only for notations that are read in blocks.
+    /// Returns a copy of the notation for another thread, and whether the notation is JSON. Works only for notations that are
+    /// read in blocks.
     pub(super) fn alike(&self) -> (Self, bool) {
         match self {
             Self::Edn(ops) => (Self::Edn(ops.alike()), false),

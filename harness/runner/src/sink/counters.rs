@@ -1,9 +1,9 @@
 //! Counts the calls during a run, for the progress line.
 //!
-//! The sink counts without a lock. After a batch of events, it publishes a copy of its numbers for readers, at most once every
-//! [`PUBLISH`]. A run has only a few kinds of calls, a few nodes and a few error classes, so small maps are enough. The error
-//! classes come from the targets. If a target makes a new class for every error, only the first [`CLASSES`] are counted
-//! separately.
+//! The sink, which receives the recorded events, counts without a lock. After a batch of events, it publishes a copy of its
+//! numbers for readers, at most once every [`PUBLISH`]. A run has only a few kinds of calls, a few nodes and a few error classes,
+//! so small maps are enough. The error classes come from the targets. If a target makes a new class for every error, only the
+//! first [`CLASSES`] are counted separately.
 
 use std::{
     collections::{BTreeMap, VecDeque},

@@ -1,5 +1,5 @@
-//! Wrong clocks: ahead, behind, jumping, or running at another speed. They cause failures in leases that trust the time, in
-//! last-write-wins, and in identifiers and certificates that contain a time.
+//! The fault that makes clocks wrong: ahead, behind, jumping, or running at another speed. Wrong clocks cause failures in leases
+//! that trust the time, in last-write-wins conflict resolution, and in identifiers and certificates that contain a time.
 //!
 //! If the system has its own clocks that can be changed ([`Clocks`]), the fault uses the system's commands to set them. Otherwise
 //! `schism node clock` runs on the node and changes the clocks of the system's processes, even after they restart. The machine's

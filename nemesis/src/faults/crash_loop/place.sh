@@ -1,5 +1,6 @@
-# Sets `dir` to the directory with the files of the loops. A loop with the name NAME has three files: NAME has its process ID,
-# NAME.count has the number of kills, and NAME.stop tells the loop to end.
+# Shared by the scripts for crash loops, which kill a process again and again. Sets `dir` to the directory with the files of the
+# loops. A loop with the name NAME has three files: NAME holds its process ID, NAME.count holds the number of kills, and NAME.stop
+# tells the loop to end.
 dir=/run/schism/loops
 [ "$(id -u)" = 0 ] || dir=/tmp/schism-loops-$(id -u)
 # Sets `pid` to the process ID of the loop with the name $1. Fails if the loop has ended. The file also has the start time of the

@@ -1,7 +1,7 @@
-# Thaws the processes of the fault with the name $1, and moves them back to their old control groups.
+# Thaws the processes that the fault named $1 froze, and moves them back to their old control groups.
 #
 # The function `back` moves the process $1 to the group $2. This group may be gone, because systemd removes the group of a login
-# or of a service once it is empty. Then the process moves to the nearest group above that accepts processes. The topmost group
+# or of a service once it is empty. Then the process moves to the nearest ancestor group that accepts processes. The root group
 # accepts every process.
 back() {
   place=$2

@@ -1,8 +1,9 @@
-//! Shapes packets: delay, loss and other effects on chosen links, separately for each direction.
+//! Shapes network traffic: applies delay, loss and other effects to chosen links, separately for each direction.
 //!
 //! A link is shaped at one of its ends. If the kernels of all nodes have tc netem, netem shapes the packets at the sender.
-//! Otherwise, schism's own delayer does it at the receiver. Schism detects once which of the two the nodes have, and also
-//! measures the normal round-trip time between every two nodes. Later measurements are compared with these times.
+//! Otherwise, schism's own *delayer* (`schism node packets`) shapes them at the receiver. Schism detects once which of the two
+//! the nodes support. It also measures the normal round-trip time between every two nodes. Later measurements are compared with
+//! these times.
 
 mod delayer;
 mod detect;
@@ -89,7 +90,7 @@ impl Shaper {
         }
     }
 
-    /// Records that the kernel allows duplicated packets only on devices with a single netem.
+    /// Records that the kernel lets netem duplicate packets only if the device has no other netem qdisc.
     pub fn without_doubling(mut self) -> Self {
         self.doubles = false;
         self

@@ -1,6 +1,6 @@
-# Checks whether the pod reaches the pod of another node. $1 is that node, $2 is a TCP port, and $3 is the script that tries it
-# from inside the pod. The script answers in words, because kubectl also fails if it cannot run anything in the pod. Then the link
-# is unknown, and this script ends with 127.
+# Checks whether the pod reaches the pod of another node. $1 is that node, $2 is a TCP port, and $3 is a probe script that
+# connects to the port from inside the pod. The probe prints its result instead of using its exit status, because kubectl also
+# fails if it cannot run anything in the pod. In that case the state of the link is unknown, and this script exits with 127.
 list
 look "$1"
 to=$addresses

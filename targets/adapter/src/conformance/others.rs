@@ -176,7 +176,8 @@ async fn lies(scene: &Scene, bench: &Bench) -> Seen {
     }
 }
 
-/// Makes a change while the relay loses data. Returns whether the relay lost anything, or `Err` if the adapter lied.
+/// Makes a change while the proxy between the adapter and the node drops data. Returns whether the proxy dropped anything, or
+/// `Err` if the adapter lied.
 async fn drill(scene: &Scene, bench: &Bench, mode: Mode) -> Result<bool, Seen> {
     let (Ok(mut worker), Ok(mut reader)) = (bench.worker().await, bench.worker().await) else {
         return Ok(false);

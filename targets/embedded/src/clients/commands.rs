@@ -1,4 +1,4 @@
-//! The client for workloads where each call is one command of the replicated state machine.
+//! The embedded store's client for workloads where each call is one command of the replicated state machine.
 
 use std::collections::BTreeMap;
 

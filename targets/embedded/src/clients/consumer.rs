@@ -1,4 +1,4 @@
-//! The client for logs of messages.
+//! The embedded store's client for message logs: it sends messages to logs and polls them.
 
 use std::collections::BTreeMap;
 

@@ -1,5 +1,5 @@
-//! The client for broadcasts and elections, which nodes with gossip serve. A broadcast is a [`Set`](kit::Set) whose elements
-//! eventually reach every node.
+//! The client for broadcasts and elections, the two workloads that the embedded store serves in gossip mode. A broadcast is a
+//! [`Set`](kit::Set) whose elements eventually reach every node.
 
 use history::ops::ElectionReturn;
 use kit::{Broadcast, Election};

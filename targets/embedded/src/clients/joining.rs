@@ -1,6 +1,6 @@
-//! The client for sets in a store that keeps conflicting values. If several clients add elements at the same time, the store keeps
-//! all their sets. The next client that reads them returns their union, and the next one that adds an element writes the union
-//! back, as the shopping cart of Dynamo does. So no element is lost.
+//! The client for sets in a store that keeps conflicting values. If several clients add elements at the same time, the store
+//! keeps all their sets. A client that reads these sets returns their union. A client that adds an element writes the union back,
+//! as the shopping cart of Dynamo does. So no element is lost.
 
 use std::collections::BTreeSet;
 

@@ -1,5 +1,5 @@
-//! The clients for each workload. [`Client`] itself serves the workloads in which a client does not have to remember anything.
-//! The other clients keep some state, or perform their calls in a different way.
+//! The clients of the embedded store, for each workload. [`Client`] itself serves the workloads in which a client does not have
+//! to remember anything. The other clients keep some state, or perform their calls in a different way.
 
 mod commands;
 mod consumer;
@@ -31,8 +31,8 @@ fn classify(error: &ClientError) -> (Certainty, &'static str) {
     (certainty, error.class())
 }
 
-/// Returns the error of a call that only reads, or that has no lasting effect. If its answer is lost, it counts as a call that did
-/// not happen, because the client does not go on to the write that should follow.
+/// Converts the error of a request that has no lasting effect, such as the read before a write. If the answer to this request is
+/// lost, the client never sends the write. So the whole call certainly did not happen.
 fn only_a_read(error: ClientError) -> ClientError {
     match error {
         ClientError::Lost(why) => ClientError::Unavailable(why),

@@ -1,7 +1,7 @@
-//! The store as a replicated state machine. It uses Raft (D. Ongaro and J. Ousterhout, "In search of an understandable consensus
-//! algorithm", USENIX ATC 2014), in the implementation of the `openraft` crate. Any node accepts any call: it performs the call
-//! as the leader, forwards it to the leader, or waits a while for an election. A majority must confirm each read before it is
-//! answered (section 8, ReadIndex), unless [`Reads`] says otherwise.
+//! The consensus mode of the embedded store: a replicated state machine. It uses Raft (D. Ongaro and J. Ousterhout, "In search of
+//! an understandable consensus algorithm", USENIX ATC 2014), in the implementation of the `openraft` crate. Any node accepts any
+//! call: it performs the call as the leader, forwards it to the leader, or waits a while for an election. A majority must confirm
+//! each read before it is answered (section 8, ReadIndex), unless [`Reads`] says otherwise.
 //!
 //! A node tries a call again only if the first attempt certainly had no effect, because it was refused before the call was in
 //! any log. Once a call is in the log of any node, it may be committed at any later time. If such a call fails, the answer is
@@ -63,12 +63,12 @@ const LOOK_AGAIN: Duration = Duration::from_millis(25);
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub(crate) struct Proposal {
     call: Call,
-    /// The time of the log at the moment of the proposal, for calls that need it.
+    /// The timestamp that the leader writes into the entry, for calls that depend on the time.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     at: Option<Stamp>,
-    /// Whether the proposal was ever in this node's log. This decides what it means if Raft answers "you are not the leader". If
-    /// the proposal was never in the log, the call was refused. If it was in the log, a new leader has overwritten its entry
-    /// here, but the entry may survive on another node.
+    /// Whether the proposal was ever in this node's log. The meaning of Raft's answer "you are not the leader" depends on this
+    /// flag. If the proposal was never in the log, the call was refused. If it was in the log, a new leader has overwritten its
+    /// entry here, but the entry may survive on another node.
     #[serde(skip)]
     logged: Arc<AtomicBool>,
 }
@@ -208,7 +208,7 @@ impl Consensus {
     }
 }
 
-/// Asks a majority whether this node is still the leader, once for all reads that wait. The answer is valid for every read that
+/// Asks a majority whether this node is still the leader, once for all waiting reads. The answer is valid for every read that
 /// arrived before the question was sent.
 async fn confirm_reads(
     raft: Raft<Types>,

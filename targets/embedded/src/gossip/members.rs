@@ -2,9 +2,9 @@
 //! suspected or has failed.
 //!
 //! Each member has an *incarnation*, a number that only the member itself increases. If a member hears that it is suspected, or
-//! that it has failed, it starts its next incarnation, and so contradicts the rumour. Of two rumours about a member, the one about
-//! the later incarnation is right. If both are about the same incarnation, the worse one is right. So all nodes come to the same
-//! result, in whatever order they hear the rumours.
+//! that it has failed, it starts its next incarnation, and so contradicts the rumour. Of two rumours about a member, the one
+//! about the later incarnation wins. If both are about the same incarnation, the one with the worse state wins. So all nodes come
+//! to the same result, in whatever order they hear the rumours.
 
 use std::collections::BTreeMap;
 
@@ -15,9 +15,9 @@ use serde::{Deserialize, Serialize};
 #[serde(rename_all = "snake_case")]
 pub(crate) enum Health {
     Alive,
-    /// The member did not answer. It still counts as alive, and has some time to contradict.
+    /// The member did not answer. It still counts as alive, and has some time to contradict the rumour.
     Suspected,
-    /// The member did not contradict in time.
+    /// The member did not contradict the suspicion in time.
     Failed,
 }
 

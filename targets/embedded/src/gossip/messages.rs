@@ -1,5 +1,6 @@
-//! The messages of clients, which spread to all nodes by gossip. Each node numbers the messages that clients gave to it. So one
-//! count for each node describes which messages a node has, and a peer can send exactly the missing ones.
+//! Stores the messages of clients, which spread to all nodes by gossip. The node that gets a message from a client is its
+//! *origin*, and gives it the next sequence number. So one count per origin describes which messages a node has, and a peer can
+//! send exactly the missing ones.
 
 use std::collections::BTreeMap;
 
@@ -9,13 +10,13 @@ use serde::{Deserialize, Serialize};
 /// The largest number of messages in one answer. The rest follows with the next answers.
 const MOST: usize = 2000;
 
-/// For each node, how many of the messages that clients gave to it are known.
+/// The number of known messages from each origin.
 pub(super) type Seen = BTreeMap<usize, usize>;
 
-/// Messages that clients gave to one node, in their order.
+/// Consecutive messages from one origin.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Batch {
-    /// The position of the node.
+    /// The index of the origin among the nodes.
     by: usize,
     /// The number of the first of these messages.
     first: usize,
@@ -23,7 +24,7 @@ pub(super) struct Batch {
     messages: Vec<(Key, i64)>,
 }
 
-/// All messages that a node has, by the node that got them from clients.
+/// All messages that a node has, grouped by their origin.
 #[derive(Debug, Default)]
 pub(super) struct Messages(BTreeMap<usize, Vec<(Key, i64)>>);
 
@@ -37,7 +38,7 @@ impl Messages {
         }
     }
 
-    /// Returns how many messages of each node are known.
+    /// Returns the number of known messages from each origin.
     pub(super) fn seen(&self) -> Seen {
         let counts = self.0.iter();
         counts.map(|(by, all)| (*by, all.len())).collect()

@@ -1,5 +1,5 @@
-//! The coordinator of a transaction: the node that received it. The coordinator lets each node perform its part. How it works
-//! depends on [`Commits`](crate::Commits):
+//! Coordinates a transaction of the sharded store. The coordinator is the node that received the transaction, and it asks each
+//! node to perform its part. The protocol depends on [`Commits`](crate::Commits):
 //!
 //! - *Asynchronous*: the coordinator asks one node after the other to perform its part. In the meantime, other clients can see
 //!   the parts that are done. If the coordinator dies between two parts, the remaining parts are never performed.
@@ -25,7 +25,7 @@ use crate::{
 /// The parts of a transaction, each with the position of its node.
 pub(super) type Parts = Vec<(usize, Task)>;
 
-/// The end of an attempt to perform a transaction.
+/// The outcome of an attempt to perform a transaction.
 #[derive(Debug)]
 pub(super) enum Ended {
     /// All nodes did their parts, with these results.
@@ -92,7 +92,7 @@ impl Sharded {
         Ended::Done(promised)
     }
 
-    /// Returns the result of a part, or the end of the attempt if the part was not done.
+    /// Returns the result of a part, or the outcome of the whole attempt if the part was not done.
     fn understand(&self, told: Result<Told, Answer>) -> Result<Told, Ended> {
         match told {
             Ok(Told::Refused) => Err(Ended::Refused),

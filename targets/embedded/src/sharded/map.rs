@@ -7,7 +7,7 @@
 //!   calls.
 //!
 //! Every node calculates the first location of a slot from the same hashes (see `homes.rs`). A node that has given a slot away
-//! knows where it went, and tells this to nodes that still ask for it.
+//! knows where it went, and gives the new location to nodes that still ask for the slot.
 
 use std::{
     collections::BTreeMap,
@@ -19,9 +19,9 @@ use serde::{Deserialize, Serialize};
 
 use crate::{homes::preferred, options::Sharding};
 
-/// The number of slots if hashes decide.
+/// The number of slots with hash sharding.
 const SLOTS: u64 = 512;
-/// The number of neighbouring keys in a slot if ranges decide.
+/// The number of neighbouring keys in a slot with range sharding.
 const RANGE: u64 = 16;
 
 /// The location of a slot.

@@ -1,4 +1,4 @@
-//! The counters in the state of the store.
+//! The counters in the state machine of the embedded store.
 
 use std::collections::BTreeMap;
 

@@ -1,4 +1,4 @@
-//! The generator of unique numbers in the state of the store.
+//! The generator of unique numbers in the state machine of the embedded store.
 
 /// The last number that was returned.
 #[derive(Debug, Default)]

@@ -1,5 +1,5 @@
-//! Carries out the commands that schism sends to the router, the process that starts the nodes and passes on their messages. An
-//! example is `kill n1`.
+//! Carries out the commands, such as `kill n1`, that schism sends to the router. The router is the process that starts the nodes
+//! and forwards their messages.
 
 use std::{io, time::Duration};
 
@@ -108,7 +108,7 @@ impl Router {
         }
     }
 
-    /// Returns the mistakes of the programs.
+    /// Returns a description of each mistake that the nodes' programs made. Repeated mistakes are listed once, with a count.
     fn complaints(&self) -> Vec<String> {
         let complaints = self.complaints.iter().map(|(what, times)| match times {
             1 => what.clone(),

@@ -1,4 +1,5 @@
-//! The requests to the services that store values, and the effect of each request on the value of its key.
+//! Parses the requests that nodes send to the built-in key-value services, and computes the effect of each request on the value
+//! of its key.
 
 use serde_json::{Value, json};
 

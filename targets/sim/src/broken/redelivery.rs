@@ -1,5 +1,5 @@
-//! A simulated queue with a bug: it promises to deliver each message exactly once. But if a consumer is slow, the queue also
-//! delivers its message to another consumer.
+//! A simulated queue with a bug: if a consumer is slow, its message is also delivered to another consumer. Yet the queue promises
+//! to deliver each message exactly once.
 
 use crate::services::queue::Rules;
 

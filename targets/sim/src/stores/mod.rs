@@ -10,8 +10,8 @@ use crate::{
     txn::engine::{Engine, Random, Transactions},
 };
 
-/// Returns all stores for transactions. The honest stores, which keep their promises, come first, from strong to weak. `objects`
-/// decides whether all keys are lists or registers.
+/// Returns all stores for transactions. The stores without a bug come first, from the strongest isolation level to the weakest.
+/// `objects` decides whether the keys hold lists or registers.
 pub fn stores(objects: Objects) -> Vec<Simulated<Txn>> {
     let mut all = honest::stores(objects);
     all.extend(broken::stores(objects));

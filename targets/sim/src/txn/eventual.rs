@@ -1,4 +1,4 @@
-//! Simulates a store with eventual consistency: each write arrives at the replicas on its own, and each read asks any replica.
+//! Simulates a store with eventual consistency: each write is replicated separately, and each read goes to an arbitrary replica.
 //!
 //! Registers behave as in Cassandra. A transaction is a batch of writes with one timestamp from a clock that may be wrong, and
 //! the highest timestamp wins. Lists need another rule, because a late write with a low timestamp would insert its element

@@ -4,8 +4,8 @@
 //!
 //! Every key has one order of writes. A write gets its place when its transaction commits: the replica first fetches the earlier
 //! writes to the same key. Otherwise, each replica could have the elements of a list in another order, and the order of a
-//! register's versions would be unknown. Two rules decide the level. The first is what a replica must have before a transaction
-//! is delivered to it. The second is whether two concurrent writers of a key may both commit:
+//! register's versions would be unknown. Two rules decide the isolation level. The first is what a replica must have before a
+//! transaction is delivered to it. The second is whether two concurrent writers of a key may both commit:
 //!
 //! | what the replica must have | both may commit | level |
 //! |---|---|---|
@@ -27,7 +27,7 @@ use crate::{
 /// A set of transactions, given by their numbers in the order of commits.
 pub(crate) type Set = BTreeSet<usize>;
 
-/// The rules that decide the level.
+/// The rules that decide the isolation level.
 pub(crate) trait Rules {
     /// Returns whether a replica must have what a session did and saw before it answers the session.
     fn sessions(&self) -> bool;

@@ -1,6 +1,6 @@
 //! Simulates a store that keeps multiple versions of each key. A transaction reads from a snapshot, and its writes are invisible
-//! to others until it commits. At the commit, the store checks for conflicts with what was committed in the meantime (Berenson
-//! et al. 1995, 4.2). The level depends on the choice of the snapshot, and on what counts as a conflict:
+//! to others until it commits. At the commit, the store checks for conflicts with what was committed in the meantime (Berenson et
+//! al. 1995, 4.2). The isolation level depends on the choice of the snapshot, and on what counts as a conflict:
 //!
 //! | snapshot | conflict | level |
 //! |---|---|---|
@@ -18,7 +18,7 @@ use rand::RngExt;
 use super::engine::{Engine, KEYS};
 use crate::system::{Progress, Rng, Ticket};
 
-/// The rules that decide the level.
+/// The rules that decide the isolation level.
 pub(crate) trait Rules {
     /// Returns how many of the `all` commits the snapshot of a transaction contains. The transaction's session has already seen
     /// `session` of them.

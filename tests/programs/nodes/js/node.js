@@ -1,9 +1,10 @@
-// Speaks Maelstrom's protocol: every answer carries the number of its request, so that a program only says what the answer is.
+// A small library for nodes that speak Maelstrom's protocol. It reads requests and matches answers to them by message ID, so a
+// program only has to provide a handler for each type of request.
 "use strict";
 
 const readline = require("node:readline");
 
-/** An answer that says no. The code says whether the request may have had its effect: 0 and 13 mean that it may. */
+/** An error answer. Its code says whether the request may have taken effect: the codes 0 and 13 mean that it may have. */
 class Refusal extends Error {
   constructor(code, text) {
     super(text);
@@ -25,7 +26,7 @@ class Node {
     });
   }
 
-  /** Registers the function for requests of a type. What it returns is the answer. */
+  /** Registers the handler for a type of request. The handler's return value is the answer. */
   on(type, handler) {
     this.#handlers.set(type, handler);
   }
@@ -34,7 +35,7 @@ class Node {
     process.stdout.write(JSON.stringify({ src: this.id, dest, body }) + "\n");
   }
 
-  /** Sends a request and waits for its answer, at most one second. */
+  /** Sends a request and waits up to one second for its answer. */
   ask(dest, body) {
     const number = ++this.#lastNumber;
     return new Promise((resolve, reject) => {
@@ -52,7 +53,7 @@ class Node {
     });
   }
 
-  /** Calls a function again and again, once the node knows its name. */
+  /** Calls a function at regular intervals, once the node knows its name. */
   every(milliseconds, action) {
     const timer = setInterval(() => this.id && action(), milliseconds);
     timer.unref(); // The program ends with its input, and does not wait for this timer.

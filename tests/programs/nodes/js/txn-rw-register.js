@@ -1,4 +1,5 @@
-// Transactions on registers: the first node runs all of them, one after the other. The others pass theirs on to it.
+// An example node for transactions on registers. The first node runs all transactions, one after the other. The other nodes
+// forward their transactions to it.
 "use strict";
 
 const { Node } = require("./node.js");
@@ -12,7 +13,7 @@ function execute([operation, key, value]) {
   return [operation, key, value];
 }
 
-// Nothing in this function waits, so no other transaction comes in between.
+// This handler is synchronous, so transactions cannot interleave.
 node.on("run", ({ txn }) => ({ txn: txn.map(execute) }));
 
 node.on("txn", async ({ txn }) => {

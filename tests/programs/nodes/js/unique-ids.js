@@ -1,4 +1,4 @@
-// Ids that are given once: the name of the node, the time of its start and a number are unique together.
+// An example node that generates unique ids. Each id consists of the node's name, its start time and a counter.
 "use strict";
 
 const { Node } = require("./node.js");
