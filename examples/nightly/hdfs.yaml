@@ -14,7 +14,23 @@ cases:
   - name: synced-on-close
     schedule: *once
     target: { synconclose: true }
-  - { name: cluster, workload: set, faults: [none, partition+kill+pause] }
-  - { name: cluster-register, workload: register, faults: [none, partition+kill+pause] }
-  - { name: cluster-log, workload: log, faults: [none, partition+kill+pause] }
-  - { name: cluster-unique-ids, workload: unique-ids, faults: [none, partition+kill+pause] }
+  - { name: cluster, faults: none }
+  - { name: cluster-register, workload: register, faults: none }
+  - { name: cluster-log, workload: log, faults: none }
+  - { name: cluster-unique-ids, workload: unique-ids, faults: none }
+  # Each fault hits a DataNode, and then the NameNode. Random faults can keep the only NameNode down for the whole run, which then
+  # has no verdict.
+  - &each
+    name: cluster
+    run: { time: 42s }
+    schedule:
+      script:
+        - { at: 3s, inject: partition@n2, for: 6s }
+        - { at: 10s, inject: kill@n3, for: 2s }
+        - { at: 17s, inject: pause@n4, for: 4s }
+        - { at: 23s, inject: partition@leader, for: 4s }
+        - { at: 29s, inject: pause@leader, for: 3s }
+        - { at: 35s, inject: kill@leader, for: 1s }
+  - { <<: *each, name: cluster-register, workload: register }
+  - { <<: *each, name: cluster-log, workload: log }
+  - { <<: *each, name: cluster-unique-ids, workload: unique-ids }

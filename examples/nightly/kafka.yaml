@@ -33,4 +33,5 @@ cases:
     faults: [none, partition+kill+pause]
   - { name: cluster-queue, workload: queue, faults: [none, partition+kill+pause] }
   - { name: cluster-set, workload: set, faults: [none, partition+kill+pause] }
-  - { name: cluster-unique-ids, workload: unique-ids, faults: [none, partition+kill+pause] }
+  # All ids come from one partition. In a shorter run, it may have no leader during every fault.
+  - { name: cluster-unique-ids, workload: unique-ids, faults: [none, partition+kill+pause], run: { time: 60s } }
