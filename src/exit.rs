@@ -123,14 +123,14 @@ Exit codes:
     1  fail: at least one violation (but a stopped run exits with 130 or 143)
     2  usage or configuration error; nothing ran
     3  unknown: no violation found, but not enough evidence to pass
-    4  infrastructure: a node, the cluster or the access to it broke
+    4  infrastructure: a node, the cluster or access to it failed
     5  no case matches the selection; nothing ran
     6  the baseline is outdated (with --strict-baseline)
    70  a bug in schism; details were written to a file
   130  stopped by Ctrl-C
   143  stopped by SIGTERM
 
-With several results, the first of 1, 70, 4, 3, 6, 0 counts.
+With several results, the order of precedence is 1, 70, 4, 3, 6, 0.
 
 A stopped run exits with 130 or 143 even if it found a violation; its verdict is then `fail`. But if a fault could not be \
     undone, it exits with 4, or with 1 if it found a violation. After the first Ctrl-C or SIGTERM, schism heals the cluster and \

@@ -7,5 +7,5 @@ use crate::exit::Failure;
 /// Returns the path of this program.
 pub(crate) fn ourselves() -> Result<PathBuf, Failure> {
     std::env::current_exe()
-        .map_err(|e| Failure::infrastructure(format!("cannot find this program's own file: {e}")))
+        .map_err(|e| Failure::infrastructure(format!("cannot find schism's own executable: {e}")))
 }

@@ -271,7 +271,7 @@ pub(crate) fn targets() -> &'static [Entry] {
             Entry {
                 target: Target::Embedded,
                 name: "embedded",
-                about: "a small replicated store, real processes on this machine; needs nothing",
+                about: "a small replicated store, real processes on this machine; no prerequisites",
                 options: vec![
                     "nodes",
                     "mode",
@@ -389,7 +389,7 @@ pub(crate) fn name_of(target: &str) -> String {
 pub(crate) fn unknown(name: &str) -> String {
     if LACKING.contains(&name) {
         return format!(
-            "this build has no {name}; the command that adds it, in the checkout of schism: {}",
+            "this build does not include {name}; to add it, run this in the schism checkout: {}",
             adding(name)
         );
     }

@@ -53,12 +53,12 @@ pub(crate) fn doctor(args: &DoctorArgs, terminal: &Terminal) -> Result<Exit, Fai
             true if config.cluster.has_containers() => {
                 match containers::answers(&config, reach::usual_port(entry, &config)?) {
                     Ok(engine) => page.good(engine, "answers, and its containers can be nodes"),
-                    Err(failure) => page.bad("no container can be a node", &failure.message),
+                    Err(failure) => page.bad("the containers cannot be used as nodes", &failure.message),
                 }
             }
             true if config.is_attached() => page.good(
                 &registry::name_of(&config.target.adapter),
-                "runs already; to check its adapter: schism adapter test",
+                "already running; to check its adapter: schism adapter test",
             ),
             true => page.lab(entry, &config)?,
             false => page.good(entry.name, "can run on this machine as it is"),
@@ -89,7 +89,7 @@ impl Page<'_> {
     fn this_machine(&mut self) {
         self.good(
             "schism demo, schism run embedded",
-            "possible, they need nothing",
+            "possible, with no prerequisites",
         );
         if self.has_all_for_lab(true) {
             self.good("schism run etcd --lab 5", "possible on this machine");
@@ -159,8 +159,8 @@ impl Page<'_> {
         match &root {
             Ok(_) => self.good(node, "root"),
             Err(e) => self.bad(
-                &format!("{node}: no root: {e}"),
-                "log in as root, or let the login use sudo without a password",
+                &format!("{node}: no root access: {e}"),
+                "log in as root, or give the user passwordless sudo",
             ),
         }
         let has = |program: &str| needs::is_on(remote, program);
@@ -196,13 +196,13 @@ impl Page<'_> {
         };
         match program {
             None => self.terminal.print(&format!(
-                "  {machine}: {} was not looked for; a run fetches it if it is missing\n",
+                "  {machine}: did not check for {}; a run fetches it if it is missing\n",
                 entry.name
             )),
             Some(program) if has(&program) => self.good(machine, &program),
             Some(program) if own => self.bad(
                 &format!("{machine}: no {program}"),
-                "install it there, or name its whole path in the adapter's file",
+                "install it there, or give its full path in the adapter's file",
             ),
             Some(program) if has("apt-get") => self.good(
                 machine,

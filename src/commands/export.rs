@@ -27,7 +27,7 @@ pub(crate) fn export(args: &ExportArgs, terminal: &Terminal) -> Result<Exit, Fai
         let dir = terminal.store()?.resolve(&args.what)?;
         if let Some(option) = args.reading.given() {
             return Err(Failure::usage(format!(
-                "{option} works with files only: a run knows what it recorded"
+                "{option} works only with files: a run already records this information"
             )));
         }
         let workload = Record::read(dir.path())?.meta.workload;

@@ -27,7 +27,7 @@ pub(crate) fn list(args: &ListArgs, terminal: &Terminal) -> Result<Exit, Failure
         Some(what) => Some(look(what, args, terminal)?),
         None if args.lab.is_some() || !args.node.is_empty() => {
             return Err(Failure::usage(
-                "name the target too: schism list faults etcd --lab 3",
+                "specify a target too, as in: schism list faults etcd --lab 3",
             ));
         }
         None => None,

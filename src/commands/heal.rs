@@ -157,7 +157,7 @@ fn access(run: &RunDir) -> Result<Option<Access>, Failure> {
 /// Returns why the nodes need no healing, such as that they no longer exist. Returns `None` if they may need it.
 fn gone(access: &Access) -> Option<String> {
     match access {
-        Access::Embedded { .. } => Some("its nodes ended with it".to_owned()),
+        Access::Embedded { .. } => Some("its nodes stopped when the run ended".to_owned()),
         Access::Attached { .. } => Some("its nodes were never changed".to_owned()),
         Access::Lab { name, .. } if Lab::find(name).is_err() => {
             Some(format!("lab {name} no longer exists"))

@@ -31,7 +31,7 @@ pub(crate) fn lab(command: &LabCommand, terminal: &Terminal) -> Result<Exit, Fai
             }
             terminal.say(&format!(
                 "lab {name} is up: `schism run etcd --lab {name}`, `schism lab enter{named}`, `schism lab down{named}`\n\
-                 its nodes are reached from its own network alone, and have their names there\n"
+                 its nodes are reachable, also by name, only from inside the lab's network\n"
             ));
         }
         LabCommand::Down { name } => {

@@ -233,7 +233,7 @@ pub(crate) fn adapters(args: &ListArgs, terminal: &Terminal) -> Result<Exit, Fai
             entry.options.join(", ")
         ));
     }
-    terminal.print("\nTo create an adapter's file: schism new. To read about its format: schism man adapter.yaml\n");
+    terminal.print("\nTo create an adapter file: schism new. To read about its format: schism man adapter.yaml\n");
     Ok(Exit::Pass)
 }
 

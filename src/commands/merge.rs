@@ -34,7 +34,7 @@ pub(crate) fn merge(args: &MergeArgs, terminal: &Terminal) -> Result<Exit, Failu
         let other = Store::open(from.clone())?;
         if other.root() == store.root() {
             return Err(Failure::usage(format!(
-                "{} is the destination; name other folders",
+                "{} is the destination, so it cannot also be a source",
                 from.display()
             )));
         }
@@ -60,7 +60,7 @@ pub(crate) fn merge(args: &MergeArgs, terminal: &Terminal) -> Result<Exit, Failu
             }
             if let Err(e) = copy_whole(&run.path, &parent, &run.id) {
                 broken = Some(format!(
-                    "cannot copy {}: {e}; {copied} runs were copied before; run `schism merge` again to continue",
+                    "cannot copy {}: {e}; {copied} runs were already copied; run `schism merge` again to continue",
                     run.id
                 ));
                 break;

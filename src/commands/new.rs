@@ -113,7 +113,7 @@ fn node_in_rust(name: &str) -> Result<Written, Failure> {
     let plain = |c: char| c.is_ascii_alphanumeric() || c == '-' || c == '_';
     if !own.starts_with(|c: char| c.is_ascii_alphabetic()) || !own.chars().all(plain) {
         return Err(Failure::usage(format!(
-            "{own:?} cannot be the name of a crate: it needs letters, digits, - and _, and begins with a letter"
+            "{own:?} is not a valid crate name: it must begin with a letter and contain only letters, digits, - and _"
         )));
     }
     fs::create_dir_all(folder.join("src"))
@@ -277,7 +277,7 @@ fn program(workload: &Spoken) -> String {
     let (own, how) = match own {
         Some(own) => (
             own.to_owned(),
-            "It works at once, with SQLite: replace that with your own database.",
+            "It works out of the box with SQLite: replace that with your own database.",
         ),
         None => (
             unwritten(workload),

@@ -69,7 +69,7 @@ pub(crate) fn shrink(args: &ShrinkArgs, terminal: &Terminal) -> Result<Exit, Fai
             reports::escape::inert(&failure.message, 500)
         )),
         Some(Stop::Budget) => terminal.say(&format!(
-            "the time limit of {budget} is over; raise it with --budget\n"
+            "the time limit of {budget} was reached; raise it with --budget\n"
         )),
         Some(Stop::Interrupted) => terminal.say("stopped\n"),
         None => {}

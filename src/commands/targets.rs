@@ -161,7 +161,8 @@ fn as_text(known: &[Known]) -> String {
         ));
     }
     page.push_str(
-        "\nIn brackets: the consistency level that the target promises with default settings. It is checked unless --expect names another.\n\
+        "\nIn parentheses: the consistency level that the target promises with default settings. It is checked unless --expect \
+         names another.\n\
          Tried: the runs against the real system that docs/track-record.md lists.\n\
          To test your own system: schism new. To list all faults of a target: schism list faults TARGET --lab 3\n",
     );

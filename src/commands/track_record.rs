@@ -78,7 +78,7 @@ fn kept(file: &Path) -> Result<TrackRecord, Failure> {
         Err(error) => return Err(Failure::usage(format!("{}: {error}", file.display()))),
     };
     TrackRecord::parse(&page).ok_or_else(|| {
-        let text = "is not a track record; name another file, or remove this one";
+        let text = "is not a track record; choose another file, or remove this one";
         Failure::usage(format!("{}: {text}", file.display()))
     })
 }

@@ -112,7 +112,7 @@ impl<'de> Deserialize<'de> for Seeds {
                         SeedChoice::Fixed(seed) => seeds.push(seed),
                         SeedChoice::Random => {
                             return Err(de::Error::custom(
-                                "a list must contain fixed seeds; for random seeds, write how many you want instead of a list",
+                                "a list must contain fixed seeds; for random seeds, give a count instead of a list",
                             ));
                         }
                     }

@@ -7,12 +7,12 @@ target:
   mode: consensus        # replication mode of the embedded store: consensus, quorum, single, primary, multi-primary, sharded or gossip
   read_quorum: 1         # answers that a read waits for (embedded store in quorum mode)
   write_quorum: 1        # acknowledgements that a write waits for (embedded store in quorum mode)
-  conflicts: last-write-wins  # what becomes of two writes at the same time: last-write-wins, or keep both until a client joins them (embedded store in quorum mode)
-  quorums: strict        # all nodes are replicas: strict, or three of them, which others may replace: sloppy (embedded store in quorum mode)
-  delivery: exactly-once # how often a message of a queue can be delivered: exactly-once, at-least-once or at-most-once (embedded store in consensus mode)
-  reads: log             # how a leader knows that a read is current: log, lease, or not at all: local (embedded store in consensus mode)
-  commits: asynchronous  # when a write counts: at once, or when other nodes have agreed: synchronous (embedded store in primary and sharded mode)
-  sharding: hash         # how keys are divided among the nodes: by their hash, or neighbouring keys together: range (embedded store in sharded mode)
+  conflicts: last-write-wins  # how concurrent writes are resolved: last-write-wins, or keep (both stay until a client merges them) (embedded store in quorum mode)
+  quorums: strict        # strict (all nodes are replicas), or sloppy (three are, and others may stand in for them) (embedded store in quorum mode)
+  delivery: exactly-once # the delivery guarantee of queues: exactly-once, at-least-once or at-most-once (embedded store in consensus mode)
+  reads: log             # how a leader confirms that a read is current: log, lease, or local (no check) (embedded store in consensus mode)
+  commits: asynchronous  # when a write commits: asynchronous (at once), or synchronous (once other nodes have agreed) (embedded store in primary and sharded mode)
+  sharding: hash         # how keys are divided among the nodes: hash, or range (neighbouring keys stay together) (embedded store in sharded mode)
   reshard: never         # whether keys move from busy nodes to others: never, careful, or careless, which loses writes (embedded store in sharded mode)
   at: []                 # addresses of nodes that are already running, such as [localhost:7000]
 
@@ -34,6 +34,6 @@ run:
   fail_fast: false       # stop the clients at the first violation seen during the run
 
 cases: []                # [{ workload: register, faults: [none, partition+kill], seeds: 3 }]: these cases are run instead of the single one above
-repeat: 1                # how often to run each case, each time with another seed
-retry_errors: 0          # how often to repeat a case that the infrastructure broke
+repeat: 1                # how many times to run each case, each time with a different seed
+retry_errors: 0          # how many times to retry a case after an infrastructure error
 jobs: 1                  # how many cases to run at the same time, if each has its own cluster

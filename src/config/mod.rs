@@ -303,8 +303,8 @@ impl Config {
             return Ok(());
         }
         Err(Failure::usage(format!(
-            "{}: faults: schism cannot inject faults into nodes that it did not start. Create five nodes on this machine with \
-             --lab 5 (as root), name your own with --node HOST (an adapter then needs a `launch` section), or use --faults none",
+            "{}: faults: schism cannot inject faults into nodes that it did not start. Create five nodes on this machine with --lab \
+             5 (as root), specify your own with --node HOST (an adapter then needs a `launch` section), or use --faults none",
             layers.origin("faults")
         )))
     }
@@ -363,7 +363,7 @@ impl Config {
         if self.cluster.engine_host.is_some() && !has_engine {
             return bad(
                 "cluster.engine_host",
-                "name the containers of this host with `docker`, `podman` or `compose`".to_owned(),
+                "specify the containers on this host with `docker`, `podman` or `compose`".to_owned(),
             );
         }
         let nodes = match self.cluster.lab {

@@ -41,7 +41,8 @@ impl Layers {
             }
             return Err(Failure::usage(if registry::ATTACHED.contains(&option) {
                 format!(
-                    "{origin}: target.{option} does not apply to {}, because schism always starts it itself; {} and systems with an adapter's file support it",
+                    "{origin}: target.{option} does not apply to {}, because schism always starts it itself; {} and systems with an \
+                     adapter file support it",
                     entry.name, owner.name
                 )
             } else {

@@ -47,8 +47,8 @@ impl<'a> Sources<'a> {
         };
         if let (Some(target), [name, ..]) = (target, names) {
             return Err(Failure::usage(format!(
-                "{name}: a target takes no names of cases, and {target} was read as a target. Name the configuration file \
-                 with the cases first, or put them in ./{DEFAULT_FILE}"
+                "{name}: case names cannot follow a target, and {target} was read as a target. Give the configuration file that \
+                 defines the cases first, or put them in ./{DEFAULT_FILE}"
             )));
         }
         Ok(Self {

@@ -22,7 +22,7 @@ fn environment(machine: &Machine) -> Result<Vec<String>, Failure> {
     }
     let login = host.strip_prefix("ssh://").unwrap_or("[USER@]HOST");
     Err(Failure::usage(format!(
-        "DOCKER_HOST is {host}: schism needs root on the machine of the containers; run it there, or let it log in with \
+        "DOCKER_HOST is {host}: schism needs root on the machine that runs the containers; run it there, or let it log in with \
          --engine-host {login}"
     )))
 }
@@ -31,7 +31,7 @@ fn environment(machine: &Machine) -> Result<Vec<String>, Failure> {
 pub(super) fn find(machine: &Machine, name: &str) -> Result<Engine, Failure> {
     let program = machine.program(name)?.ok_or_else(|| {
         Failure::infrastructure(format!(
-            "there is no program {name} on {machine}; install it, or choose nodes with --lab or --node"
+            "{name} was not found on {machine}; install it, or choose nodes with --lab or --node"
         ))
     })?;
     let mut words = match name {
@@ -66,7 +66,7 @@ pub(super) fn inspect(
         return Err(Failure::usage(said.complaint()));
     }
     let found = serde_json::from_slice(&said.stdout);
-    found.map_err(|e| Failure::infrastructure(format!("cannot read what the engine says: {e}")))
+    found.map_err(|e| Failure::infrastructure(format!("cannot parse the container engine's output: {e}")))
 }
 
 /// Returns the command for Docker Compose with this file. Compose may be a plugin of Docker or a program of its own.

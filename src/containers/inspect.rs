@@ -142,7 +142,7 @@ impl Found {
             (None, several) => {
                 let ports: Vec<_> = several.iter().map(|(port, _)| port.to_string()).collect();
                 return Err(format!(
-                    "it publishes the ports {}, and not {usual}, where clients are usually served",
+                    "it publishes ports {}, but not {usual}, the usual client port",
                     ports.join(", ")
                 ));
             }
@@ -154,7 +154,7 @@ impl Found {
         let (inside, outside) = self.serving(usual)?;
         let door = outside.and_then(|outside| outside.door(Some(host), inside));
         door.ok_or_else(|| {
-            format!("it does not publish the port {inside} to other machines; publish it, or run schism on {host}")
+            format!("it does not publish port {inside} to other machines; publish it, or run schism on {host}")
         })
     }
 

@@ -87,7 +87,7 @@ pub(crate) fn guard_password(config: &Config) -> Result<(), Failure> {
     let login = &config.target.login;
     if login.password.is_some() && login.tls.is_none() && login.ca.is_none() {
         return Err(Failure::usage(format!(
-            "target.tls: connections to {to} leave this machine, and would show the password; set it to `unverified` to encrypt \
+            "target.tls: connections to {to} leave this machine and would expose the password; set it to `unverified` to encrypt \
              them, or to `off`"
         )));
     }
@@ -132,7 +132,7 @@ pub(crate) fn find(cluster: &ClusterConfig, usual: u16, ui: &Ui) -> Result<Nodes
         let Door { host, port, inside } = usable(&machine, found, usual)
             .map_err(|why| Failure::usage(format!("the container {}: {why}", found.name())))?;
         ui.note(&format!(
-            "{name} is the container {}, which serves at {host}:{port}",
+            "{name} is the container {}, which listens on {host}:{port}",
             found.name()
         ));
         let node = Node::new(name, host);
@@ -170,13 +170,13 @@ fn named(found: &Found) -> String {
 fn usable(machine: &Machine, found: &Found, usual: u16) -> Result<Door, String> {
     if found.state.status != "running" {
         return Err(format!(
-            "it does not run ({}); start it first",
+            "it is not running ({}); start it first",
             found.state.status
         ));
     }
     if found.shares_network() {
         return Err(
-            "it has no network of its own, so it cannot be cut off alone; give it one, without `network_mode`"
+            "it has no network of its own, so it cannot be isolated; remove `network_mode` to give it one"
                 .to_owned(),
         );
     }

@@ -236,7 +236,7 @@ async fn drive(
     )?;
     injector
         .note_uploads()
-        .map_err(|e| Failure::infrastructure(format!("cannot keep the ledger of faults: {e}")))?;
+        .map_err(|e| Failure::infrastructure(format!("cannot update the fault ledger: {e}")))?;
     let leftovers = Arc::clone(&injector);
     for (node, fault) in blocking(move || leftovers.clear_leftovers()).await? {
         ui.warn(&format!(
@@ -413,7 +413,7 @@ fn injector(
     sides: Sides,
 ) -> Result<Arc<Injector>, Failure> {
     let ledger = Ledger::open(&dir.path().join(LEDGER))
-        .map_err(|e| Failure::infrastructure(format!("cannot keep the ledger of faults: {e}")))?;
+        .map_err(|e| Failure::infrastructure(format!("cannot update the fault ledger: {e}")))?;
     let counters = counters.clone();
     let calls = move || {
         let outcomes = counters.snapshot().outcomes;

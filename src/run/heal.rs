@@ -32,12 +32,12 @@ impl Ended {
     /// Describes what happened, with the name of the system.
     pub(super) fn sentence(&self, system: &str) -> String {
         let ended = format!(
-            "{system} on {} had ended by itself, not because of a fault; its log may say why",
+            "{system} on {} had exited on its own, not because of a fault; its log may say why",
             self.node
         );
         match &self.then {
-            Then::Started => format!("{ended}. It was started again for the final reads"),
-            Then::Stays(error) => format!("{ended}. It could not be started again: {error}"),
+            Then::Started => format!("{ended}. It was restarted for the final reads"),
+            Then::Stays(error) => format!("{ended}. It could not be restarted: {error}"),
             Then::WasBack => format!("{ended}. Its restart policy started it again"),
         }
     }

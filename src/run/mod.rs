@@ -253,7 +253,7 @@ fn attempt(
         let file = reach::read_adapter(path)?;
         if !tested_adapters::is_noted(terminal.runs(), path, &file) {
             ui.note(&format!(
-                "{} has not passed its tests in its present form; to test it: schism adapter test {}",
+                "{} has not passed its tests in its current form; to test it: schism adapter test {}",
                 file.name,
                 path.display()
             ));

@@ -102,7 +102,7 @@ pub(crate) fn only_here(config: &Config, what: &str) -> Result<(), Failure> {
     let elsewhere = if config.cluster.lab.is_some() || !config.cluster.nodes.is_empty() {
         " and does not support --lab or --node"
     } else if config.cluster.has_containers() {
-        ", and not in containers"
+        ", not in containers"
     } else {
         return Ok(());
     };
@@ -176,7 +176,7 @@ fn product(entry: &Entry, config: &Config, ui: &Ui) -> Result<Reached, Failure> 
             .server()
             .filter(|server| !needs::is_here(server))
         {
-            ui.note(&format!("this machine lacks {server}, so schism installs its package now; that may take some minutes"));
+            ui.note(&format!("this machine lacks {server}, so schism is installing its package; this may take a few minutes"));
         }
         let here = Arc::new(needs::here()) as Arc<dyn Remote>;
         let cluster = Cluster::new(vec![here], Vec::new());
@@ -487,7 +487,7 @@ pub(crate) fn nodes(
     let (lab, owned) = match &cluster.lab {
         None => {
             return Err(Failure::usage(format!(
-                "{} needs nodes: create five on this machine with --lab 5 (as root), or name your own with --node HOST",
+                "{} needs nodes: create five on this machine with --lab 5 (as root), or specify your own with --node HOST",
                 config.target.adapter
             )));
         }

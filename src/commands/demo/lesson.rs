@@ -126,7 +126,7 @@ fn play(
             _ => Exit::Unknown,
         };
         if exit == Exit::Unknown && !longer {
-            terminal.say("  That was too short to show it. Once more, for longer:\n");
+            terminal.say("  That run was too short to show the effect. Retrying with a longer run:\n");
             continue;
         }
         let report = played.done.dir.path().join(PAGE);

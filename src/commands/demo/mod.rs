@@ -58,8 +58,8 @@ fn topics() -> String {
         }
     }
     text.push_str(
-        "schism demo quorum --sweep  Which R and W give stale reads: a run for each\n\
-         schism demo --all           What each design keeps while the network is cut, as a table\n",
+        "schism demo quorum --sweep  Which values of R and W give stale reads: one run per pair\n\
+         schism demo --all           A table of what each design still guarantees during a partition\n",
     );
     text
 }

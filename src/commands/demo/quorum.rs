@@ -32,18 +32,18 @@ pub(super) const LESSON: Lesson = Lesson {
             ends: Conclusion::Pass,
         },
         Scene {
-            says: "2. N=3, R=1, W=1, so R + W < N. The same cut.",
+            says: "2. N=3, R=1, W=1, so R + W < N. The same partition.",
             run: |stage| quorum(stage, 1, 1),
             ends: Conclusion::Fail,
         },
     ],
     shows: |played| exhibit(played).into_iter().collect(),
-    means: "Small quorums are faster, and answer on both sides of a cut; the price is stale reads. If you need both, choose R \
-            and W for each call: R=1 for a page that may be old, R + W > N before money is spent.",
+    means: "Small quorums are faster, and answer on both sides of a partition; the price is stale reads. If you need both, choose R \
+            and W for each call: R=1 for a page that may be stale, R + W > N before money is spent.",
     next: &[
         (
             "schism demo quorum --sweep",
-            "all R and W from 1 to N, and what R + W > N does not give",
+            "all R and W from 1 to N, and what R + W > N does not guarantee",
         ),
         (
             "schism show RUN/1",
@@ -61,7 +61,7 @@ fn exhibit(played: &Played) -> Option<Exhibit> {
     let calls = older.iter().chain([newer, read]);
     Some(Exhibit {
         says: format!(
-            "{} acknowledged a write of key {}. After that, {} was asked alone, and did not have it yet.",
+            "{} acknowledged a write of key {}. After that, a read asked only {}, which did not have it yet.",
             history.node_name(newer),
             read.call.key,
             history.node_name(read),

@@ -12,8 +12,9 @@ use crate::args::RunArgs;
 
 pub(super) const LESSON: Lesson = Lesson {
     title: "Split brain",
-    idea: "The network between the nodes is cut into two sides, and each takes the other for dead. If both go on to accept \
-           writes, there are two truths. When the cut heals, only one of them can stay, and the store had confirmed both.",
+    idea: "The network between the nodes is cut into two sides, and each believes that the other is dead. If both continue to \
+           accept writes, there are two versions of the data. When the partition heals, only one can survive, although the store \
+           acknowledged both.",
     scenes: &[Scene {
         says: "Five nodes have no leader, and a single one may acknowledge a write (W=1) and answer a read (R=1). For half \
                of the run, two of them cannot reach the other three.",
@@ -35,10 +36,10 @@ pub(super) const LESSON: Lesson = Lesson {
             .take(1)
             .collect()
     },
-    means: "A store cannot both answer on every side of a cut and agree with itself. Either only the side with most of the \
-            nodes accepts writes, as with Raft or with R + W > N, and clients on the other side get errors. Or all sides \
-            accept them, and then you must say how two values become one: a merge that loses nothing, such as a union of \
-            sets, or a person who decides. \"The last write wins\" is a way to lose the other one.",
+    means: "A store cannot both answer on every side of a partition and stay consistent. Either only the side with most of the \
+            nodes accepts writes, as with Raft or with R + W > N, and clients on the other side get errors. Or all sides accept \
+            them, and then you must decide how to reconcile two values: with a merge that loses nothing, such as a set union, or by \
+            asking a person. \"Last write wins\" simply loses the other write.",
     next: &[
         (
             "schism show RUN/1",
@@ -46,7 +47,7 @@ pub(super) const LESSON: Lesson = Lesson {
         ),
         (
             "schism run embedded --faults partition",
-            "the same cut, and a store that elects a leader",
+            "partitions again, on a store that elects a leader",
         ),
     ],
 };
@@ -84,9 +85,9 @@ fn exhibit(history: &History<Register>, fault: &FaultSpan) -> Option<Exhibit> {
             let node = |call| history.node_name(call);
             Some(Exhibit {
                 says: format!(
-                    "While the network was cut, {} and {} both acknowledged a write of key {}, and {} still returned the \
-                     older value. After the cut had healed, {} returned the value of the other side, although no client \
-                     had replaced the older value on its own side.",
+                    "While the network was cut, {} and {} both acknowledged a write of key {}, and {} still returned the older \
+                     value. After the partition had healed, {} returned the value of the other side, although no client had \
+                     replaced the older value on its own side.",
                     node(older),
                     node(newer),
                     read.call.key,

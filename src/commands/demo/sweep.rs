@@ -61,8 +61,8 @@ pub(super) fn sweep(stage: &Stage<'_>, n: u8) -> Result<Exit, Failure> {
     terminal.say(&text::paragraph(
         &format!(
             "Each value has a copy on N={n} nodes. A write waits for W of them, and a read asks R. Each line of the table is a \
-             run of its own, in which some nodes can reach each other only through a third one. A read is stale if it returns \
-             a value that an acknowledged write had replaced before the read began."
+             separate run, in which some nodes can reach each other only through a third one. A read is stale if it returns a value \
+             that an acknowledged write had replaced before the read began."
         ),
         0,
         style,
@@ -84,10 +84,10 @@ pub(super) fn sweep(stage: &Stage<'_>, n: u8) -> Result<Exit, Failure> {
     terminal.say("\n");
     let say = |paragraph: &str| terminal.say(&text::paragraph(paragraph, 0, style));
     say(
-        "What R + W > N does not give: reads and writes that overlap have no order yet. While a write is on its way, one read \
-         may return the new value and the next one the old value again, and a write that was reported as lost may show up \
-         later. Two writes at once are ordered by clocks, and one of them vanishes. And whoever reads, computes and writes \
-         back can still undo the work of somebody else: `schism demo` ends with a bank that loses money so.",
+        "What R + W > N does not guarantee: an order for reads and writes that overlap. While a write is in flight, one read may \
+         return the new value and the next one the old value again, and a write that was reported as lost may show up later. \
+         Concurrent writes are ordered by timestamp, and one of them vanishes. And a read-modify-write can still undo another \
+         client's work: `schism demo` ends with a bank that loses money this way.",
     );
     let inverted = rows
         .iter()
@@ -193,7 +193,7 @@ fn line(row: &Row) -> String {
         Found::Unknown(why) => format!("? unknown: {why}"),
     };
     let more = match (&row.found, &row.inversion) {
-        (Found::NoneIn(_), Some(_)) => ", but a read that went back in time",
+        (Found::NoneIn(_), Some(_)) => ", but a read went back in time",
         _ => "",
     };
     let unexpected = match row.quorum.expects(&row.found) {

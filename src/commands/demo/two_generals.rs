@@ -14,12 +14,12 @@ use crate::args::RunArgs;
 
 pub(super) const LESSON: Lesson = Lesson {
     title: "Two generals",
-    idea: "Two generals will only win if they attack at the same time. They agree on the hour by messengers, who may be \
-           caught on their way, so whoever sent the last message never knows whether it arrived. A client is such a \
-           general: if the answer to a write is lost, it cannot know whether the write has happened.",
+    idea: "Two generals will only win if they attack at the same time. They agree on the time through messengers, who may be \
+           captured on the way, so whoever sent the last message never knows whether it arrived. A client has the same problem: if \
+           the answer to a write is lost, it cannot know whether the write has happened.",
     scenes: &[Scene {
-        says: "Five nodes replicate by Raft. While clients read and write, the leader is cut off from the other nodes, and \
-               calls that wait for longer than a second are given up.",
+        says: "Five nodes replicate with Raft. While clients read and write, the leader is cut off from the other nodes, and calls \
+               time out after one second.",
         run: |stage| RunArgs {
             mode: Some("consensus".to_owned()),
             // With many keys, a write is rarely replaced before a client reads its value.
@@ -30,10 +30,10 @@ pub(super) const LESSON: Lesson = Lesson {
         ends: Conclusion::Pass,
     }],
     shows: |played| exhibits(&played.history).unwrap_or_default(),
-    means: "Both clients saw the same: nothing. So an error that says \"timeout\" does not say \"failed\". A client that \
-            tries again may do it twice, and one that gives up may have done it. Make calls that can be repeated without \
-            harm: give each an id that the server remembers, or write only if the old value is still there. And record such \
-            calls as unknown, as schism does: their outcome is `info`.",
+    means: "Both clients saw the same thing: no answer. So \"timeout\" does not mean \"failed\". If a client retries, the write may \
+            happen twice; if it gives up, the write may still have happened. Make calls idempotent: give each an id that the server \
+            remembers, or write only if the old value is still there. And record such calls as unknown, as schism does: their \
+            outcome is `info`.",
     next: &[
         (
             "schism show RUN/op/CALL",
@@ -41,7 +41,7 @@ pub(super) const LESSON: Lesson = Lesson {
         ),
         (
             "schism explain timeout",
-            "what schism makes of a lost answer",
+            "how schism treats a lost answer",
         ),
     ],
 };
@@ -78,7 +78,7 @@ fn exhibits(history: &History<Register>) -> Option<Vec<Exhibit>> {
     };
     Some(vec![
         exhibit(
-            "The answer to this write was lost, and the write has happened: somebody read its value.",
+            "The answer to this write was lost, but the write happened: a client read its value.",
             happened,
         ),
         exhibit(

@@ -55,8 +55,8 @@ pub(super) const CODES: &[Code] = &[
     of(
         RUN,
         "error",
-        "the cluster, the access to it or schism itself broke, so there is no verdict about the target",
-        "fix what the message names, then run again",
+        "the cluster, access to it, or schism itself failed, so there is no verdict about the target",
+        "fix the problem that the message describes, then run again",
     ),
     of(
         RUN,
@@ -79,14 +79,14 @@ pub(super) const CODES: &[Code] = &[
     of(
         RUN,
         "infrastructure",
-        "a node, the cluster or the access to it broke (exit code 4)",
+        "a node, the cluster or access to it failed (exit code 4)",
         "`schism doctor` reports what is missing; `schism heal` undoes faults that a run left behind",
     ),
     of(
         RUN,
         "usage",
         "the arguments or the configuration are wrong, so nothing ran (exit code 2)",
-        "fix the place that the message names; `schism config show` prints the resolved configuration",
+        "fix the argument or setting that the message names; `schism config show` prints the resolved configuration",
     ),
     of(
         RUN,
@@ -145,73 +145,73 @@ pub(super) const CODES: &[Code] = &[
     of(
         CALL,
         "malformed-answer",
-        "your program answered, but something in the answer is missing or has another form than the protocol says",
-        "read the error's text in the report's table of errors: it has the answer",
+        "your program answered, but something in the answer is missing or does not follow the protocol",
+        "read the error's text in the report's table of errors: it contains your program's answer",
     ),
     of(
         CALL,
         "node-not-found",
-        "your program answered with the error 1: it knows no node of this name",
+        "your program answered with error 1: it does not know a node with this name",
         "look up the names of the nodes in `init`",
     ),
     of(
         CALL,
         "not-supported",
-        "your program answered with the error 10: it does not know such a request",
+        "your program answered with error 10: it does not support this request",
         "add the request to the program",
     ),
     of(
         CALL,
         "temporarily-unavailable",
-        "a node was not running, or it answered with the error 11, so the call did not take effect",
+        "a node was not running, or it answered with error 11, so the call did not take effect",
         "this is normal while nodes are killed or cut off",
     ),
     of(
         CALL,
         "malformed-request",
-        "your program answered with the error 12: it does not understand the request",
+        "your program answered with error 12: it does not understand the request",
         "compare the program with the request in the record of messages",
     ),
     of(
         CALL,
         "crash",
-        "the node ended before it answered, or it answered with the error 13, so the call may have taken effect",
+        "the node exited before it answered, or it answered with error 13, so the call may have taken effect",
         "this is normal while nodes are killed; otherwise read what the program wrote to standard error",
     ),
     of(
         CALL,
         "abort",
-        "your program answered with the error 14: it gave up, and the call did not take effect",
+        "your program answered with error 14: it gave up, and the call did not take effect",
         "nothing",
     ),
     of(
         CALL,
         "key-does-not-exist",
-        "your program answered with the error 20: it has no such key",
+        "your program answered with error 20: the key does not exist",
         "nothing",
     ),
     of(
         CALL,
         "key-already-exists",
-        "your program answered with the error 21: it has such a key already",
+        "your program answered with error 21: the key already exists",
         "nothing",
     ),
     of(
         CALL,
         "txn-conflict",
-        "your program answered with the error 30: the transaction met another one, and did not take effect",
+        "your program answered with error 30: the transaction conflicted with another one, and did not take effect",
         "nothing",
     ),
     of(
         CALL,
         "unknown-code",
-        "your program answered with an error whose code the protocol does not have, so the call may have taken effect",
-        "use a code of the protocol; only these can say that nothing happened",
+        "your program answered with an error code that the protocol does not define, so the call may have taken effect",
+        "use one of the protocol's codes; only they can state that a call had no effect",
     ),
     of(
         CALL,
         "cas-mismatch",
-        "a compare-and-set found another value, so it changed nothing",
+        "a compare-and-set found a different value, so it changed nothing",
         "nothing",
     ),
     of(
@@ -231,7 +231,7 @@ pub(super) const CODES: &[Code] = &[
         CALL,
         "aborted",
         "the transaction was aborted, so none of its messages was committed",
-        "nothing: the workload log on Kafka aborts some transactions on purpose",
+        "nothing: the log workload on Kafka aborts some transactions on purpose",
     ),
     of(
         CALL,
@@ -242,7 +242,7 @@ pub(super) const CODES: &[Code] = &[
     of(
         CALL,
         "in-flight",
-        "other consumers have received messages and not confirmed them yet, so it is unknown whether the queue is empty",
+        "other consumers have received messages but not acknowledged them yet, so it is unknown whether the queue is empty",
         "nothing: a later call asks again",
     ),
     of(
@@ -308,7 +308,7 @@ pub(super) const CODES: &[Code] = &[
     of(
         CALL,
         "strange-answer",
-        "schism's client does not know this answer of the target, so the call may have taken effect",
+        "schism's client does not recognize this answer from the target, so the call may have taken effect",
         "read the error's text in the report's table of errors",
     ),
     of(
@@ -380,7 +380,7 @@ pub(super) const CODES: &[Code] = &[
     of(
         CALL,
         "other",
-        "all other errors: only a limited number of kinds is counted separately",
+        "all other errors: only a limited number of kinds are counted separately",
         "read the report's table of errors",
     ),
     of(

@@ -34,7 +34,7 @@ const TERMS: &[(&str, &str)] = &[
         "longest silence",
         "the longest time during which no call to a node succeeded",
     ),
-    ("op", "an operation: one call of a client to the system"),
+    ("op", "an operation: one call from a client to the system"),
     (
         "process",
         "a client that makes one call at a time; after a call without an answer it continues under a new number",
@@ -209,7 +209,7 @@ fn of_level(level: Level) -> &'static str {
         }
         Level::ReadAtomic => "a transaction sees either all effects of another transaction or none",
         Level::StrongSessionReadCommitted => {
-            "monotonic atomic view, with a single order of commits that keeps the order of transactions within each session"
+            "monotonic atomic view, with a single order of commits that preserves the order of transactions within each session"
         }
         Level::StrongSessionReadAtomic => {
             "read atomic, and a transaction sees the earlier effects of its own session"
@@ -243,10 +243,10 @@ fn of_level(level: Level) -> &'static str {
             "all reads are explained by running the transactions one after the other in some order"
         }
         Level::StrongSessionSerializable => {
-            "serializable, in an order that keeps the order of transactions within each session"
+            "serializable, in an order that preserves the order of transactions within each session"
         }
         Level::StrictSerializable => {
-            "serializable, in an order where a transaction that began after another one's end comes after it"
+            "serializable, in an order where a transaction that began after another one ended comes after it"
         }
     }
 }

@@ -6,10 +6,10 @@ use clap_mangen::roff::{Roff, roman};
 const PARTS: [(&str, &str, &str); 7] = [
     (
         "OVER HTTP",
-        "Each call becomes one request. schism replaces {key}, {value}, {from} and {to}, and escapes them in paths. In json, \
-         a text that is a single placeholder stays a number. value is a JSONPath (RFC 9535) to a whole number, to a text \
-         with one, or to null, which means absent; without value, the whole answer is the number. absent and mismatch \
-         list the statuses with that meaning. headers may contain ${env:NAME} for secrets. cas is optional.",
+        "Each call becomes one request. schism replaces {key}, {value}, {from} and {to}, and escapes them in paths. In json, a \
+         string that consists of a single placeholder stays a number. value is a JSONPath (RFC 9535) to an integer, to a string \
+         that contains one, or to null, which means absent; without value, the whole answer is the number. absent and mismatch list \
+         the statuses with that meaning. headers may contain ${env:NAME} for secrets. cas is optional.",
         "adapter: mydb\nport: 7000\nops:\n  read:  { get: \"/kv/{key}\", value: \"$.value\", absent: 404 }\n  write: { put: \
          \"/kv/{key}\", json: { value: \"{value}\" } }\n  cas:   { post: \"/kv/{key}/cas\", json: { from: \"{from}\", to: \
          \"{to}\" }, mismatch: 409 }",
@@ -37,12 +37,12 @@ const PARTS: [(&str, &str, &str); 7] = [
         "outcomes:\n  ok: 2xx\n  fail: [refused, 400, 401, 403, 405]\n  info: [timeout, reset, 202, 429, 5xx]",
     ),
     (
-        "BY A PROGRAM",
-        "Instead of ops, stdio names a program. schism starts it in the folder of the file, once for each client. It reads \
-         lines of JSON from standard input and writes its answers to standard output, and nothing else. Its standard error \
-         is kept in the run's folder adapter/, next to copies of this file and of the program, without anything that looks \
-         like a secret; schism run -v shows it at once. Unknown fields in a line are not an error. If a call passes its \
-         deadline, or if the program ends, the call is info, and schism starts the program again.",
+        "THROUGH A PROGRAM",
+        "Instead of ops, stdio names a program. schism starts it in the folder of the file, once for each client. It reads lines of \
+         JSON from standard input and writes its answers to standard output, and nothing else. Its standard error is kept in the \
+         run's folder adapter/, next to copies of this file and of the program, without anything that looks like a secret; schism \
+         run -v shows it at once. Unknown fields in a line are not an error. If a call misses its deadline, or if the program \
+         exits, the call is info, and schism restarts the program.",
         "adapter: mydb\nport: 7000\nstdio: python3 adapter.py\n\n\
          schism sends  {\"hello\":{\"v\":1,\"node\":\"n1\",\"addr\":\"10.0.0.1:7000\",\"nodes\":[\"10.0.0.1:7000\"],\"deadline_ms\":5000}}\n\
          program says  {\"ready\":{\"v\":1,\"ops\":[\"read\",\"write\",\"cas\"]}}\n\
@@ -54,12 +54,12 @@ const PARTS: [(&str, &str, &str); 7] = [
          program says  {\"id\":3,\"fail\":\"mismatch\"}   or \"info\": \"connection reset\"",
     ),
     (
-        "OTHER WORKLOADS BY A PROGRAM",
-        "A program that answers with version 2 lists workloads as its ops. The first line names the workload, or null if \
-         schism only asks what is served, and the space: a name that no other run uses, for a table, a prefix or a file. \
-         prepare comes before all other calls, once or more often, with the workload's settings; it must keep what exists. \
-         Calls and the values of ok are those of history.jsonl: f, value, and key if there are several objects. \
-         schism new --workload NAME creates such a program.",
+        "OTHER WORKLOADS THROUGH A PROGRAM",
+        "A program that answers with version 2 lists workloads as its ops. The first line names the workload, or null if schism \
+         only asks what is served, and the space: a name that no other run uses, for a table, a prefix or a file. prepare comes \
+         before all other calls, one or more times, with the workload's settings; it must preserve existing data. Calls and the \
+         values of ok are those of history.jsonl: f, value, and key if there are several objects. schism new --workload NAME \
+         creates such a program.",
         "schism sends  {\"hello\":{\"v\":1,\"versions\":[1,2],\"workload\":\"bank\",\"space\":\"s4f2a91c07b3e\",\"addr\":\"10.0.0.1:7000\",…}}\n\
          program says  {\"ready\":{\"v\":2,\"ops\":[\"bank\",\"list-append\"]}}\n\
          schism sends  {\"id\":1,\"f\":\"prepare\",\"value\":{\"accounts\":8,\"balance\":100,\"transfer\":5},\"deadline_ms\":10000}\n\
@@ -80,21 +80,21 @@ const PARTS: [(&str, &str, &str); 7] = [
     (
         "STARTING NODES",
         "With launch, schism starts the database on the nodes of a lab or of cluster.nodes, as root, and can kill, pause and \
-         otherwise disturb it. Afterwards it removes the data in /var/lib/schism-NAME. The placeholders are {node}, the \
-         node's name; {address} and {port}, where it serves; {peer}, the next port, for traffic between the nodes; {data}, a \
-         directory for its data; {all} and {others}, lists of all nodes and of the other nodes, separated by commas, with \
-         each node written as each says. The command does not run in a shell. primary tells how to find the leader, so \
-         that faults can aim at it. Without launch, or without a cluster, schism only calls the nodes at --at HOST:PORT, \
-         with keys that nobody used before, and injects no faults.",
+         otherwise disturb it. Afterwards it removes the data in /var/lib/schism-NAME. The placeholders are {node}, the node's \
+         name; {address} and {port}, where it serves; {peer}, the next port, for traffic between the nodes; {data}, a directory for \
+         its data; {all} and {others}, lists of all nodes and of the other nodes, separated by commas, with each node in the format \
+         that the key each specifies. The command does not run in a shell. primary says how to find the leader, so that faults can \
+         target it. Without launch, or without a cluster, schism only calls the nodes at --at HOST:PORT, with previously unused \
+         keys, and injects no faults.",
         "primary: { get: /status, when: \"$.role == 'leader'\" }\nlaunch:\n  command: mydb --id {node} --listen {address}:{port} --data {data} --peers {others}\n  each: \
          \"{node}=http://{address}:{peer}\"     # usually {address}:{port}\n  version: mydb --version",
     ),
     (
         "TESTING AN ADAPTER",
-        "schism adapter try shows one call: the request, the answer, the outcome, and the rule that decided it. schism \
-         adapter test runs twelve checks for a register, and six for every other workload that is served. The most \
-         important check drops the answers to calls that the node carried out, and then looks whether the adapter says \
-         fail for any of them. A wrong fail makes a correct database look broken.",
+        "schism adapter try shows one call: the request, the answer, the outcome, and the rule that decided it. schism adapter test \
+         runs twelve checks for a register, and six for every other workload that is served. The most important check drops the \
+         answers to calls that the node carried out, and then checks whether the adapter reports fail for any of them. A wrong fail \
+         makes a correct database look broken.",
         "schism adapter try ./mydb.http.yaml read key=1\nschism adapter test ./mydb.http.yaml\nschism run ./mydb.http.yaml --lab 5 \
          --faults partition,kill",
     ),

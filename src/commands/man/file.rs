@@ -38,7 +38,7 @@ const WITHOUT_DEFAULT: [(&str, &str); 21] = [
     ("cluster.podman", "the same for Podman"),
     (
         "cluster.compose",
-        "Compose file whose containers are the nodes; they are started for the run unless they already run",
+        "Compose file whose containers are the nodes; they are started for the run unless they are already running",
     ),
     (
         "cluster.engine_host",
@@ -73,7 +73,7 @@ const WITHOUT_DEFAULT: [(&str, &str); 21] = [
     ),
     (
         "profiles",
-        "named sets of other values for these keys, for --profile: { quick: { run: { time: 15s } } }",
+        "named sets of overrides for these keys, for --profile: { quick: { run: { time: 15s } } }",
     ),
     (
         "budget",
@@ -97,10 +97,10 @@ pub(super) fn page() -> String {
     roff.text([roman("schism.yaml - the configuration of schism run")]);
     roff.control("SH", ["DESCRIPTION"]);
     roff.text([roman(
-        "The YAML file that schism run takes as an argument, or finds as ./schism.yaml. Later sources override earlier ones, \
-         value by value: the built-in defaults, the file, variables (SCHISM_RUN__TIME=5m sets run.time), flags. An unknown key \
-         is an error, and the message names its place. Durations and rates have units: 90s, 1000/s. schism config show \
-         --origin prints the resolved values and where each one comes from.",
+        "The YAML file that schism run takes as an argument, or finds as ./schism.yaml. Later sources override earlier ones, value \
+         by value: the built-in defaults, the file, variables (SCHISM_RUN__TIME=5m sets run.time), flags. An unknown key is an \
+         error, and the message gives its location. Durations and rates have units: 90s, 1000/s. schism config show --origin prints \
+         the resolved values and where each one comes from.",
     )]);
     roff.control("SH", ["KEYS"]);
     for key in keys() {

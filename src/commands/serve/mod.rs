@@ -39,7 +39,7 @@ fn store(args: &ServeArgs, terminal: &Terminal) -> Result<Store, Failure> {
     let dir = args.dir.as_deref().unwrap_or(terminal.runs());
     if !dir.is_dir() {
         return Err(Failure::usage(format!(
-            "{} is not a folder; name a folder of runs, as in `schism serve runs`. `schism demo` creates one with three runs",
+            "{} is not a folder; specify a folder of runs, as in `schism serve runs`. `schism demo` creates one with three runs",
             dir.display()
         )));
     }

@@ -27,7 +27,7 @@ impl Kubectl {
     pub(super) fn find(pods: &PodsSpec) -> Result<Self, Failure> {
         let program = Machine::Here.program("kubectl")?.ok_or_else(|| {
             Failure::infrastructure(
-                "there is no program kubectl on this machine; install it, or choose nodes with --lab or --node",
+                "kubectl was not found on this machine; install it, or choose nodes with --lab or --node",
             )
         })?;
         let mut words = configuration()?;
@@ -83,7 +83,7 @@ impl Kubectl {
             Some("yes") => Ok(true),
             Some("no") => Ok(false),
             _ => Err(Failure::infrastructure(format!(
-                "kubectl does not say whether it may {verb} pods: {}",
+                "cannot determine whether kubectl is allowed to {verb} pods: {}",
                 told(&said)
             ))),
         }

@@ -116,7 +116,7 @@ pub(super) fn list(kubectl: &Kubectl, selector: &str) -> Result<Vec<Pod>, Failur
         )));
     }
     let List { mut items } = serde_json::from_slice(&said.stdout)
-        .map_err(|e| Failure::infrastructure(format!("cannot read what kubectl says: {e}")))?;
+        .map_err(|e| Failure::infrastructure(format!("cannot parse kubectl's output: {e}")))?;
     items.retain(|pod| !["Succeeded", "Failed"].contains(&pod.status.phase.as_str()));
     Ok(items)
 }

@@ -107,7 +107,7 @@ pub(crate) fn find(
     }
     let names: Vec<&str> = pods.iter().map(Pod::name).collect();
     ui.note(&format!(
-        "the nodes are the pods {} in {}, which serve at port {port}",
+        "the nodes are the pods {} in {}, which listen on port {port}",
         names.join(", "),
         kubectl.place
     ));
@@ -119,7 +119,7 @@ pub(crate) fn find(
     }
     let has = |kind| config.faults.0.iter().any(|t| t.fault.kind() == kind);
     if has(Kind::Kill) || has(Kind::CrashLoop) {
-        ui.note("to kill a node, its pod is deleted: Kubernetes asks the processes to end, and kills them two seconds later");
+        ui.note("to kill a node, its pod is deleted: Kubernetes asks the processes to exit, and kills them two seconds later");
     }
     let known = Known::new(
         kubectl.clone(),
@@ -129,7 +129,7 @@ pub(crate) fn find(
     );
     let known = Arc::new(known);
     let relays = Relays::open(&known, pods.len(), port)
-        .map_err(|e| Failure::infrastructure(format!("cannot pass connections on to pods: {e}")))?;
+        .map_err(|e| Failure::infrastructure(format!("cannot forward connections to pods: {e}")))?;
     let ports = relays.at.iter().map(SocketAddr::port).collect();
     let containers: Vec<Container> = pods
         .iter()
@@ -173,16 +173,16 @@ fn usable(pod: &Pod, part: &Part, usual: u16) -> Result<(), String> {
     let same = pod.serving(usual).is_some_and(|own| own.name == part.name);
     if !same {
         return Err(format!(
-            "it has no container {}, as the other pods have; choose pods of one kind",
+            "it has no container {}, unlike the other pods; choose pods of one kind",
             part.name
         ));
     }
     if pod.is_ending() || !pod.runs(&part.name) || pod.address().is_none() {
-        return Err(format!("its container {} does not run", part.name));
+        return Err(format!("its container {} is not running", part.name));
     }
     if pod.shares_network() {
         return Err(
-            "it has no network of its own, so it cannot be cut off alone; give it one, without `hostNetwork`"
+            "it has no network of its own, so it cannot be isolated; remove `hostNetwork` to give it one"
                 .to_owned(),
         );
     }
@@ -198,8 +198,8 @@ fn answers_at(pod: &Pod, port: u16) -> Result<(), Failure> {
     let connected = TcpStream::connect_timeout(&at, CONNECT);
     connected.map(drop).map_err(|e| {
         Failure::infrastructure(format!(
-            "the pod {} cannot be reached from here, at {at}: {e}; run schism where pods can be reached, such as on a \
-             machine of the cluster or in a pod of its own",
+            "the pod {} cannot be reached from here, at {at}: {e}; run schism where pods can be reached, such as on a machine in \
+             the cluster or in a pod of its own",
             pod.name()
         ))
     })

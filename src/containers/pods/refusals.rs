@@ -72,7 +72,7 @@ impl Wish<'_> {
                 "the first process of a container cannot be stopped from inside the pod {}",
                 alone.name()
             );
-            let instead = "set `shareProcessNamespace: true` in the template of the pods, or use partition and kill";
+            let instead = "set `shareProcessNamespace: true` in the pod template, or use partition and kill";
             refuse(&[Kind::Pause], vec![(why, instead.to_owned())]);
         }
         let mut tools = None;
@@ -97,17 +97,17 @@ impl Wish<'_> {
         let mut reasons = Vec::new();
         if !self.kubectl.may("delete", None)? {
             reasons.push((
-                format!("kubectl may not delete pods in {}", self.kubectl.place),
-                "ask for a role that may, or use partition".to_owned(),
+                format!("kubectl is not allowed to delete pods in {}", self.kubectl.place),
+                "ask for a role that allows it, or use partition".to_owned(),
             ));
         }
         if let Some(single) = self.pods.iter().find(|pod| !pod.comes_back()) {
             reasons.push((
                 format!(
-                    "nothing makes the pod {} anew when it is deleted",
+                    "nothing recreates the pod {} when it is deleted",
                     single.name()
                 ),
-                "let a StatefulSet make the pods".to_owned(),
+                "manage the pods with a StatefulSet".to_owned(),
             ));
         }
         if let Some(bare) = self.pods.iter().find(|pod| !pod.keeps_data(self.part)) {
@@ -129,10 +129,10 @@ impl Wish<'_> {
         if !self.kubectl.may("create", Some("exec"))? {
             return Ok(Err((
                 format!(
-                    "kubectl may not run commands in pods in {}",
+                    "kubectl is not allowed to run commands in pods in {}",
                     self.kubectl.place
                 ),
-                "ask for a role that may `create pods/exec`, or use kill".to_owned(),
+                "ask for a role that allows `create pods/exec`, or use kill".to_owned(),
             )));
         }
         let mut lacking = None;
@@ -159,19 +159,19 @@ impl Wish<'_> {
         let Some(image) = image else {
             return Ok(Err((
                 format!(
-                    "the container {} of {pod} has no tools for this ({why})",
+                    "the container {} of {pod} lacks the tools for this fault ({why})",
                     self.part.name
                 ),
-                "name an image that has nft, bash and the usual shell tools, such as `--debug-image nicolaka/netshoot`".to_owned(),
+                "specify an image that has nft, bash and the usual shell tools, such as `--debug-image nicolaka/netshoot`".to_owned(),
             )));
         };
         if !self.kubectl.may("patch", Some("ephemeralcontainers"))? {
             return Ok(Err((
                 format!(
-                    "kubectl may not add containers to pods in {}",
+                    "kubectl is not allowed to add containers to pods in {}",
                     self.kubectl.place
                 ),
-                "ask for a role that may `patch pods/ephemeralcontainers`, or use kill".to_owned(),
+                "ask for a role that allows `patch pods/ephemeralcontainers`, or use kill".to_owned(),
             )));
         }
         Ok(Ok(Tools::Added(image.to_owned())))

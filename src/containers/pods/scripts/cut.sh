@@ -12,7 +12,7 @@ for other; do
         rules="$rules; add rule inet $table cut $family saddr $address counter drop"
     done
 done
-await "$node" || { echo "its pod does not run" >&2; exit 1; }
+await "$node" || { echo "its pod is not running" >&2; exit 1; }
 equip
 within nft "add table inet $table; delete table inet $table; add table inet $table; \
 add chain inet $table cut { type filter hook input priority -5; policy accept; }$rules"

@@ -6,7 +6,7 @@ called "$node"
 deleted=$(kubectl delete pod "$pod" --ignore-not-found --wait=false "$@") || exit 1
 looks=0
 while list && look "$node" && [ -n "$ending" ] && [ -n "$started" ]; do
-    [ $looks -lt 300 ] || { echo "the pod $pod does not end" >&2; exit 1; }
+    [ $looks -lt 300 ] || { echo "the pod $pod did not terminate in time" >&2; exit 1; }
     looks=$((looks + 1))
     sleep 0.3
 done

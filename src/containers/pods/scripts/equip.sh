@@ -1,6 +1,6 @@
 # Makes sure that the pod of a node has a container with the tools that inject faults, and that this container is allowed to
 # change the packet filter. The functions come from pods.sh.
 list
-look "$node" && [ -n "$runs" ] || { echo "its pod does not run" >&2; exit 1; }
+look "$node" && [ -n "$runs" ] || { echo "its pod is not running" >&2; exit 1; }
 equip
 within nft list tables >/dev/null

@@ -58,14 +58,14 @@ equip() {
     looks=0
     until [ -n "$ready" ]; do
         if [ $looks -ge 60 ]; then
-            why=${why:-it has ended, and only a new pod can have another one}
-            echo "the container schism does not run in the pod $pod: $why" >&2
+            why=${why:-it has exited, and cannot be added again until the pod is recreated}
+            echo "the container schism is not running in the pod $pod: $why" >&2
             exit 1
         fi
         looks=$((looks + 1))
         sleep 0.5
         list
-        look "$node" || { echo "the pod $pod has ended" >&2; exit 1; }
+        look "$node" || { echo "the pod $pod has terminated" >&2; exit 1; }
     done
 }
 # Runs a program in the container with the tools.

@@ -13,5 +13,5 @@ for group in $(grep -ls "$2" /proc/[0-9]*/cgroup); do
         *) all=$((all + 1)) ;;
     esac
 done
-[ $all -gt 0 ] || { echo "there are no processes of the container $2" >&2; exit 1; }
+[ $all -gt 0 ] || { echo "the container $2 has no processes" >&2; exit 1; }
 if [ $all = $stopped ]; then echo paused; else echo running; fi

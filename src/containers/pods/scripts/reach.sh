@@ -4,7 +4,7 @@
 list
 look "$1"
 to=$addresses
-look "$node" && [ -n "$runs" ] && [ -n "$to" ] || { echo "one of the two pods does not run" >&2; exit 127; }
+look "$node" && [ -n "$runs" ] && [ -n "$to" ] || { echo "one of the two pods is not running" >&2; exit 127; }
 (equip) || exit 127
 # The list of addresses is split into words here.
 case $(within sh -c "$3" schism "$2" $to) in

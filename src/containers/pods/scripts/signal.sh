@@ -3,7 +3,7 @@
 list
 if ! look "$node" || [ -z "$runs" ]; then
     [ "$2" != CONT ] || exit 0
-    echo "its pod does not run" >&2
+    echo "its pod is not running" >&2
     exit 1
 fi
 [ "$2" = CONT ] || equip
