@@ -153,7 +153,7 @@ impl Access {
                 for spec in nodes {
                     if let Some((lab, node)) = lab::Lab::whose(&spec.host) {
                         return Err(Failure::usage(format!(
-                            "{}: this is {node} of lab {lab}: use --lab {lab}",
+                            "{}: this is {node} of lab {lab}; use --lab {lab}",
                             spec.host
                         )));
                     }

@@ -124,9 +124,9 @@ pub(crate) enum Command {
     Repro(ReproArgs),
     /// Find the fewest faults, keys, clients and calls that still show a run's violation.
     Shrink(ShrinkArgs),
-    /// Write the pages of runs again (report.html, summary.md, junit.xml) without checking the history.
+    /// Regenerate the reports of runs (report.html, summary.md, junit.xml) without checking the history.
     Report(ReportArgs),
-    /// Write the overview page of all runs again: cases, findings and how often each was seen.
+    /// Regenerate the overview page of all runs: cases, findings and how often each was seen.
     Index(IndexArgs),
     /// Serve the folder of runs to a browser: all runs, live progress, large histories, downloads.
     Serve(ServeArgs),
@@ -151,7 +151,7 @@ pub(crate) enum Command {
     },
     /// Print a manual page, or write all of them to a folder.
     Man(ManArgs),
-    /// Print the JSON Schema of schism's output for machines: events, verdict, finding, index, suite.
+    /// Print the JSON Schema of schism's machine-readable output: events, verdict, finding, index, suite.
     Schema(SchemaArgs),
     /// Runs a helper on a node. Only schism calls it.
     #[command(hide = true)]

@@ -51,7 +51,7 @@ fn text(what: &str, place: &str) -> String {
     let mut text = format!(
         "schism {}\nwhat     {what}\nwhere    {place}\nthread   {}\nat       {}\ncommand ",
         env!("CARGO_PKG_VERSION"),
-        thread.name().unwrap_or("without a name"),
+        thread.name().unwrap_or("unnamed"),
         chrono::Utc::now().to_rfc3339(),
     );
     for arg in crate::args::words() {

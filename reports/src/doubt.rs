@@ -73,7 +73,7 @@ pub(crate) fn examine<O: Codec>(
         ));
     } else {
         doubts.push(Doubt::settled(
-            "one monotonic clock, outside of the tested nodes, orders all calls",
+            "one monotonic clock, outside the tested nodes, orders all calls",
         ));
     }
     if let Some(gap) = narrowest_gap(witness).filter(|_| timed) {

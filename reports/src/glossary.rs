@@ -14,7 +14,7 @@ pub(crate) fn of(name: &str) -> Option<Entry> {
 pub(crate) const WORDS: [Entry; 15] = [
     (
         "call",
-        "A request of a client, from sending it to receiving the answer.",
+        "A client's request, from the time it is sent until the answer arrives.",
     ),
     (
         "causal consistency",
@@ -22,7 +22,7 @@ pub(crate) const WORDS: [Entry; 15] = [
     ),
     (
         "fault",
-        "Damage done to the system on purpose, such as a cut network or a killed process.",
+        "Damage done to the system on purpose, such as a network partition or a killed process.",
     ),
     (
         "finding",
@@ -35,7 +35,7 @@ pub(crate) const WORDS: [Entry; 15] = [
     ),
     (
         "isolation level",
-        "How much concurrent transactions may notice of each other.",
+        "How much concurrent transactions may see of each other's changes.",
     ),
     (
         "linearizable",
@@ -48,7 +48,7 @@ pub(crate) const WORDS: [Entry; 15] = [
     ),
     (
         "probe",
-        "A measurement, independent of the fault itself, that confirms that the fault is active or gone.",
+        "A measurement, independent of the fault itself, that confirms that the fault is active or healed.",
     ),
     (
         "process",

@@ -281,8 +281,8 @@ impl Page<'_> {
         let calls = &self.r.calls;
         (calls.shown < calls.of).then(|| {
             format!(
-                "Showing {} of {} calls: all that were not ok, all around the findings, and an even selection of the \
-                 others. The run's history.jsonl has all calls; `schism serve` shows them at history/{}.",
+                "Showing {} of {} calls: all that were not ok, all around the findings, and an even sample of the others. The \
+                 run's history.jsonl has all calls; `schism serve` shows them at history/{}.",
                 grouped(calls.shown),
                 grouped(calls.of),
                 self.r.meta.run
@@ -376,7 +376,7 @@ impl Page<'_> {
         let mut parts = Vec::new();
         if shown < s.points_of {
             parts.push(format!(
-                "{} of {} calls are drawn: a selection for each outcome, and the slowest ok call of every {}",
+                "{} of {} calls are drawn: a sample of each outcome, and the slowest ok call of every {}",
                 grouped(shown),
                 grouped(s.points_of),
                 nanos(s.width)

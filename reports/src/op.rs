@@ -157,7 +157,7 @@ impl OpView {
 
         if let Some(revision) = self.revision {
             let own =
-                format!("The answer came with revision {revision} of the system's own order.");
+                format!("The answer came with revision {revision} in the system's own order.");
             wrap(&mut out, &own, INDENT, style);
         }
 
@@ -190,7 +190,7 @@ impl OpView {
 
         if !self.logs.is_empty() {
             out.push('\n');
-            section(&mut out, style, "What nodes wrote within half a second");
+            section(&mut out, style, "Node log lines within half a second");
             for line in &self.logs {
                 let at = line.at.and_then(|at| u64::try_from(at).ok());
                 let at = at.map_or_else(|| "before".to_owned(), |at| Nanos(at).to_string());
@@ -203,7 +203,7 @@ impl OpView {
             }
             if self.more_logs > 0 {
                 let more = format!(
-                    "{} of {} shown; the others are in the run's nodes/",
+                    "{} of {} shown; the others are in the run's nodes/ directory",
                     self.logs.len(),
                     count((self.logs.len() + self.more_logs) as u64, "line", "lines")
                 );

@@ -42,7 +42,7 @@ pub(crate) fn drawing(report: &Report) -> Option<String> {
     let tall = |rows: &Vec<Vec<Bar<'_>>>| rows.len().max(1) * ROW + beneath;
     let height = lanes.iter().map(|(_, rows)| tall(rows)).sum::<usize>() + 4;
     let mut svg = format!(
-        "<svg role=\"img\" aria-label=\"Faults of each node over time\" class=\"plot ribbon\" width=\"{WIDTH}\" \
+        "<svg role=\"img\" aria-label=\"Faults on each node over time\" class=\"plot ribbon\" width=\"{WIDTH}\" \
          height=\"{height}\" viewBox=\"0 0 {WIDTH} {height}\" xmlns=\"http://www.w3.org/2000/svg\">\n"
     );
     let mut y = 4;

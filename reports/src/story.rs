@@ -108,7 +108,7 @@ fn ended(report: &Report) -> Option<String> {
     let nodes = &report.meta.ended;
     let gone = |nodes: &str| {
         format!(
-            "After all faults were healed, {} was not running on {nodes}: it had ended by itself, and its log may \
+            "After all faults were healed, {} was not running on {nodes}: it had exited on its own, and its log may \
              say why.",
             match report.meta.target.as_str() {
                 "" => "the system",
@@ -157,7 +157,7 @@ fn result(report: &Report) -> String {
                 )
             };
             if report.meta.interrupted {
-                text.push_str(" The run was stopped early, but a violation counts anyway.");
+                text.push_str(" The run was stopped early, but a violation still counts.");
             }
             text
         }

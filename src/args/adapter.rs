@@ -7,8 +7,8 @@ use clap::{Args, Subcommand};
 /// The arguments of `schism adapter`.
 #[derive(Debug, Subcommand)]
 pub(crate) enum AdapterCommand {
-    /// Test whether results from this adapter can be trusted: twelve checks for a register, fewer for other workloads;
-    /// they include calls whose answer is lost.
+    /// Test whether results from this adapter can be trusted: twelve checks for a register, fewer for other workloads. They
+    /// include calls whose answer is lost.
     #[command(after_help = "\
 Examples:
     schism adapter test ./mydb.http.yaml                    starts a node with the file's `launch`,
@@ -36,7 +36,7 @@ Calls share one key space: each call sees what earlier ones wrote.")]
 pub(crate) struct AdapterTestArgs {
     /// The adapter's file.
     pub(crate) file: PathBuf,
-    /// Address of a running node. Default: a node started as the file says, or localhost and the file's port.
+    /// Address of a running node. Default: a node started with the file's `launch`, or localhost and the file's port.
     #[arg(long, value_name = "HOST:PORT")]
     pub(crate) at: Option<String>,
     /// Workload to test. Default: all that the adapter serves, one after the other.

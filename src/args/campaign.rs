@@ -16,27 +16,27 @@ pub(crate) struct CampaignArgs {
     /// Run nothing; print the selected cases and their seeds.
     #[arg(long, visible_alias = "list-cases")]
     pub(crate) dry_run: bool,
-    /// Run only part I of N; the same cases are always in the same part. `auto` takes both from the variables of the
-    /// service that runs this job: GitLab, Buildkite, CircleCI, Slurm, an Indexed Job of Kubernetes.
+    /// Run only part I of N; the same cases are always in the same part. `auto` reads both from the environment variables of the
+    /// service that runs this job: GitLab, Buildkite, CircleCI, Slurm or a Kubernetes Indexed Job.
     #[arg(long, value_name = "I/N")]
     pub(crate) shard: Option<String>,
-    /// Run each case N times, each time with another seed.
+    /// Run each case N times, each time with a different seed.
     #[arg(long, value_name = "N")]
     pub(crate) repeat: Option<u32>,
-    /// Repeat the cases until one shows a violation, or --repeat times at most.
+    /// Repeat the cases until one shows a violation, but at most --repeat times.
     #[arg(long)]
     pub(crate) until_fail: bool,
-    /// Time limit for all cases together; no case starts that would probably end later. Cases whose last run found a
+    /// Time limit for all cases together; a case is not started if it would probably exceed the limit. Cases whose last run found a
     /// violation run first, then cases that were never run, then those not run for the longest time.
     #[arg(long, value_name = "TIME")]
     pub(crate) budget: Option<String>,
-    /// Repeat a case up to N times if the access to the cluster broke, not the target.
+    /// Retry a case up to N times if it failed because of access to the cluster, not because of the target.
     #[arg(long, value_name = "N")]
     pub(crate) retry_errors: Option<u32>,
     /// Run up to N cases at once; each needs its own cluster: embedded, or --lab N.
     #[arg(long, short, value_name = "N")]
     pub(crate) jobs: Option<u32>,
-    /// Continue a campaign: its id, the beginning of its id, or latest. Cases with a verdict are not repeated.
+    /// Continue a campaign: its id, a prefix of its id, or latest. Cases with a verdict are not repeated.
     #[arg(
         long,
         value_name = "SUITE",

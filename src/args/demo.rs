@@ -7,21 +7,21 @@ use clap::{Args, ValueEnum};
 #[command(after_help = "\
 Examples:
     schism demo                   three runs: Raft, a store without a leader, and a bank on it
-    schism demo split-brain       one idea, in ten seconds
-    schism demo help              the ideas that there are
+    schism demo split-brain       one topic, in ten seconds
+    schism demo help              lists the topics
     schism demo quorum --sweep    which quorums give stale reads, in a minute
-    schism demo --all             what each design keeps while the network is cut, in a minute")]
+    schism demo --all             what each design guarantees during a partition, in a minute")]
 pub(crate) struct DemoArgs {
-    /// Idea to show, in about ten seconds. Default: the three runs.
+    /// Topic to show, in about ten seconds. Default: the three runs.
     #[arg(value_enum)]
     pub(crate) topic: Option<Topic>,
-    /// Compare all designs of the built-in store while the network is cut, as a table and as a page.
+    /// Compare all designs of the built-in store during a network partition, as a table and as a page.
     #[arg(long, conflicts_with = "topic")]
     pub(crate) all: bool,
-    /// With the topic quorum: make a run for each R and W from 1 to N, and list which of them give stale reads.
+    /// With the topic quorum: run once for each R and W from 1 to N, and list which of them give stale reads.
     #[arg(long, requires = "topic")]
     pub(crate) sweep: bool,
-    /// Number of nodes of --sweep, 3 to 5.
+    /// Number of nodes for --sweep, 3 to 5.
     #[arg(
         long,
         value_name = "N",
@@ -41,14 +41,14 @@ pub(crate) struct DemoArgs {
 /// An idea that `schism demo` shows.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub(crate) enum Topic {
-    /// A call whose answer is lost may have happened or not, and its client cannot know.
+    /// A call whose answer is lost may or may not have happened, and its client cannot know.
     TwoGenerals,
-    /// While the network is cut, both sides accept writes, and only one can keep them.
+    /// During a network partition, both sides accept writes, and only one can keep them.
     SplitBrain,
-    /// Where the last write wins by wall clock, a wrong clock makes later writes vanish.
+    /// When the last write wins by wall clock, a wrong clock makes later writes vanish.
     ClockSkew,
-    /// How many replicas a read and a write must reach, so that no read is stale.
+    /// How many replicas a read and a write must reach so that no read is stale.
     Quorum,
-    /// The list of these ideas.
+    /// List these topics.
     Help,
 }

@@ -8,7 +8,7 @@ use clap::Args;
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Each try is a new run on a fresh cluster, with the same configuration and seed. It injects the \
-    recorded faults at the same times, for as long, on the same nodes; a fault that hit the leader hits \
+    recorded faults at the same times, for the same durations, on the same nodes; a fault that hit the leader hits \
     the current leader. Exits with 1 if the violation appeared again, and with 3 if not, which proves \
     nothing.
 
@@ -42,7 +42,7 @@ pub(crate) struct ReproArgs {
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Repeats the run with fewer and fewer faults: first without those that were not active at the \
-    violation, then with half of them, then with one less each time. After that it removes keys and clients. \
+    violation, then with half of them, then with one fewer each time. After that it removes keys and clients. \
     A smaller run is kept if it shows the violation at least half as often as the whole run. At the end \
     it selects the calls that prove the violation.
 
@@ -82,13 +82,13 @@ pub(crate) struct AcceptArgs {
     /// RUN/1 for one finding, RUN for all findings of a run, or a fingerprint.
     #[arg(default_value = "latest-fail", allow_hyphen_values = true)]
     pub(crate) what: String,
-    /// Address of the issue that tracks it.
+    /// URL of the issue that tracks it.
     #[arg(long, value_name = "URL")]
     pub(crate) issue: Option<String>,
-    /// Person who takes care of it.
+    /// Person responsible for it.
     #[arg(long, value_name = "NAME")]
     pub(crate) owner: Option<String>,
-    /// Day from which it counts as a violation again, such as 2027-01-31.
+    /// Date from which it counts as a violation again, such as 2027-01-31.
     #[arg(long, value_name = "DATE")]
     pub(crate) expires: Option<chrono::NaiveDate>,
     /// Highest share of runs that may show the finding, from 0 to 1. If clearly more runs show it, it counts as a

@@ -46,22 +46,22 @@ pub(crate) enum LabCommand {
         name: String,
         /// The node, such as n1.
         node: String,
-        /// Command to run: one argument is a line for the shell there, several are its words. Default: a shell.
+        /// Command to run: a single argument is a shell command line; several are a program and its arguments. Default: a shell.
         #[arg(trailing_var_arg = true, allow_hyphen_values = true)]
         command: Vec<String>,
     },
-    /// Open a shell of this machine in the lab's network, where its nodes have their names.
+    /// Open a local shell in the lab's network, where the nodes can be reached by name.
     Enter {
         /// The lab's name.
         #[arg(long, default_value = "default", value_name = "NAME")]
         name: String,
     },
-    /// Run a command of this machine in the lab's network.
+    /// Run a local command in the lab's network.
     Run {
         /// The lab's name.
         #[arg(long, default_value = "default", value_name = "NAME")]
         name: String,
-        /// The command: one argument is a line for the shell, several are its words.
+        /// The command: a single argument is a shell command line; several are a program and its arguments.
         #[arg(trailing_var_arg = true, allow_hyphen_values = true, required = true)]
         command: Vec<String>,
     },

@@ -8,7 +8,7 @@ use clap::{Args, ValueEnum};
 Examples:
     schism new mydb --http http://localhost:7000
     schism new mydb --stdio 'python3 /home/me/adapter.py' --at localhost:7000
-    schism new mydb --workload bank                         creates an adapter in Python for you to fill in
+    schism new mydb --workload bank                         creates a Python adapter for you to fill in
     schism new mydb --workload bank --http http://localhost:7000
     schism new stack --model python       creates stack.py, for schism check --model ./stack.py
     schism new --node python              creates node.py, for schism run --program ./node.py")]
@@ -17,7 +17,7 @@ pub(crate) struct NewArgs {
     /// Name of the database and of the new folder: lowercase letters, digits and hyphens.
     #[arg(required_unless_present = "node")]
     pub(crate) name: Option<String>,
-    /// HTTP address at which the database is called.
+    /// HTTP address of the database.
     #[arg(long, value_name = "URL", conflicts_with = "at")]
     pub(crate) http: Option<String>,
     /// Program that calls the database and speaks JSON Lines.
@@ -32,7 +32,7 @@ pub(crate) struct NewArgs {
     /// Create only a model in this language: a program that decides which answers are correct.
     #[arg(long, value_enum, value_name = "python", conflicts_with_all = ["http", "stdio", "workload", "at"])]
     pub(crate) model: Option<ModelIn>,
-    /// Create only a program in this language: a first node of your own distributed system.
+    /// Create only a program in this language: a starter node for your own distributed system.
     #[arg(long, value_enum, value_name = "python|go|rust", conflicts_with_all = ["http", "stdio", "workload", "at", "model"])]
     pub(crate) node: Option<NodeIn>,
 }

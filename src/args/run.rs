@@ -42,20 +42,20 @@ pub(crate) struct RunArgs {
     /// A node, as [NAME=][USER@]HOST[:PORT]; repeat the flag for each node.
     #[arg(long, value_name = "NODE", help_heading = "Cluster")]
     pub(crate) node: Vec<String>,
-    /// Docker containers that are the nodes, by name. The system in them must already run.
+    /// Names of the Docker containers to use as nodes. The system in them must already be running.
     #[arg(long, value_name = "NAME", num_args = 1.., help_heading = "Cluster", conflicts_with_all = ["lab", "node"])]
     pub(crate) docker: Vec<String>,
-    /// Podman containers that are the nodes, by name.
+    /// Names of the Podman containers to use as nodes.
     #[arg(long, value_name = "NAME", num_args = 1.., help_heading = "Cluster", conflicts_with_all = ["lab", "node", "docker"])]
     pub(crate) podman: Vec<String>,
-    /// Compose file whose containers are the nodes. They are started for the run unless they already run.
+    /// Compose file whose containers are the nodes. They are started for the run unless they are already running.
     #[arg(long, value_name = "FILE", help_heading = "Cluster", conflicts_with_all = ["lab", "node", "docker", "podman"])]
     pub(crate) compose: Option<PathBuf>,
     /// Host of the containers of --docker, --podman or --compose, as [USER@]HOST[:PORT]. schism logs in over SSH and calls the
-    /// engine there. The Compose file is a file of that host.
+    /// engine there. The Compose file must be on that host.
     #[arg(long, value_name = "HOST", help_heading = "Cluster", conflicts_with_all = ["lab", "node", "pods"])]
     pub(crate) engine_host: Option<String>,
-    /// Kubernetes pods that are the nodes, as NAMESPACE/SELECTOR, such as shop/app=etcd. They are reached with kubectl.
+    /// Kubernetes pods to use as nodes, as NAMESPACE/SELECTOR, such as shop/app=etcd. They are reached with kubectl.
     #[arg(long, value_name = "NAMESPACE/SELECTOR", help_heading = "Cluster", conflicts_with_all = ["lab", "node", "docker", "podman", "compose"])]
     pub(crate) pods: Option<String>,
     /// Image with nft, bash and the usual shell tools for a container that is added to each pod, if faults need these programs there.
@@ -88,15 +88,15 @@ pub(crate) struct RunArgs {
     /// Number of acknowledgements that a write waits for (embedded store in quorum mode).
     #[arg(long, value_name = "W", help_heading = "Target")]
     pub(crate) write_quorum: Option<u8>,
-    /// What becomes of two writes at the same time: the later one wins by wall clock, or the store keeps both until a client
-    /// joins them, which only sets can do (embedded store in quorum mode).
+    /// How concurrent writes are resolved: the later one wins by wall clock, or the store keeps both until a client merges them,
+    /// which works only for sets (embedded store in quorum mode).
     #[arg(long, value_name = "last-write-wins|keep", help_heading = "Target")]
     pub(crate) conflicts: Option<String>,
-    /// Which nodes count for --read-quorum and --write-quorum: all, or three for each key, which other nodes replace if they
-    /// do not answer (embedded store in quorum mode).
+    /// Which nodes count for --read-quorum and --write-quorum: all, or three for each key, with other nodes standing in for those
+    /// that do not answer (embedded store in quorum mode).
     #[arg(long, value_name = "strict|sloppy", help_heading = "Target")]
     pub(crate) quorums: Option<String>,
-    /// How often a message of a queue can be delivered (embedded store in consensus mode).
+    /// Delivery guarantee for the messages of a queue (embedded store in consensus mode).
     #[arg(
         long,
         value_name = "exactly-once|at-least-once|at-most-once",
@@ -107,15 +107,15 @@ pub(crate) struct RunArgs {
     /// consensus mode).
     #[arg(long, value_name = "log|lease|local", help_heading = "Target")]
     pub(crate) reads: Option<String>,
-    /// When a write counts: at once, or when a majority has it (embedded store in primary mode), or when all nodes that the
-    /// transaction needs have promised their part (in sharded mode).
+    /// When a write is committed: immediately, or when a majority has it (embedded store in primary mode), or when all
+    /// participants of the transaction have prepared (in sharded mode).
     #[arg(long, value_name = "asynchronous|synchronous", help_heading = "Target")]
     pub(crate) commits: Option<String>,
-    /// How keys are divided among the nodes: by their hash, or neighbouring keys together (embedded store in sharded mode).
+    /// How keys are divided among the nodes: by hash, or in ranges of adjacent keys (embedded store in sharded mode).
     #[arg(long, value_name = "hash|range", help_heading = "Target")]
     pub(crate) sharding: Option<String>,
-    /// Whether keys move from the busiest node to another one during the run. With careless, the node accepts writes that are
-    /// in no copy, and loses them (embedded store in sharded mode).
+    /// Whether keys move from the busiest node to another one during the run. With careless, the node keeps accepting writes
+    /// while it copies the keys, and loses those writes (embedded store in sharded mode).
     #[arg(long, value_name = "never|careless|careful", help_heading = "Target")]
     pub(crate) reshard: Option<String>,
     /// Let each etcd member answer reads from its own state, which is documented to be stale.
@@ -210,7 +210,7 @@ pub(crate) struct RunArgs {
     /// Print only findings and the last line.
     #[arg(long, short, help_heading = "Output")]
     pub(crate) quiet: bool,
-    /// Keep each phase on screen and show what an adapter's program complains about; -vv also shows every call.
+    /// Keep each phase on screen and show the standard error of an adapter's program; -vv also shows every call.
     #[arg(
         long,
         short,

@@ -148,7 +148,7 @@ fn age(text: &str) -> Result<Age, String> {
 /// The arguments of `schism report`.
 #[derive(Debug, Args)]
 pub(crate) struct ReportArgs {
-    /// Runs: an id or its beginning, latest, latest-fail, -1, or a path.
+    /// Runs: an id or a prefix of one, latest, latest-fail, -1, or a path.
     #[arg(required = true, allow_hyphen_values = true, value_name = "RUN")]
     pub(crate) what: Vec<String>,
 }
@@ -186,7 +186,7 @@ Examples:
 pub(crate) struct ServeArgs {
     /// Folder of runs. Default: the folder of --runs.
     pub(crate) dir: Option<PathBuf>,
-    /// Address to listen on. All except loopback addresses need --token.
+    /// Address to listen on. Any address other than loopback needs --token.
     #[arg(long, default_value = "127.0.0.1", value_name = "ADDRESS")]
     pub(crate) host: String,
     /// Port to listen on; 0 picks a free one.

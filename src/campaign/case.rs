@@ -147,7 +147,7 @@ fn of_entry(
         let name = said.name.clone().unwrap_or_else(|| config.case_name());
         if name != safe_name(&name) {
             return Err(Failure::usage(format!(
-                "cases, entry {}: {name:?} is not a valid name for a directory; use {}",
+                "cases, entry {}: {name:?} is not a valid directory name; use {}",
                 entry.number,
                 safe_name(&name)
             )));

@@ -208,7 +208,7 @@ impl Drive<'_> {
         {
             let name = self.suite.cases[number].name();
             self.terminal
-                .say(&format!("── {name} broke; trying it again\n"));
+                .say(&format!("── {name} broke; retrying\n"));
         }
         self.store.write_suite(&self.suite.suite, self.suite)?;
         Ok(())
@@ -283,14 +283,14 @@ fn ended(status: std::io::Result<ExitStatus>, said: Said) -> Ended {
                 let signal = signal.unwrap_or_default();
                 (
                     Exit::Bug.code(),
-                    Some(format!("its process was ended by signal {signal}")),
+                    Some(format!("its process was terminated by signal {signal}")),
                 )
             }
         },
     };
     let unsaid = (exit != 0 && verdict["verdict"].is_null()).then(|| match exit {
         70 => "a bug in schism (see above)".to_owned(),
-        code => format!("exited with {code} and without a verdict (see above)"),
+        code => format!("exited with code {code} without a verdict (see above)"),
     });
     Ended {
         run: text("run"),

@@ -98,12 +98,12 @@ impl Shard {
         let Some(service) = SERVICES.iter().find(|s| variable(s.index).is_some()) else {
             let known = SERVICES.map(|service| service.index).join(", ");
             return Err(format!(
-                "--shard auto: none of these variables is set: {known}; set SHARD_INDEX (from 0) and SHARD_TOTAL, or say --shard 1/4"
+                "--shard auto: none of these variables is set: {known}; set SHARD_INDEX (from 0) and SHARD_TOTAL, or use --shard 1/4"
             ));
         };
         let number = |name: &str| {
             let text = variable(name).ok_or_else(|| {
-                format!("--shard auto: {} is set, and {name} is not", service.index)
+                format!("--shard auto: {} is set, but {name} is not", service.index)
             })?;
             let number: Result<u32, _> = text.trim().parse();
             number.map_err(|_| format!("--shard auto: {name} is {text:?}, which is not a number"))

@@ -186,7 +186,7 @@ impl Suite {
         match suite.schema {
             SCHEMA => Ok(suite),
             other => Err(bad(&format!(
-                "this schism does not know version {other} of a suite"
+                "this schism does not support suite version {other}"
             ))),
         }
     }
@@ -225,7 +225,7 @@ impl Suite {
             .filter_map(|c| c.owner);
         if let Some(owner) = runners.chain([self.owner]).find(|owner| owner.is_alive()) {
             return Err(Failure::usage(format!(
-                "process {} is still running or healing suite {}; wait for its end, or stop it",
+                "process {} is still running or healing suite {}; wait for it to finish, or stop it",
                 owner.pid, self.suite
             )));
         }

@@ -143,7 +143,7 @@ fn detail(end: End, case: &Planned, suite: &Suite) -> String {
             (true, _) if suite.cases.iter().any(Planned::is_violation) => {
                 "not started: a violation had been found".to_owned()
             }
-            (_, Some(_)) => "skipped: it would not have ended within the budget".to_owned(),
+            (_, Some(_)) => "skipped: it would not have finished within the budget".to_owned(),
             _ => "skipped".to_owned(),
         }),
         (0, _) => {}
@@ -155,8 +155,8 @@ fn detail(end: End, case: &Planned, suite: &Suite) -> String {
     }
     match case.reruns.len() {
         0 => {}
-        1 => parts.push("broke once and was repeated".to_owned()),
-        n => parts.push(format!("broke {n} times and was repeated")),
+        1 => parts.push("broke once and was retried".to_owned()),
+        n => parts.push(format!("broke {n} times and was retried")),
     }
     parts.extend(case.run.clone());
     parts.extend(

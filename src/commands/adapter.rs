@@ -108,13 +108,13 @@ fn test(args: &AdapterTestArgs, terminal: &Terminal) -> Result<Exit, Failure> {
     // judge all of its calls.
     let unsure = |(_, c): &(_, Checked)| c.name == "lie drill" && c.mark == Mark::Advice;
     let as_far = match all.iter().any(unsure) {
-        true => " as far as it could judge",
+        true => ", but some calls could not be judged",
         false => "",
     };
     terminal.print(&match bad {
         0 => format!("\n{}: all {looked} checks passed{as_far}\n", file.name),
         _ => format!(
-            "\n{}: {bad} of {looked} checks failed: do not trust verdicts of this adapter\n",
+            "\n{}: {bad} of {looked} checks failed: do not trust verdicts from this adapter\n",
             file.name
         ),
     });

@@ -55,7 +55,7 @@ pub(crate) fn case(args: &CaseArgs, terminal: &Terminal) -> Result<Exit, Failure
 /// ends.
 fn end_with(parent: u32) -> Result<(), Failure> {
     let broken =
-        |e: rustix::io::Errno| Failure::infrastructure(format!("cannot follow the campaign: {e}"));
+        |e: rustix::io::Errno| Failure::infrastructure(format!("cannot monitor the campaign: {e}"));
     set_parent_process_death_signal(Some(Signal::TERM)).map_err(broken)?;
     // The parent may have died before this request. Then this process has another parent now.
     match getppid().map(Pid::as_raw_nonzero) {

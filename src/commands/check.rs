@@ -33,7 +33,7 @@ pub(crate) fn check(args: &CheckArgs, terminal: &Terminal) -> Result<Exit, Failu
         }
     }
     if args.what.is_empty() {
-        return Err(Failure::usage("name a run or a history file"));
+        return Err(Failure::usage("specify a run or a history file"));
     }
     // An unknown name is reported before anything is read.
     let told = match args.model.as_deref() {

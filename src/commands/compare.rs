@@ -142,8 +142,8 @@ impl Gate {
         });
         parsed.ok_or_else(|| {
             Failure::usage(format!(
-                "--gate {text:?}: expected a limit such as 'p99 < +25%'. The names are p50, p99, rate and errors; a rate may \
-                 only fall: 'rate < -10%' allows a tenth less"
+                "--gate {text:?}: expected a limit such as 'p99 < +25%'. The names are p50, p99, rate and errors; the limit \
+                 for rate is a decrease: 'rate < -10%' allows a drop of 10%"
             ))
         })
     }

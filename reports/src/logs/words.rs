@@ -8,7 +8,7 @@ use crate::number::{count, grouped, nanos};
 /// Returns what is known about a node's clock.
 pub(crate) fn clock(node: &NodeLines) -> String {
     let Some(clock) = node.clock else {
-        return "not measured; assumed to be right".to_owned();
+        return "not measured; assumed to be correct".to_owned();
     };
     let off = match (
         clock.offset,
@@ -34,7 +34,7 @@ pub(crate) fn picked(logs: &LogsView, dated: bool) -> String {
     );
     if !dated && lines > 0 {
         text.push_str(
-            " The start of the run was not recorded, so the lines are in the order of each log, not in order of time.",
+            " The start of the run was not recorded, so the lines are in the order of each log, not in chronological order.",
         );
     } else if undated > 0 {
         let placed = match undated {
@@ -42,7 +42,7 @@ pub(crate) fn picked(logs: &LogsView, dated: bool) -> String {
             _ => "their own, so they are placed",
         };
         text.push_str(&format!(
-            " {} no time of {placed} together with the line before or after.",
+            " {} no timestamp of {placed} next to the line before or after.",
             count(undated, "line has", "lines have")
         ));
     }

@@ -20,7 +20,7 @@ function columnsOf(bytes) {
     const size = number(), end = at + size, out = new make(n);
     let last = 0;
     for (let i = 0; i < n; i++) out[i] = last = number() + (add ? last : 0);
-    if (at !== end) throw new Error("a column of the wrong length");
+    if (at !== end) throw new Error("a column has the wrong length");
     return out;
   };
   const d = { n };

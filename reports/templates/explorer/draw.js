@@ -142,8 +142,8 @@ function draw(canvas, x, quick) {
 
 function blame(filter) {
   if (!filter.outcomes.some(Boolean)) return "choose an outcome";
-  const set = [filter.q && "the search", filter.f !== "" && "the call", filter.node !== "" && "the node", filter.finding !== "" && "the finding"].filter(Boolean);
-  return set.length ? "drop " + set.join(" or ") : "choose more outcomes";
+  const set = [filter.q && "the search", filter.f !== "" && "the call filter", filter.node !== "" && "the node filter", filter.finding !== "" && "the finding filter"].filter(Boolean);
+  return set.length ? "clear " + set.join(" or ") : "choose more outcomes";
 }
 
 // Draws many calls as a histogram. Each column of pixels shows the calls that began at that time, stacked by outcome. Its height

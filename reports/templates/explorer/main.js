@@ -194,13 +194,13 @@ function explorer(d) {
     for (let i = from + direction; i >= 0 && i < d.n; i += direction) {
       if (x.choice.chosen[i] && (x.picked < 0 || same(i))) return pick(i, true);
     }
-    say("there is none further that way");
+    say("no more calls in that direction");
   }
   const alongKey = (i) => d.key[i] === d.key[x.picked];
   const alongLane = (i) => x.lanes.lane[i] === x.lanes.lane[x.picked];
   function nextFinding(direction) {
     const all = d.tables.findings;
-    if (!all.length) return say("there is no finding");
+    if (!all.length) return say("there are no findings");
     const at = all.findIndex((f) => String(f.n) === x.filter.finding);
     focusFinding(all[(at + direction + all.length) % all.length]);
   }

@@ -32,7 +32,7 @@ const rows = () => {
 };
 
 const tell = (shown, window) => {
-  const parts = [`${count(all.length)} events from ${clock(window_[0])} on`];
+  const parts = [`${count(all.length)} events starting at ${clock(window_[0])}`];
   if (shown < all.length) parts.push(`${count(shown)} shown`);
   if (window.next !== null) parts.push("more are available: Next events");
   if (window.unreadable > 0) parts.push(`${count(window.unreadable)} unreadable lines`);

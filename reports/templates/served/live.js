@@ -101,7 +101,7 @@ on("end", (e) => {
   end(e);
 });
 source.onopen = () => say("link", "live");
-source.onerror = () => say("link", source.readyState === EventSource.CLOSED ? "the server does not answer; reload to try again" : "cut off; trying again");
+source.onerror = () => say("link", source.readyState === EventSource.CLOSED ? "the server is not responding; reload to try again" : "disconnected; retrying");
 addEventListener("pagehide", () => source.close());
 addEventListener("pageshow", (e) => {
   if (e.persisted) location.reload();

@@ -39,8 +39,8 @@ type Seen = (Conclusion, String);
 /// Runs every design and prints the table. Returns `Exit::Pass` if each cell is as expected.
 pub(super) fn all(stage: &Stage<'_>) -> Result<Exit, Failure> {
     let terminal = stage.terminal;
-    let about = "Five nodes are cut into two sides until the run ends. The small side is the leader or, in a store without a leader, \
-                 one or two nodes. Clients read and write on both sides.";
+    let about = "Five nodes are partitioned into two sides until the run ends. The small side is the leader or, in a store \
+                 without a leader, one or two nodes. Clients read and write on both sides.";
     terminal.say(&text::paragraph(about, 0, terminal.news_style()));
     terminal.say("\n");
     let mut designs = Vec::new();

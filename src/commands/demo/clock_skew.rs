@@ -24,11 +24,11 @@ fn majorities(stage: &Stage<'_>) -> RunArgs {
 pub(super) const LESSON: Lesson = Lesson {
     title: "Clock skew",
     idea: "Many stores without a leader let the last write win: the node that accepts a write stamps it with its wall clock, \
-           and the later stamp stays. But clocks differ. A node whose clock is ahead stamps its writes with a time that has \
-           yet to come, and until then all other writes of the same key are older than that.",
+           and the later timestamp wins. But clocks differ. A node whose clock is ahead stamps its writes with a time in the \
+           future, and until that time all other writes to the same key look older.",
     scenes: &[
         Scene {
-            says: "1. Five nodes, and all clocks are right. Each read and each write reaches three of them.",
+            says: "1. Five nodes, and all clocks are correct. Each read and each write reaches three of them.",
             run: |stage| RunArgs {
                 faults: Some("none".to_owned()),
                 ..majorities(stage)
@@ -36,7 +36,7 @@ pub(super) const LESSON: Lesson = Lesson {
             ends: Conclusion::Pass,
         },
         Scene {
-            says: "2. The same, but for half of the run the clock of one node is some seconds ahead.",
+            says: "2. The same, but for half of the run the clock of one node is a few seconds ahead.",
             run: |stage| RunArgs {
                 set: vec![Stage::once(
                     "{clock: {at: one, how: ahead, by: 5s..10s}}",
@@ -54,9 +54,9 @@ pub(super) const LESSON: Lesson = Lesson {
             .take(1)
             .collect()
     },
-    means: "No error told the client that its write had vanished, and it goes on after the clock is right again. Do not order \
-            writes by wall clocks: let a leader order them, or count versions, and write only if the version is still the one \
-            that was read. Where a store stamps writes by clock, watch the clocks of its nodes as closely as their disks.",
+    means: "No error told the client that its write had vanished, and writes keep vanishing after the clock is corrected. Do not order \
+            writes by wall clocks: let a leader order them, or use version numbers and write only if the version is still the one \
+            that was read. If a store orders writes by timestamp, monitor the clocks of its nodes as closely as their disks.",
     next: &[
         (
             "schism show RUN/1",
@@ -64,7 +64,7 @@ pub(super) const LESSON: Lesson = Lesson {
         ),
         (
             "schism run embedded --faults clock",
-            "the same fault, and a store that elects a leader",
+            "the same fault on a store that elects a leader",
         ),
     ],
 };
@@ -89,8 +89,8 @@ fn exhibit(history: &History<Register>, fault: &FaultSpan) -> Option<Exhibit> {
     let node = |call| history.node_name(call);
     Some(Exhibit {
         says: format!(
-            "The clock was wrong: {}. {} acknowledged a write of key {}. After that, {} acknowledged another one. But {} \
-             returned the older value, because its stamp is the later one.",
+            "The clock was wrong: {}. {} acknowledged a write to key {}. After that, {} acknowledged another one. But {} \
+             returned the older value, because it has the later timestamp.",
             fault.what,
             node((*older)?),
             read.call.key,

@@ -47,13 +47,13 @@ fn quorum(of: u8) -> RunArgs {
 pub(super) const DESIGNS: &[Design] = &[
     Design {
         name: "consensus",
-        how: "Nodes elect a leader by Raft, and a write counts once most nodes have it.",
+        how: "Nodes elect a leader with Raft, and a write is committed once a majority has it.",
         run: || mode("consensus"),
         cut: "partition@leader",
         expects: [
             (
                 true,
-                "One leader puts all calls in order, and most nodes must agree.",
+                "One leader puts all calls in order, and a majority must agree.",
             ),
             (
                 false,
@@ -61,33 +61,33 @@ pub(super) const DESIGNS: &[Design] = &[
             ),
             (
                 true,
-                "Four nodes of five are a majority, and elect another leader.",
+                "Four of the five nodes are a majority and elect another leader.",
             ),
             (
                 true,
-                "A write is acknowledged when most nodes have it, and the next leader is one of them.",
+                "A write is acknowledged when a majority has it, and the next leader is one of those nodes.",
             ),
             (
                 true,
-                "Reads go through the leader, which first makes sure that it still is one.",
+                "Reads go through the leader, which first makes sure that it is still the leader.",
             ),
         ],
     },
     Design {
         name: "quorum 3+3",
-        how: "No leader: reads and writes reach three nodes of five, and the last write wins by clock.",
+        how: "No leader: reads and writes reach three of the five nodes, and the last write wins by timestamp.",
         run: || quorum(3),
         cut: "partition@minority",
         expects: [
             (
                 true,
-                "R + W > N, so a read meets the last write. This rests on right clocks: schism demo clock-skew.",
+                "R + W > N, so every read overlaps the last write. This relies on correct clocks: schism demo clock-skew.",
             ),
-            (false, "Two nodes are fewer than R and W ask for."),
+            (false, "Two nodes are fewer than R and W require."),
             (true, "Three nodes are enough, and no election is needed."),
             (
                 true,
-                "Three nodes have each acknowledged write, and the clocks are right.",
+                "Every acknowledged write is on three nodes, and the clocks are correct.",
             ),
             (true, "Of any three nodes, at least one has the last write."),
         ],
@@ -116,36 +116,36 @@ pub(super) const DESIGNS: &[Design] = &[
     },
     Design {
         name: "primary",
-        how: "A primary acknowledges writes at once, the others copy them, and one takes over if it does not answer.",
+        how: "A primary acknowledges writes immediately. The others copy them, and one takes over if the primary does not answer.",
         run: || mode("primary"),
         cut: "partition@leader",
         expects: [
-            (false, "During the cut there are two primaries."),
-            (true, "The old primary goes on alone."),
+            (false, "During the partition there are two primaries."),
+            (true, "The old primary continues alone."),
             (true, "Another node takes over, and accepts writes, too."),
             (
                 false,
-                "When the cut heals, the log of one primary is thrown away, with writes that were acknowledged.",
+                "When the partition heals, the log of one primary is discarded, including acknowledged writes.",
             ),
-            (false, "Reads are answered from copies, which lag behind."),
+            (false, "Reads are answered from replicas, which lag behind."),
         ],
     },
     Design {
         name: "multi-primary",
-        how: "Every node accepts writes and tells the others later. The last write wins by clock.",
+        how: "Every node accepts writes and tells the others later. The last write wins by timestamp.",
         run: || mode("multi-primary"),
         cut: "partition@minority",
         expects: [
             (false, "Each node answers from its own copy."),
-            (true, "Every node answers alone, however few it can reach."),
+            (true, "Every node answers alone, even if it can reach no other node."),
             (true, "Every node answers alone."),
             (
                 true,
-                "After the cut the last write wins on all nodes. What the other side wrote before is overwritten.",
+                "After the partition, the last write wins on all nodes. Earlier writes on the other side are overwritten.",
             ),
             (
                 false,
-                "One side does not see what the other one writes until the cut heals.",
+                "One side does not see what the other one writes until the partition heals.",
             ),
         ],
     },
@@ -159,16 +159,16 @@ pub(super) const DESIGNS: &[Design] = &[
                 false,
                 "A read may ask a node that has not heard of the last write.",
             ),
-            (true, "Every node answers alone, however few it can reach."),
+            (true, "Every node answers alone, even if it can reach no other node."),
             (true, "Every node answers alone."),
             (
                 true,
-                "After the cut the nodes exchange what they have, and the last write wins. An earlier write of the other side is \
+                "After the partition, the nodes exchange their data, and the last write wins. An earlier write on the other side is \
                     overwritten: schism demo split-brain.",
             ),
             (
                 false,
-                "One side does not see what the other one writes until the cut heals.",
+                "One side does not see what the other one writes until the partition heals.",
             ),
         ],
     },
