@@ -118,8 +118,8 @@ fn judge_whole(
     findings.add("fractured-read", &calls, || Told {
         title: format!("partial commit{}", on_key(key)),
         explanation: format!(
-            "{} read all {} rows in one transaction, and got {} from the first and {} from number {}. Each write gives all \
-             rows the same value in one transaction.",
+            "{} read all {} rows in one transaction, and got {} from the first row and {} from row {}. Each write sets \
+             all rows to the same value in one transaction.",
             capital(&words.place(at)),
             rows.len(),
             value(rows[0]),
@@ -149,7 +149,7 @@ fn judge_value(
         (Some(made), _) if ended.is_none_or(|end| words.span(made).invoked < end) => {}
         (Some(made), _) => findings.add("future-read", &[at, made], || Told {
             title: format!("value from the future{}", on_key(key)),
-            explanation: format!("{saw} It was written only later, by {}.", words.place(made)),
+            explanation: format!("{saw} It was not written until later, by {}.", words.place(made)),
             key: key.cloned(),
             confidence: CERTAIN,
             minimal: true,
@@ -203,8 +203,8 @@ mod tests {
             code: "fractured-read".to_owned(),
             title: "partial commit".to_owned(),
             property: "atomic-commit".to_owned(),
-            explanation: "Process 1 (n2, 0:00.000) read all 3 rows in one transaction, and got 2 from the first and 1 from \
-                          number 2. Each write gives all rows the same value in one transaction."
+            explanation: "Process 1 (n2, 0:00.000) read all 3 rows in one transaction, and got 2 from the first row and 1 from \
+                          row 2. Each write sets all rows to the same value in one transaction."
                 .to_owned(),
             key: None,
             witness: vec![Index(0), Index(2), Index(3)],

@@ -140,7 +140,7 @@ impl Checker<Bank> for Balances {
                 findings.add("missing-account", &[*transfer, at], || Told {
                     title: "missing account".to_owned(),
                     explanation: format!(
-                        "{} read all accounts: account {account} was missing, although {} had moved money there or from there.",
+                        "{} read all accounts: account {account} was missing, although {} had moved money to or from it.",
                         capital(&words.place(at)),
                         words.place(*transfer)
                     ),
@@ -186,7 +186,7 @@ impl Checker<Bank> for Balances {
                 };
                 let since = match before {
                     Some(before) => {
-                        format!("between this read and that of {}", words.place(before))
+                        format!("between this read and the read by {}", words.place(before))
                     }
                     None => "since the accounts were opened".to_owned(),
                 };
@@ -293,7 +293,7 @@ mod tests {
         assert_eq!(
             found[0].explanation,
             "Process 0 (n1, 0:00.000) read all accounts: their total was 11 instead of 10. 1 unit appeared between \
-             this read and that of process 1 (n2, 0:00.000), but transfers only move money."
+             this read and the read by process 1 (n2, 0:00.000), but transfers only move money."
         );
     }
 

@@ -47,8 +47,8 @@ impl Checker<Set> for Everywhere {
     }
 
     fn limits(&self) -> &'static str {
-        "sound if messages spread within two seconds and faults are healed two seconds before the last reads; incomplete: \
-         only the last read of each node is searched for missing messages"
+        "sound if messages propagate within two seconds and faults are healed two seconds before the last reads; \
+         incomplete: only the last read of each node is searched for missing messages"
     }
 
     fn check(&self, history: &History<Set>, _: Budget) -> Verdict {

@@ -74,7 +74,7 @@ fn parts() -> [Part; 8] {
         ),
         (
             "Registers that may be stale",
-            "The system promises by how many versions, or for how long, reads may be stale.",
+            "The system promises a limit on how stale reads may be, in versions or in time.",
             staleness::rows(),
         ),
         (
@@ -84,7 +84,7 @@ fn parts() -> [Part; 8] {
         ),
         (
             "Collections, counters, accounts and locks",
-            "Each is checked by the answers to its clients, without an order of all calls.",
+            "Each is checked against the answers that its clients received, without ordering all calls.",
             collections::rows(),
         ),
         (
@@ -94,8 +94,8 @@ fn parts() -> [Part; 8] {
         ),
         (
             "Logs of messages",
-            "Each log is checked by the messages at its offsets, and by the order in which each consumer received \
-             them.",
+            "For each log, the checker looks at the message at each offset and the order in which each consumer \
+             received the messages.",
             logs::rows(),
         ),
         (
@@ -105,7 +105,8 @@ fn parts() -> [Part; 8] {
         ),
         (
             "Transactions",
-            "Lists with append and read, or registers with write and read. A level excludes an anomaly if it implies one of those named.",
+            "Lists with append and read, or registers with write and read. A level excludes an anomaly if it implies \
+             one of the levels listed for that anomaly.",
             txn.into(),
         ),
     ]
@@ -175,9 +176,9 @@ pub fn explain(code: &str) -> Option<String> {
 /// Returns the reference page as Markdown.
 pub fn markdown() -> String {
     let mut page = String::from(
-        "# Anomalies\n\nEvery code that a finding can have: what it means, three operations that show it, which properties or levels \
-         exclude it, and what usually causes it. `schism explain CODE` says the same.\n\n\
-         <!-- Generated: UPDATE_DOCS=1 cargo test -p schism-checkers --test catalogue -->\n",
+        "# Anomalies\n\nEvery code that a finding can have: what it means, three operations that show it, which \
+         properties or levels exclude it, and what usually causes it. `schism explain CODE` prints the same \
+         information.\n\n<!-- Generated: UPDATE_DOCS=1 cargo test -p schism-checkers --test catalogue -->\n",
     );
     let mut line = |text: String| {
         page.push_str(&text);

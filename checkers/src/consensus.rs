@@ -111,7 +111,7 @@ fn judge_agreement(
         findings.add("two-decisions", &[first, second], || Told {
             title: format!("two different decisions{}", on_key(key)),
             explanation: format!(
-                "{} was told that {a} was decided. {} was told that {b} was.",
+                "{} was told that {a} was decided. {} was told that {b} was decided.",
                 capital(&words.place(first)),
                 capital(&words.place(second))
             ),
@@ -140,7 +140,7 @@ fn judge_validity(
             (Some(made), _) => findings.add("decided-before-proposed", &[made, *told], || Told {
                 title: format!("decision before its proposal{}", on_key(key)),
                 explanation: format!(
-                    "{said} It was proposed only later, by {}.",
+                    "{said} It was not proposed until later, by {}.",
                     words.place(made)
                 ),
                 key: key.cloned(),
@@ -194,7 +194,7 @@ fn judge_integrity(history: &History<Consensus>, findings: &mut Findings<'_, Con
         findings.add("decision-forgotten", &[*first, at], || Told {
             title: format!("lost decision{}", on_key(who.1)),
             explanation: format!(
-                "{} told {} of a decision. {} later it told {} that there was none.",
+                "{} told {} that there was a decision. {} later it told {} that there was none.",
                 history.node_name(span),
                 words.who(*first),
                 words.later(*first, at),
@@ -239,7 +239,8 @@ mod tests {
             code: "two-decisions".to_owned(),
             title: "two different decisions on key x".to_owned(),
             property: "consensus".to_owned(),
-            explanation: "Process 0 (n1, 0:00.000) was told that 1 was decided. Process 1 (n2, 0:00.000) was told that 2 was.".to_owned(),
+            explanation: "Process 0 (n1, 0:00.000) was told that 1 was decided. Process 1 (n2, 0:00.000) was told \
+                that 2 was decided.".to_owned(),
             key: Some(Key::Text("x".into())),
             witness: vec![Index(0), Index(1)],
             from: Nanos(19),

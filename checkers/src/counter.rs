@@ -85,7 +85,7 @@ impl Checker<Counter> for Bounds {
     }
 
     fn decides(&self) -> String {
-        "every value lies between the sum of the certain additions and the sum of the possible ones"
+        "every value lies between the sum of the definite additions and the sum of the possible ones"
             .to_owned()
     }
 
@@ -105,12 +105,12 @@ impl Checker<Counter> for EventualBounds {
     }
 
     fn decides(&self) -> String {
-        "no value is more than the sum of the possible additions, and in the end some node has all certain ones"
+        "no value is more than the sum of the possible additions, and in the end some node has all definite additions"
             .to_owned()
     }
 
     fn limits(&self) -> &'static str {
-        "sound; incomplete: additions are only missed if every node was read after the last one"
+        "sound; incomplete: lost additions are only detected if every node was read after the last addition"
     }
 
     fn check(&self, history: &History<Counter>, _: Budget) -> Verdict {
@@ -124,11 +124,11 @@ impl Checker<Counter> for ConvergingBounds {
     }
 
     fn decides(&self) -> String {
-        "no value is more than the sum of the possible additions, and in the end every node has all certain ones".to_owned()
+        "no value is more than the sum of the possible additions, and in the end every node has all definite additions".to_owned()
     }
 
     fn limits(&self) -> &'static str {
-        "sound if the last reads waited for the copies; incomplete: a node must be read two seconds after the last addition"
+        "sound if the last reads waited for replication; incomplete: a node must be read two seconds after the last addition"
     }
 
     fn check(&self, history: &History<Counter>, _: Budget) -> Verdict {

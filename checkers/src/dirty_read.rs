@@ -109,7 +109,7 @@ impl Checker<Documents> for CommittedReads {
             0 => Verdict::Unknown(Cause::of("dirty-read/nothing-read-again")),
             _ => Verdict::Pass(evidence(
                 [
-                    ("rows looked for again", judged),
+                    ("rows rechecked", judged),
                     ("strong reads", strong),
                     ("rows certain only after the last strong read began", open),
                 ],
@@ -183,7 +183,7 @@ fn judge_source(
             });
         }
         (Some(later), _) | (None, Some(later)) => findings.add("future-read", &[at, later], || {
-            let text = format!("{} Only later did {} write it.", saw(), words.place(later));
+            let text = format!("{} It was not written until later, by {}.", saw(), words.place(later));
             told("row from the future", text, CERTAIN)
         }),
         (None, None) => findings.add("phantom-value", &[at], || {

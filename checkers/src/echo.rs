@@ -43,9 +43,9 @@ impl Checker<Echo> for Repeats {
             answers += 1;
             if said != heard {
                 findings.add("wrong-echo", &[at], || Told {
-                    title: "answer with another text".to_owned(),
+                    title: "answer with the wrong text".to_owned(),
                     explanation: format!(
-                        "{} said {said:?}, and heard {heard:?}.",
+                        "{} sent {said:?}, but received {heard:?}.",
                         capital(&words.place(at))
                     ),
                     key: None,
@@ -89,7 +89,7 @@ mod tests {
         assert!(
             found[0]
                 .explanation
-                .ends_with(r#"said "a", and heard "b"."#)
+                .ends_with(r#"sent "a", but received "b"."#)
         );
     }
 }

@@ -63,7 +63,7 @@ impl Checker<Election> for OneLeaderPerTerm {
             findings.add("two-leaders", &[before, at], || Told {
                 title: format!("two leaders in one term{}", on_key(key)),
                 explanation: format!(
-                    "{} was told that {first} leads in term {term}. {} was told that {leader} leads in the same term.",
+                    "{} was told that {first} was the leader in term {term}. {} was told that {leader} was the leader in the same term.",
                     capital(&words.place(before)),
                     capital(&words.place(at))
                 ),
@@ -120,7 +120,7 @@ fn judge_terms(history: &History<Election>, findings: &mut Findings<'_, Election
             findings.add("term-backwards", &[first, at], || Told {
                 title: format!("a node went back to an earlier term{}", on_key(key)),
                 explanation: format!(
-                    "{} told {} of term {known}. {} later it told {} of term {term}, which had ended.",
+                    "{} told {} that the term was {known}. {} later it told {} that the term was {term}, which had already ended.",
                     history.node_name(words.span(first)),
                     words.who(first),
                     words.later(first, at),
@@ -162,7 +162,8 @@ mod tests {
             code: "two-leaders".to_owned(),
             title: "two leaders in one term".to_owned(),
             property: "election".to_owned(),
-            explanation: "Process 0 (n1, 0:00.000) was told that n1 leads in term 4. Process 1 (n2, 0:00.000) was told that n2 leads in the same term.".to_owned(),
+            explanation: "Process 0 (n1, 0:00.000) was told that n1 was the leader in term 4. Process 1 (n2, 0:00.000) was told \
+                    that n2 was the leader in the same term.".to_owned(),
             key: None,
             witness: vec![Index(0), Index(1)],
             from: Nanos(19),
@@ -188,7 +189,7 @@ mod tests {
         assert_eq!(found[0].code, "term-backwards");
         assert_eq!(
             found[0].explanation,
-            "n1 told process 0 of term 4. 0 µs later it told process 1 of term 3, which had ended."
+            "n1 told process 0 that the term was 4. 0 µs later it told process 1 that the term was 3, which had already ended."
         );
     }
 

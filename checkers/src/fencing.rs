@@ -39,7 +39,7 @@ impl Checker<Protected> for Fencing {
     }
 
     fn decides(&self) -> String {
-        "tokens grow, and no earlier owner of a lock writes to the protected data after a later owner".to_owned()
+        "tokens increase, and no earlier owner of a lock writes to the protected data after a later owner".to_owned()
     }
 
     fn limits(&self) -> &'static str {
@@ -116,7 +116,7 @@ fn told(
     let words = Words(history);
     let owner = |token: i64| match acquired.get(&(key, token)) {
         Some(at) => format!("{} acquired the lock with token {token}", words.place(*at)),
-        None => format!("another client had the lock with token {token}"),
+        None => format!("another client held the lock with token {token}"),
     };
     Told {
         title: format!("two clients wrote under one lock{}", on_key(key)),

@@ -129,7 +129,7 @@ impl Counted {
                 let (input, confidence) = match submission {
                     Some((at, _)) => (
                         format!(
-                            "{} submitted {job} with the records 1 to {size}",
+                            "{} submitted {job} with records 1 to {size}",
                             words.place(at)
                         ),
                         CERTAIN,

@@ -273,8 +273,7 @@ fn judge_tokens(
         let told = |title: &str, first: usize, before: i64| Told {
             title: format!("{title}{}", on_key(key)),
             explanation: format!(
-                "{} acquired the lock with the fencing token {before}. Then {} acquired it with {token}, which is \
-                 not greater.",
+                "{} acquired the lock with fencing token {before}. Then {} acquired it with {token}, which is not greater.",
                 capital(&words.place(first)),
                 words.place(one.at)
             ),

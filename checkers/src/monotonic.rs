@@ -41,7 +41,7 @@ impl Checker<Monotonic> for TimestampOrder {
     }
 
     fn decides(&self) -> String {
-        "the system's timestamps keep the order of rows that were inserted one after the other"
+        "the system's timestamps preserve the order of rows that were inserted one after the other"
             .to_owned()
     }
 
@@ -121,7 +121,7 @@ fn judge_adds(
         findings.add("timestamp-backwards", &[first, *at], || Told {
             title: format!("a later row with an earlier {what}{}", on_key(key)),
             explanation: format!(
-                "{} inserted a row with the {what} {was}. {} later {} asked to insert another, which got {is}.",
+                "{} inserted a row with the {what} {was}. {} later {} began to insert another, which got {is}.",
                 capital(&words.place(first)),
                 words.later(first, *at),
                 words.place(*at)

@@ -54,7 +54,7 @@ impl Checker<Queue> for ProducerOrder {
     }
 
     fn decides(&self) -> String {
-        "messages of a client leave the queue in the order in which the client put them in"
+        "each client's messages leave the queue in the order in which the client enqueued them"
             .to_owned()
     }
 
@@ -207,7 +207,7 @@ fn tell(
     findings.add("out-of-order", calls, || Told {
         title: format!("messages out of order{}", on_key(key)),
         explanation: format!(
-            "{} put in {}, and then {}. {} got {}{}.",
+            "{} enqueued {}, and then {}. {} got {}{}.",
             capital(&words.who(first.sent)),
             first.value,
             second.value,
@@ -215,7 +215,7 @@ fn tell(
             second.value,
             match calls {
                 [_, _, _, after] => format!(
-                    ", but nobody had got {}. {} later {} asked for a message, and got it",
+                    ", but nobody had received {}. {} later {} asked for a message, and got it",
                     first.value,
                     words.later(got, *after),
                     words.place(*after)
@@ -269,7 +269,7 @@ mod tests {
             code: "out-of-order".to_owned(),
             title: "messages out of order on key 1".to_owned(),
             property: "producer-order".to_owned(),
-            explanation: "Process 0 put in 7, and then 8. Process 1 (n2, 0:00.000) got 8, but nobody had got 7. 0 µs \
+            explanation: "Process 0 enqueued 7, and then 8. Process 1 (n2, 0:00.000) got 8, but nobody had received 7. 0 µs \
                           later process 1 (n2, 0:00.000) asked for a message, and got it."
                 .to_owned(),
             key: Some(Key::Int(1)),
@@ -292,7 +292,7 @@ mod tests {
         };
         assert_eq!(
             found[0].explanation,
-            "Process 0 put in 7, and then 8. Process 1 (0:00.000) got 8, and 7 after it."
+            "Process 0 enqueued 7, and then 8. Process 1 (0:00.000) got 8, and 7 after it."
         );
         assert_eq!(
             verdict(&format!("{sent}|-drain 1 -> [7,8]-|")).word(),

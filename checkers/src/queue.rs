@@ -70,8 +70,8 @@ impl Checker<Queue> for Delivery {
 
     fn decides(&self) -> String {
         match self.once {
-            true => "every acknowledged message comes out once, and nothing else does",
-            false => "every acknowledged message comes out, and nothing else does",
+            true => "every acknowledged message is delivered once, and nothing else is delivered",
+            false => "every acknowledged message is delivered, and nothing else is",
         }
         .to_owned()
     }
@@ -106,7 +106,7 @@ impl Checker<Queue> for Delivery {
                             told("delivery of a failed enqueue", text, UNLESS_MISREPORTED)
                         }),
                         None => findings.add("phantom-value", &[*at], || {
-                            let text = format!("{} Nobody ever tried to put it in.", got(*at));
+                            let text = format!("{} Nobody ever tried to enqueue it.", got(*at));
                             told("message from nowhere", text, CERTAIN)
                         }),
                     }
@@ -118,7 +118,7 @@ impl Checker<Queue> for Delivery {
                 {
                     findings.add("future-read", &[*at, *first], || {
                         let text = format!(
-                            "{} It was put in only later: {} called for it at {}.",
+                            "{} It was not sent until later: {} began to enqueue it at {}.",
                             got(*at),
                             words.who(*first),
                             words.span(*first).start
@@ -133,7 +133,8 @@ impl Checker<Queue> for Delivery {
                         calls.extend(message.out.iter().map(|(_, at)| at));
                         findings.add("duplicate-delivery", &calls, || {
                             let text = format!(
-                                "{v} was put in at most {} times, but came out {} times: first to {}, last to {}.",
+                                "{v} was delivered more often than it was enqueued (enqueue attempts: {}, deliveries: \
+                                 {}): first to {}, last to {}.",
                                 message.attempts.len(),
                                 message.out.len(),
                                 words.place(message.out[0].1),
@@ -175,7 +176,8 @@ impl Checker<Queue> for Delivery {
                         words.on(empty)
                     );
                     if let Some(n @ 1..) = queue.excused {
-                        text.push_str(&format!(" ({n} calls of unknown outcome may have taken a message each; more than that are missing.)"));
+                        text.push_str(&format!(" ({n} calls of unknown outcome may have taken a message each, but more \
+                         messages than that are missing.)"));
                     }
                     told("lost message", text, CERTAIN)
                 });
@@ -184,7 +186,8 @@ impl Checker<Queue> for Delivery {
         findings.or_else(|| {
             if delivered == 0 || waiting + drained > 0 {
                 return Verdict::Unknown(Cause {
-                    text: format!("{delivered} messages came out; {waiting} did not, and the queue was not seen to be empty afterwards; {drained} more may have been taken by a drain of unknown outcome"),
+                    text: format!("{delivered} messages were delivered; {waiting} were not, and the queue was not seen \
+                     to be empty afterwards; {drained} more may have been taken by a drain of unknown outcome"),
                     ..Cause::of("queue/not-drained")
                 });
             }
@@ -197,7 +200,7 @@ impl Checker<Queue> for Delivery {
                 match excused {
                     0 => Vec::new(),
                     n => vec![format!(
-                        "{n} acknowledged messages never came out; as many calls of unknown outcome may have taken them"
+                        "{n} acknowledged messages were never delivered, but calls of unknown outcome may have taken them"
                     )],
                 },
             ))

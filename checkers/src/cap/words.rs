@@ -91,7 +91,7 @@ fn answered(of: Use, access: &Access) -> String {
             format!("the only {calls} was answered")
         }
         Availability::Available if accepted == tried => {
-            format!("all of {tried} {calls} were answered")
+            format!("all {tried} {calls} were answered")
         }
         Availability::Available => {
             format!("{accepted} of {tried} {calls} were answered, with no gap over {outage}")

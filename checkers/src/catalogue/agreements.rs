@@ -22,8 +22,7 @@ pub(super) fn rows() -> Vec<Row> {
             "two answers named different leaders for the same term",
             "leader → n1 in term 4 · leader → n2 in term 4",
             "election",
-            "a node that voted twice because a restart lost its first vote; a quorum counted wrongly during a change \
-             of members",
+            "a node that voted twice because a restart lost its first vote; a quorum miscounted during a membership change",
             "Ongaro & Ousterhout 2014, 5.2 (election safety)",
         ),
         row(
@@ -56,7 +55,7 @@ pub(super) fn rows() -> Vec<Row> {
         row(
             "decided-before-proposed",
             "decision before its proposal",
-            "an answer named a value that was only proposed later",
+            "an answer named a value that was not proposed until later",
             "learn → 1, then propose 1",
             "consensus",
             "answers or messages that belong to another decision",
@@ -92,10 +91,10 @@ pub(super) fn rows() -> Vec<Row> {
         row(
             "fractured-read",
             "partial commit",
-            "a read saw only a part of a write to several rows",
+            "a read saw only part of a write to several rows",
             "write 1 to all rows, write 2 to all rows · read → [2 1]",
             "atomic-commit",
-            "rows that become visible one by one; nodes that decide alone whether to commit",
+            "rows that become visible one by one; nodes that decide on their own whether to commit",
             "Bailis et al. 2014 (RAMP)",
         ),
         row(
@@ -113,7 +112,7 @@ pub(super) fn rows() -> Vec<Row> {
             "a read saw a value that was written only after the read had ended",
             "read → [1 1], then write 1 to all rows",
             "atomic-commit",
-            "a write that the client sent again and recorded as a new call",
+            "a write that the client retried and recorded as a new call",
             "Adya 1999, 3.1",
         ),
         row(
@@ -146,7 +145,7 @@ pub(super) fn rows() -> Vec<Row> {
         row(
             "sequential-violation",
             "a client's writes out of order",
-            "a read shows a write of a client, but not an earlier write of the same client",
+            "a read shows a client's write, but not an earlier write by the same client",
             "one client: write x ok, write y ok · read → y, no x",
             "sequential",
             "writes of one session that take different routes and are applied as they arrive",
@@ -191,7 +190,7 @@ pub(super) fn rows() -> Vec<Row> {
         row(
             "changed-row",
             "row with a changed timestamp",
-            "a read showed a row with another timestamp than the one that its add had returned",
+            "a read showed a row with a different timestamp from the one that its add had returned",
             "add → 1 at time 5 · read → 1 at time 6",
             "monotonic",
             "a transaction that was restarted after its client had been told its timestamp",
@@ -212,7 +211,7 @@ pub(super) fn rows() -> Vec<Row> {
             "a read of all rows showed a row that a later read of all rows did not show",
             "strong-read → [3] · strong-read → nothing",
             "dirty-read",
-            "replicas that differ, and answer without asking the others",
+            "replicas that have diverged and answer without consulting the others",
             "Jepsen's checker for the same workload",
         ),
     ]

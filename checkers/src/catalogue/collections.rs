@@ -59,7 +59,7 @@ pub(super) fn rows() -> Vec<Row> {
             "add 1 ok, then add 2 ok · read → [2]",
             &["linearizable-set"],
             "shards that commit without a common order or clock",
-            "Jepsen 2017, CockroachDB beta-20160829 (causal reverse); the workload sequential",
+            "Jepsen 2017, CockroachDB beta-20160829 (causal reverse); the sequential workload",
         ),
         row(
             "lost-message",
@@ -67,7 +67,7 @@ pub(super) fn rows() -> Vec<Row> {
             "an acknowledged message was never delivered, although the queue was drained",
             "enqueue 1 ok · dequeue → nothing, at the end",
             &["total-queue"],
-            "an acknowledgement before replication; a consumer's crash after the message was taken",
+            "an acknowledgement before replication; a consumer that crashed after taking the message",
             JEPSEN,
         ),
         row(
@@ -82,7 +82,7 @@ pub(super) fn rows() -> Vec<Row> {
         row(
             "out-of-order",
             "messages out of order",
-            "a client put in two messages one after the other, but the second came out first",
+            "a client enqueued two messages one after the other, but the second was delivered first",
             "enqueue 1 ok, enqueue 2 ok · dequeue → 2, dequeue → 1",
             &["producer-order"],
             "a redelivery; a queue spread over several nodes that does not keep each producer on one node",
@@ -101,7 +101,7 @@ pub(super) fn rows() -> Vec<Row> {
                 "broadcast",
             ],
             "a call reported as failed although it took effect; a retry after a failure",
-            "Adya 1999, 4.2.1 (G1a), of single additions",
+            "Adya 1999, 4.2.1 (G1a), applied to single additions",
         ),
         row(
             "future-read",
@@ -139,7 +139,7 @@ pub(super) fn rows() -> Vec<Row> {
         row(
             "counter-too-high",
             "counter too high",
-            "a counter showed more than all requested additions together",
+            "a counter showed more than the sum of all requested additions",
             "add 1 · read → 2",
             &["counter"],
             "a retry that is not idempotent",
@@ -184,7 +184,7 @@ pub(super) fn rows() -> Vec<Row> {
         row(
             "missing-balance",
             "account without a balance",
-            "a read of all accounts has one without a balance",
+            "a read of all accounts includes one without a balance",
             "accounts 0, 1 · read → 0: 10, 1: nothing",
             &["bank"],
             "a row that is written in two steps",
@@ -196,17 +196,17 @@ pub(super) fn rows() -> Vec<Row> {
             "two calls were given the same id",
             "generate → 7 · generate → 7",
             &["unique-ids"],
-            "ids from clocks or counters that nodes do not coordinate; a counter that a restart sets back",
+            "ids from clocks or counters that nodes do not coordinate; a counter that is reset by a restart",
             JEPSEN,
         ),
         row(
             "wrong-echo",
             "wrong echo",
-            "an answer has another text than its call",
+            "the text of an answer differs from the text of its call",
             "echo \"a\" → \"b\"",
             &["echo"],
-            "an answer to another request; a request that is kept where the next one overwrites it",
-            "Maelstrom, the workload echo",
+            "an answer to a different request; a stored request that the next one overwrites",
+            "Maelstrom, the echo workload",
         ),
         row(
             "forgotten-message",
@@ -214,19 +214,19 @@ pub(super) fn rows() -> Vec<Row> {
             "a node returned a message, but no longer had it at the end",
             "n3: read → [7] · n3: read → [], at the end",
             &["broadcast"],
-            "messages that are kept in memory only while the process is restarted; a list that is replaced by another \
-             node's instead of merged with it",
-            "Maelstrom, the workload broadcast",
+            "messages that are kept only in memory and lost in a restart; a list that is replaced by another node's \
+             instead of merged with it",
+            "Maelstrom, the broadcast workload",
         ),
         row(
             "missing-message",
             "message that did not reach a node",
-            "a message was acknowledged, and in the end a node has never had it",
+            "a message was acknowledged, but a node still had not received it at the end",
             "n1: add 7 ok · n3: read → [], at the end",
             &["broadcast"],
-            "a message that is sent to neighbours once, and not again when nobody confirms it: the network may lose it, and \
-             a partition does",
-            "Maelstrom, the workload broadcast",
+            "a message that is sent to neighbours once and not retried if unacknowledged: the network may drop it, and \
+             a partition always does",
+            "Maelstrom, the broadcast workload",
         ),
         row(
             "two-owners",
@@ -234,7 +234,7 @@ pub(super) fn rows() -> Vec<Row> {
             "two processes held a lock at the same time",
             "acquire by 1 ok · acquire by 2 ok, before 1 released",
             &["mutual-exclusion"],
-            "a lease that expires while its owner still works; two leaders; replication that is not synchronous",
+            "a lease that expires while its owner is still working; two leaders; asynchronous replication",
             "Dijkstra 1965; Kleppmann 2016, How to do distributed locking",
         ),
         row(
@@ -252,7 +252,7 @@ pub(super) fn rows() -> Vec<Row> {
             "two acquisitions of a lock were given the same fencing token",
             "acquire by 1 → 33 · acquire by 2 → 33",
             &["mutual-exclusion"],
-            "tokens from counters without agreement, or set back by a failover",
+            "tokens from counters that are not coordinated, or that a failover rolled back",
             "Kleppmann 2016; Burrows 2006 (sequencers)",
         ),
         row(

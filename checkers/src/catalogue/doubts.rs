@@ -25,8 +25,8 @@ pub(super) const DOUBTS: &[Doubt] = &[
     },
     Doubt {
         code: "broadcast/no-time",
-        words: "nodes lacked messages, but were not asked again after the messages had time to spread",
-        remedy: "let the run end by itself, and read every node at the end",
+        words: "nodes lacked messages, but were not read again after the messages had time to propagate",
+        remedy: "let the run finish normally, and read every node at the end",
     },
     Doubt {
         code: "broadcast/nothing-sent",
@@ -45,8 +45,8 @@ pub(super) const DOUBTS: &[Doubt] = &[
     },
     Doubt {
         code: "causal-reverse/nothing-partial",
-        words: "no read saw some of its keys written and others not yet, so no read shows an order",
-        remedy: "read the keys of a group while they are written",
+        words: "no read saw a mix of written and unwritten keys, so no read reveals an order",
+        remedy: "read the keys of a group while they are being written",
     },
     Doubt {
         code: "consensus/never-decided",
@@ -56,7 +56,7 @@ pub(super) const DOUBTS: &[Doubt] = &[
     Doubt {
         code: "dirty-read/nothing-read-again",
         words: "no strong read came after a row was acknowledged or read",
-        remedy: "make strong reads at the end, after all faults are healed",
+        remedy: "perform strong reads at the end, after all faults are healed",
     },
     Doubt {
         code: "echo/none",
@@ -71,7 +71,7 @@ pub(super) const DOUBTS: &[Doubt] = &[
     Doubt {
         code: "job/none-succeeded",
         words: "no job succeeded",
-        remedy: "make faults less frequent, or read in the logs of the nodes why the jobs failed",
+        remedy: "make faults less frequent, or check the node logs to see why the jobs failed",
     },
     Doubt {
         code: "job/submitted-twice",
@@ -80,8 +80,8 @@ pub(super) const DOUBTS: &[Doubt] = &[
     },
     Doubt {
         code: "job/unfinished",
-        words: "a job was accepted, but no read saw its end",
-        remedy: "raise run.settle, or read in the logs of the nodes why the job hangs",
+        words: "a job was accepted, but no read saw it finish",
+        remedy: "raise run.settle, or check the node logs to see why the job hangs",
     },
     Doubt {
         code: "log/nothing-polled",
@@ -91,8 +91,8 @@ pub(super) const DOUBTS: &[Doubt] = &[
     },
     Doubt {
         code: "long-fork/nothing-partial",
-        words: "no read saw some of its keys written and others not yet, so no read shows an order",
-        remedy: "read the keys of a group while they are written",
+        words: "no read saw a mix of written and unwritten keys, so no read reveals an order",
+        remedy: "read the keys of a group while they are being written",
     },
     Doubt {
         code: "monotonic/nothing-read",
@@ -102,12 +102,12 @@ pub(super) const DOUBTS: &[Doubt] = &[
     Doubt {
         code: "producer-order/nothing-to-compare",
         words: "no client had two of its messages delivered",
-        remedy: "make each client put in several messages, and drain the queue at the end",
+        remedy: "make each client enqueue several messages, and drain the queue at the end",
     },
     Doubt {
         code: "sequential/nothing-partial",
-        words: "no read saw some of its keys written and others not yet, so no read shows an order",
-        remedy: "read the keys of a group while they are written",
+        words: "no read saw a mix of written and unwritten keys, so no read reveals an order",
+        remedy: "read the keys of a group while they are being written",
     },
     Doubt {
         code: "staleness/repeated-values",
@@ -118,7 +118,7 @@ pub(super) const DOUBTS: &[Doubt] = &[
         code: "staleness/undecided",
         words: "the number of versions by which reads were stale is known only within bounds, and the promise lies \
                 between them",
-        remedy: "expect fewer or more versions, or a time limit",
+        remedy: "expect fewer or more versions, or set a time limit instead",
     },
     Doubt {
         code: "write-skew/no-contest",
@@ -227,8 +227,8 @@ pub(super) const DOUBTS: &[Doubt] = &[
     },
     Doubt {
         code: "coverage/not-healed",
-        words: "a fault was still in force when the last reads were made",
-        remedy: "run schism heal, and look at why it could not be undone in the fault table",
+        words: "a fault was still active when the last reads were made",
+        remedy: "run schism heal, and check the fault table to see why the fault could not be undone",
     },
     Doubt {
         code: "coverage/no-final-reads",

@@ -28,7 +28,7 @@ pub(super) fn rows() -> Vec<Row> {
             "the output of a job has a record that is not in its input",
             "submit 3 records · output → succeeded, [1, 2, 3, 7]",
             "at-least-once",
-            "two jobs share a folder; a job ran although its submission was refused",
+            "two jobs share a directory; a job ran although its submission was refused",
         ),
         row(
             "doubled-record",
@@ -36,7 +36,7 @@ pub(super) fn rows() -> Vec<Row> {
             "a job counted a record more than once",
             "submit 3 records · output → succeeded, [1, 2, 2, 3]",
             "exactly-once",
-            "a task writes to a database by itself, and runs again after its worker died",
+            "a task writes directly to a database, and is rerun after its worker dies",
         ),
         row(
             "partial-output",

@@ -4,7 +4,7 @@
 use super::Row;
 
 pub(super) fn rows() -> Vec<Row> {
-    const KAFKA: &str = "Jepsen, the workload kafka";
+    const KAFKA: &str = "Jepsen, the kafka workload";
     let row = |code, name, words, example, causes| Row {
         code,
         name,
@@ -35,7 +35,7 @@ pub(super) fn rows() -> Vec<Row> {
         row(
             "inconsistent-offsets",
             "two messages at one offset",
-            "clients were told of different messages at the same offset of a log",
+            "clients saw different messages at the same offset of a log",
             "send 7 ok at 0 · poll → 8@0",
             ELECTION,
         ),
@@ -56,21 +56,21 @@ pub(super) fn rows() -> Vec<Row> {
         row(
             "nonmonotonic-poll",
             "log polled backwards",
-            "a consumer with assigned logs got an offset after the same or a later one",
+            "a consumer with assigned logs got an offset that was not higher than the previous one",
             "poll → 8@1 · poll → 7@0",
             RESUMED,
         ),
         row(
             "int-nonmonotonic-poll",
             "log polled backwards within a call",
-            "the answer to one call has an offset after the same or a later one",
+            "the answer to one call has an offset that is not higher than the previous one",
             "poll → 8@1 7@0",
             RESUMED,
         ),
         row(
             "nonmonotonic-send",
             "sends in the wrong order",
-            "a message that a client sent after the acknowledgement of another got an earlier offset",
+            "a client sent a message after its previous one was acknowledged, but the new one got an earlier offset",
             "send 7 ok at 5 · send 8 ok at 3, by the same client",
             ELECTION,
         ),
@@ -84,7 +84,7 @@ pub(super) fn rows() -> Vec<Row> {
         row(
             "aborted-read",
             "failed message",
-            "a message whose sending failed was polled",
+            "a message was polled although its send had failed",
             "send 7 fail · poll → 7@0",
             UNCOMMITTED,
         ),
@@ -112,7 +112,7 @@ pub(super) fn rows() -> Vec<Row> {
         row(
             "G1c",
             "circular information flow",
-            "transactions that both send and poll got each other's messages in a circle",
+            "transactions that both send and poll got each other's messages in a cycle",
             "send 7 to a, poll → b: 8@0 · send 8 to b, poll → a: 7@0",
             UNCOMMITTED,
         ),

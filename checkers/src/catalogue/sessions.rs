@@ -13,7 +13,7 @@ pub(super) fn rows() -> Vec<Row> {
         source,
     };
     const REPLICAS: &str = "a session that moves to a replica which has not caught up; a cache";
-    const ORDER: &str = "replication that does not keep the order of a client's writes; timestamps of clocks that disagree";
+    const ORDER: &str = "replication that does not preserve the order of a client's writes; timestamps from clocks that disagree";
     const TERRY: &str = "Terry et al. 1994, 3";
     vec![
         row(
@@ -64,7 +64,8 @@ pub(super) fn rows() -> Vec<Row> {
         row(
             "no-causal-order-for-session",
             "session without a causal order",
-            "no order of all writes explains what one session read, if each write comes after all that its session had seen before",
+            "no order of all writes explains what one session read, if each write comes after everything that its \
+             session had already seen",
             "process 1: write x 1 · process 2: read x → 1, then write y 1 · process 3: read y → 1, then read x → nothing",
             &["causal"],
             "replication that does not track what a write depends on",
@@ -73,11 +74,11 @@ pub(super) fn rows() -> Vec<Row> {
         row(
             "no-order-for-key",
             "key without an order",
-            "no order of a key's reads and writes keeps that of every session",
+            "no order of a key's reads and writes agrees with the order of every session",
             "write 1 · write 2 · process 3: read → 1, then read → 2 · process 4: read → 2, then read → 1",
             &["sequential-keys"],
             "writes applied in different orders on different replicas",
-            "Lamport 1979, of one location",
+            "Lamport 1979, applied to one location",
         ),
     ]
 }

@@ -17,7 +17,7 @@ pub(super) fn rows() -> Vec<Row> {
         row(
             "stale-read",
             "read too far behind in time",
-            "a read returned a value that had been replaced for longer than was promised",
+            "a read returned a value that had been out of date for longer than the promised limit",
             "write 1, write 2 ok · 3 s later read → 1, where 1 s was promised",
             "a replica that lags more than expected, or was cut off and still answers",
             "Golab, Li & Shah 2011 (Δ-atomicity)",
@@ -33,7 +33,7 @@ pub(super) fn rows() -> Vec<Row> {
         row(
             "unfounded-read",
             "value from nowhere",
-            "a read returned a value that nobody had tried to write when it ended, or that only a failed call wrote",
+            "a read returned a value that nobody had tried to write by the time the read ended, or that only a failed call wrote",
             "read → 7, and no write of 7",
             "corruption; a decoding error; data left over from an earlier run",
             "Golab, Li & Shah 2011 (Δ-atomicity)",

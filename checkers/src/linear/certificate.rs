@@ -85,7 +85,7 @@ pub enum Refusal {
     Version(u32),
     /// The certificate is about another model.
     #[error(
-        "the certificate is for a {found} that begins with {initial:?}, not for the {expected} that is checked"
+        "the certificate is for a {found} with initial state {initial:?}, not for the {expected} being checked"
     )]
     Model {
         /// The model of the certificate.
@@ -105,7 +105,7 @@ pub enum Refusal {
     #[error("the call at event {} failed", .0.0)]
     Failed(Index),
     /// This call belongs to another object.
-    #[error("the call at event {} belongs to other keys than its order", .0.0)]
+    #[error("the call at event {} is listed in the order for other keys", .0.0)]
     Elsewhere(Index),
     /// This call occurs twice.
     #[error("the call at event {} appears twice", .0.0)]

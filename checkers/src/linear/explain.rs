@@ -34,7 +34,7 @@ impl Told {
         }
         finding
             .explanation
-            .push_str(" No value written before was ever read again.");
+            .push_str(" No previously written value was ever read again.");
     }
 }
 
@@ -287,7 +287,8 @@ impl Teller<'_> {
                         vec![
                             first,
                             format!(
-                                "{later} later {} began and succeeded, although {} had been replaced: {} was overwritten unseen.",
+                                "{later} later {} began and succeeded, although {} had been replaced: {} was \
+                                 overwritten without being seen.",
                                 format_args!(
                                     "{} of process {}{}",
                                     self.what(self.span(seen)),
@@ -329,7 +330,7 @@ impl Teller<'_> {
                 ];
                 let v = older.observes().expect("it observed something");
                 sentences.push(match self.register.values[v as usize] {
-                    None => "But a key that was written once is never empty again.".to_owned(),
+                    None => "But once a key has been written, it is never empty again.".to_owned(),
                     Some(older) => format!(
                         "But {older} came before {}: {}",
                         self.value(newer.value),

@@ -257,7 +257,7 @@ fn judge_by_search(
                 judged.gave_up = Some(Cause {
                     code: "budget/search".to_owned(),
                     text: format!(
-                        "the search stopped on key {} after {} of its {} calls, which have a valid order",
+                        "the search stopped on key {} after finding a valid order for {} of its {} calls",
                         register.key,
                         ops.iter().filter(ended).count(),
                         ops.len(),

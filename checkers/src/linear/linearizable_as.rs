@@ -177,7 +177,7 @@ fn judge<M: Object>(
         (Answer::Exhausted { at }, None) => Judged::GaveUp(Cause {
             code: "budget/search".to_owned(),
             text: format!(
-                "the search stopped{} after {} of {} calls, which have a valid order",
+                "the search stopped{} after finding a valid order for {} of {} calls",
                 place(one).1,
                 ended_before(question.index(at)),
                 one.spans.len(),
@@ -278,7 +278,7 @@ mod tests {
                           0:00.000 to 0:00.000. Process 1 on n2: dequeue 1 \u{2192} 20, 0:00.000 to 0:00.000. Each \
                           must take effect at one moment between its start and its end, but no choice of moments \
                           explains all answers. The 3 calls on key 1 that had ended before 0:00.000 have a valid \
-                          order; the answer that process 1 got to dequeue 1 at 0:00.000 leaves none.".to_owned(),
+                          order; no valid order remains after the answer that process 1 got to dequeue 1 at 0:00.000.".to_owned(),
             key: Some(Key::Int(1)),
             witness: vec![Index(0), Index(4), Index(6)],
             from: Nanos(19),

@@ -67,9 +67,9 @@ pub(super) fn explain<M: Object>(
         let end = last.end.unwrap_or_default();
         let what = M::Recorded::describe_call(&last.call);
         sentences.push(format!(
-            "Each must take effect at one moment between its start and its end, but no choice of moments explains \
-             all answers. The {ordered} calls{} that had ended before {end} have a valid order; the answer that \
-             process {} got to {what} at {end} leaves none.",
+            "Each must take effect at one moment between its start and its end, but no choice of moments explains all \
+             answers. The {ordered} calls{} that had ended before {end} have a valid order; no valid order remains \
+             after the answer that process {} got to {what} at {end}.",
             place(one).1,
             last.process.0,
         ));

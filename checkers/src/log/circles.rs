@@ -54,8 +54,8 @@ pub(super) fn judge(logs: &Logs<'_>, history: &History<Log>, findings: &mut Find
             Told {
                 title: "transactions that polled each other's sends".to_owned(),
                 explanation: format!(
-                    "{} Each of them polled what the one before it sent, and the first what the last sent: \
-                     each would have to be committed before itself.",
+                    "{} Each of them polled what the one before it sent, and the first polled what the last sent, so \
+                     each would have to commit before itself.",
                     calls.join(" ")
                 ),
                 key: None,

@@ -210,7 +210,7 @@ impl Judge<'_, '_, '_> {
             self.findings.add("lost-write", &[lost.at, before.at, at], || Told {
                 title: format!("lost message in log {log}"),
                 explanation: format!(
-                    "{} {} So {} went from {from} to offset {offset} and did not get {} at offset {}, and nobody else did.",
+                    "{} {} So {} went from {from} to offset {offset} and did not get {} at offset {}, and neither did anyone else.",
                     words.call(lost.at), told(words, before.at, at), words.who(at), lost.value, lost.offset
                 ),
                 key: Some(log.clone()),

@@ -142,7 +142,7 @@ impl Streams {
                 ("acknowledged sends", logs.acknowledged),
                 ("polled records", logs.polled),
                 ("unseen messages", unseen),
-                ("jumps of subscribed consumers, allowed", jumps),
+                ("allowed jumps by subscribed consumers", jumps),
             ],
             notes,
         ))

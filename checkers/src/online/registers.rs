@@ -270,7 +270,7 @@ impl Object {
                 }
                 State::Proving => {
                     let what = format!(
-                        "returned {value}, which only a circle of compare-and-sets could have written"
+                        "returned {value}, which only a cycle of compare-and-sets could have written"
                     );
                     let ring = chain.iter().map(|at: &usize| self.clusters[*at].called);
                     return Err(Impossible::new(what, ring.collect::<Vec<_>>()));

@@ -129,7 +129,7 @@ impl One {
                 .find(|(_, element)| sorted.binary_search(element).is_err());
             if let Some((_, element)) = missing {
                 return Some(format!(
-                    "{element} was known, but missing from a later read"
+                    "{element} was known to be present, but was missing from a later read"
                 ));
             }
         }

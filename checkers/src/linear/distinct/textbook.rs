@@ -75,7 +75,7 @@ fn empty_while_values_take_turns_to_be_inside() {
         assert_eq!((pattern, values), (Pattern::NotEmpty, vec![1, 2]));
         assert_eq!(calls, [0, 1, 2, 3, 4]);
         assert!(
-            text.contains("at every moment of the call one of 1 and 2 was certainly inside"),
+            text.contains("at every moment of the call one of 1 and 2 was definitely present"),
             "{text}"
         );
     }
@@ -150,7 +150,7 @@ fn a_priority_queue_that_overlooks_the_smallest() {
     let (pattern, values, calls, text) = only(priority_queue(&history));
     assert_eq!((pattern, values), (Pattern::WrongOrder, vec![5, 3]));
     assert_eq!(calls, [0, 1, 2, 3]);
-    assert!(text.contains("5 was taken out while 3, which is smaller, was certainly inside"));
+    assert!(text.contains("5 was taken out while 3, which is smaller, was definitely present"));
 }
 
 #[test]

@@ -102,7 +102,7 @@ impl Violation {
             Pattern::TooEarly if self.object == Object::Set => {
                 "seen before it was added".to_owned()
             }
-            Pattern::TooEarly => format!("{removed} before it was put in"),
+            Pattern::TooEarly => format!("{removed} before it was added"),
             Pattern::NotEmpty => "reported empty while it was not".to_owned(),
             Pattern::WrongOrder | Pattern::NoBottom => format!("{removed} in the wrong order"),
             Pattern::TooLate => "seen after it was removed".to_owned(),
@@ -123,46 +123,46 @@ impl Violation {
         let others = list(&self.values[1..]);
         match (self.pattern, self.object) {
             (Pattern::FromNowhere, _) => {
-                format!("{first} was there, but no call can have {inserted} it.")
+                format!("{first} was there, but no call could have {inserted} it.")
             }
             (Pattern::Twice, _) => format!("{first} was {inserted} once and {removed} twice."),
             (Pattern::TooEarly, Object::Set) => {
-                format!("{first} was seen, and only then did anyone try to {insert} it.")
+                format!("{first} was seen before anyone tried to {insert} it.")
             }
             (Pattern::TooEarly, _) => {
-                format!("{first} was {removed}, and only then did anyone try to {insert} it.")
+                format!("{first} was {removed} before anyone tried to {insert} it.")
             }
             (Pattern::NotEmpty, _) if self.values.len() == 1 => format!(
-                "A {remove} found nothing, although {first} was certainly inside: it had been {inserted} before, and \
+                "A {remove} found nothing, although {first} was definitely present: it had been {inserted} earlier, and \
                  nobody tried to {remove} it until later."
             ),
             (Pattern::NotEmpty, _) => format!(
-                "A {remove} found nothing, although at every moment of the call one of {} was certainly inside.",
+                "A {remove} found nothing, although at every moment of the call one of {} was definitely present.",
                 list(&self.values)
             ),
             (Pattern::WrongOrder, Object::Stack) => format!(
                 "{last} was {inserted} on top of {first}, and while it was still there {first} was {removed}."
             ),
             (Pattern::WrongOrder, Object::PriorityQueue) if self.values.len() == 2 => format!(
-                "{first} was {removed} while {last}, which is smaller, was certainly inside."
+                "{first} was {removed} while {last}, which is smaller, was definitely present."
             ),
             (Pattern::WrongOrder, Object::PriorityQueue) => format!(
-                "{first} was {removed} while at every moment at which that can have happened one of {others}, which are \
-                 smaller, was certainly inside."
+                "{first} was {removed}, but at every moment when that could have happened, one of the smaller values \
+                 {others} was definitely present."
             ),
             (Pattern::WrongOrder, _) => format!(
                 "{first} was {inserted} before {last}, and {last} was {removed} before anyone was given {first}."
             ),
             (Pattern::NoBottom, _) => format!(
-                "At every moment one of {} was certainly inside, so one of them was below all others. None can have \
-                 been: each was {inserted} after another was in, or {removed} before another was.",
+                "At every moment one of {} was definitely present, so one of them must have been below all the others. \
+                 But that is impossible: each was {inserted} after another one, or {removed} before another one.",
                 list(&self.values)
             ),
             (Pattern::TooLate, _) => {
-                format!("{first} had been {removed}, and was seen by a call made later.")
+                format!("{first} had been {removed}, but a later call still saw it.")
             }
             (Pattern::SaidAbsent, _) => {
-                format!("{first} was reported absent although it was certainly there.")
+                format!("{first} was reported absent although it was definitely present.")
             }
         }
     }
