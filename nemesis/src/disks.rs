@@ -48,14 +48,14 @@ impl Disks {
         }
         let (Some(data), Some(processes)) = (system.data_files(), system.processes()) else {
             return Err(format!(
-                "faults of disks need to know where {} has its data, and how to stop and start it",
+                "disk faults need to know where {} keeps its data, and how to stop and start it",
                 system.name()
             ));
         };
         let mut mounts = Vec::new();
         for node in cluster.nodes() {
             let helper = capabilities.helper.get(&node.name);
-            let helper = helper.ok_or_else(|| format!("this program is not on {node}"))?;
+            let helper = helper.ok_or_else(|| format!("schism has not been uploaded to {node}"))?;
             let release = release(helper, run, node, data, processes)?;
             deadman.arm_for_run(&node.name, "disks", &release, ledger)?;
             for dir in data.directories(node) {

@@ -42,7 +42,7 @@ pub enum BadTime {
     #[error("{0} is longer than a hundred days")]
     TooLong(String),
     /// The range ends before it begins.
-    #[error("{0} runs backwards: write the shorter one first")]
+    #[error("the range {0} is reversed: write the shorter duration first")]
     Backwards(String),
 }
 
@@ -241,7 +241,7 @@ mod tests {
         );
         assert_eq!(
             said("15s..5s"),
-            "15s..5s runs backwards: write the shorter one first"
+            "the range 15s..5s is reversed: write the shorter duration first"
         );
         assert_eq!(said("9999h"), "9999h is longer than a hundred days");
         assert_eq!(

@@ -50,13 +50,13 @@ impl Environments {
         let power = |track: &TrackSpec| track.fault.kind() == Kind::Power;
         if !capabilities.faketime.is_empty() && faults.0.iter().any(power) {
             return Err(
-                "what libfaketime keeps in memory is gone when a node loses its power: leave `power` or `clock` out".into(),
+                "libfaketime loses its in-memory state when a node loses power: leave `power` or `clock` out".into(),
             );
         }
         let wanted = |node: &&Node| capabilities.faketime.contains_key(&node.name);
         for node in cluster.nodes().iter().filter(wanted) {
             let helper = capabilities.helper.get(&node.name);
-            let helper = helper.ok_or_else(|| format!("this program is not on {node}"))?;
+            let helper = helper.ok_or_else(|| format!("schism has not been uploaded to {node}"))?;
             let processes = system.processes();
             let files = processes.and_then(|p| p.environment_file(node).zip(p.pid_file(node)));
             let (Some(processes), Some((file, pid_file))) = (processes, files) else {

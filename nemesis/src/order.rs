@@ -147,7 +147,7 @@ impl FromStr for Trigger {
         };
         known.ok_or_else(|| {
             format!(
-                "{text:?} is nothing to wait for: write leader-change, 1000 ops (calls that ended) or 1000 ok \
+                "{text:?} is not an event to wait for: write leader-change, 1000 ops (calls that ended) or 1000 ok \
                  (calls that succeeded)"
             )
         })

@@ -200,7 +200,7 @@ impl View<'_> {
     pub fn helper(&self, node: &Node) -> Result<&str, Skip> {
         let path = self.capabilities.helper.get(&node.name);
         path.map(String::as_str)
-            .ok_or_else(|| Skip(format!("this program is not on {}", node.name)))
+            .ok_or_else(|| Skip(format!("schism has not been uploaded to {}", node.name)))
     }
     /// Returns the node with this name.
     pub fn node(&self, name: &str) -> Result<&Node, Skip> {

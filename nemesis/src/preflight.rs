@@ -91,8 +91,8 @@ pub fn preflight(
         };
         match case.strikes_machine() {
             true => case.refuse(
-                "it would strike the whole machine on which the containers are",
-                format!("use {}, or nodes of another sort", words(IN_CONTAINERS)),
+                "it would affect the whole machine that hosts the containers",
+                format!("use {}, or nodes that are not containers", words(IN_CONTAINERS)),
             ),
             false => track.fault.fault().check(&mut case),
         }
@@ -174,7 +174,7 @@ impl Case<'_> {
                     self.capabilities.helper.insert(node.name.clone(), path);
                 }
                 Err(unfit) => self.refuse(
-                    format!("{node} cannot run this program: {}", unfit.why()),
+                    format!("{node} cannot run schism: {}", unfit.why()),
                     unfit.instead(),
                 ),
             }
@@ -211,7 +211,7 @@ impl Case<'_> {
                     if self.cluster.nodes().iter().all(|n| names.contains(&n.name)) {
                         self.refuse(
                             "a partition needs a node on its other side",
-                            "name only those of one side",
+                            "name only the nodes of one side",
                         );
                     }
                 }
@@ -266,7 +266,7 @@ impl Case<'_> {
         if self.system.data_files().is_none() {
             self.refuse(
                 format!("{} does not say where its data is", self.system.name()),
-                "use a target that has its data in directories of its own",
+                "use a target that keeps its data in directories of its own",
             );
         }
     }
@@ -275,8 +275,8 @@ impl Case<'_> {
     pub fn administration(&mut self) {
         let Some(administration) = self.system.administration() else {
             self.refuse(
-                format!("how {} is administered is not known", self.system.name()),
-                "use a target that says so",
+                format!("schism does not know how to administer {}", self.system.name()),
+                "use a target that has administration commands",
             );
             return;
         };
@@ -423,13 +423,13 @@ impl Case<'_> {
         }
         if self.system.net().is_some() {
             self.refuse(
-                "its nodes share the network of this machine, which is left alone",
+                "its nodes share the network of this machine, which schism does not modify",
                 "use nodes with networks of their own: a lab, or machines",
             );
             return;
         }
         if self.cluster.nodes().len() < 2 {
-            self.refuse("one node alone has no links", "use at least two nodes");
+            self.refuse("a single node has no links", "use at least two nodes");
             return;
         }
         let before = self.refused.len();

@@ -21,7 +21,7 @@ use crate::{FaultSpec, Kind, TimeRange, body::Timing};
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum BadSpec {
     /// The word is not a fault.
-    #[error("unknown fault {word:?}{}: there are {}", meant(.nearest), known())]
+    #[error("unknown fault {word:?}{}: the faults are {}", meant(.nearest), known())]
     Unknown {
         /// The word.
         word: String,
@@ -32,14 +32,14 @@ pub enum BadSpec {
     #[error("{0} is named twice: give it one `at` list instead")]
     Twice(Kind),
     /// There is no target after `kill@`.
-    #[error("{0}@ names no place: write {0}@leader or {0}@n1+n2")]
+    #[error("{0}@ names no node: write {0}@leader or {0}@n1+n2")]
     Nowhere(Kind),
     /// The fault has no targets, so `@leader` is not allowed.
-    #[error("{0} strikes no place of its own: write {0} alone")]
+    #[error("{0} cannot be aimed at particular nodes: write {0} without @")]
     NoPlaces(Kind),
     /// The timing is impossible.
     #[error(
-        "{kind}: every {every} for {lasting} leaves no time between two of them: make `every` longer than `for`"
+        "{kind}: every {every} for {lasting} leaves no time between two faults: make `every` longer than `for`"
     )]
     NoRest {
         /// The kind of the fault.

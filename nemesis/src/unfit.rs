@@ -31,7 +31,7 @@ impl Unfit {
                 format!("its processor is {theirs}, and this schism is built for {ours}")
             }
             Self::Libraries(said) => format!(
-                "this schism is linked dynamically, and the node has other libraries than this machine ({said})"
+                "this schism is linked dynamically, and the node's libraries differ from this machine's ({said})"
             ),
             Self::Other(why) => why.clone(),
         }
@@ -40,9 +40,9 @@ impl Unfit {
     /// Returns the advice for the user.
     pub(crate) fn instead(&self) -> String {
         let remedy = match self {
-            Self::Architecture { theirs, .. } => &format!("run schism on a machine with {theirs}"),
+            Self::Architecture { theirs, .. } => &format!("run schism on a machine whose processor is {theirs}"),
             Self::Libraries(_) => "use the static schism that `.ci/packages` builds",
-            Self::Other(_) => "let the login write to /var/tmp and run what is there",
+            Self::Other(_) => "allow the login user to write and execute files in /var/tmp",
         };
         format!(
             "{remedy}, or use faults that need no program there, such as partition, kill and pause"

@@ -52,7 +52,7 @@ pub(crate) fn sure(r: &Report) -> String {
             };
             let mut text = sentence(&format!("{certain}{proof}. "));
             text.push_str(&match (first.doubts.len(), open.as_slice()) {
-                (0, _) => "It was not checked whether the test itself could be wrong.".to_owned(),
+                (0, _) => "schism did not check whether the test itself could be wrong.".to_owned(),
                 (n, []) => format!(
                     "Could the test be wrong? {} checked, and nothing suggests it.",
                     count(n as u64, "point was", "points were")

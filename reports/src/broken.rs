@@ -65,8 +65,8 @@ const ADVICE: [Advice; 8] = [
     },
     Advice {
         signs: &["known_hosts", "host key"],
-        means: "The node's host key differs from the known one: it is another machine, a new installation, or \
-                somebody intercepts the connection.",
+        means: "The node's host key differs from the known one: it is a different machine or a new installation, or \
+                someone is intercepting the connection.",
         look: "Compare the fingerprint with that of the node before you trust the key.",
     },
     Advice {

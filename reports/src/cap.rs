@@ -83,7 +83,7 @@ fn availability(a: Availability) -> &'static str {
         Availability::NotTried => "–",
         Availability::Available => "available",
         Availability::Interrupted => "interrupted, then available",
-        Availability::Stopped => "stopped until healing",
+        Availability::Stopped => "stopped until healed",
         Availability::Unavailable => "unavailable",
     }
 }

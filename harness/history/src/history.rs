@@ -58,7 +58,7 @@ pub enum Malformed {
         process: Process,
     },
     /// The events are not in the order of their indices.
-    #[error("event {at}: indices must grow, but the one before is {previous}", at = .index.0, previous = .previous.0)]
+    #[error("event {at}: indices must increase, but the previous one is {previous}", at = .index.0, previous = .previous.0)]
     Order {
         /// The position of the event.
         index: Index,
@@ -66,7 +66,7 @@ pub enum Malformed {
         previous: Index,
     },
     /// The time runs backwards.
-    #[error("event {at}: its time is before that of the event before it", at = .index.0)]
+    #[error("event {at}: its time is earlier than that of the previous event", at = .index.0)]
     Time {
         /// The position of the event.
         index: Index,

@@ -308,7 +308,7 @@ impl<O: Codec> Reader<O> {
             "info" => Moment::Complete(Outcome::Info(reason(line.error)?)),
             other => {
                 return Err(format!(
-                    "no event has the type {other:?}; it is invoke, ok, fail or info"
+                    "unknown event type {other:?}; expected invoke, ok, fail or info"
                 ));
             }
         };

@@ -246,7 +246,7 @@ impl Codec for Txn {
         let steps = steps(value)?;
         if steps.len() != call.0.len() {
             return Err(format!(
-                "the transaction had {} steps, and {} came back",
+                "the transaction has {} steps, but its completion has {}",
                 call.0.len(),
                 steps.len()
             ));
@@ -255,7 +255,7 @@ impl Codec for Txn {
         for (at, ((step, read), asked)) in steps.iter().zip(&call.0).enumerate() {
             if step != asked {
                 return Err(format!(
-                    "step {} of the transaction came back as another",
+                    "step {} of the transaction differs between the call and its completion",
                     at + 1
                 ));
             }
@@ -433,7 +433,7 @@ impl<'de> Deserialize<'de> for KeyText {
                 Ok(KeyText(Key::Int(n)))
             }
             fn visit_u64<E: de::Error>(self, n: u64) -> Result<KeyText, E> {
-                let n = i64::try_from(n).map_err(|_| E::custom("a key beyond 64 signed bits"))?;
+                let n = i64::try_from(n).map_err(|_| E::custom("a key does not fit in a signed 64-bit integer"))?;
                 Ok(KeyText(Key::Int(n)))
             }
             fn visit_str<E: de::Error>(self, s: &str) -> Result<KeyText, E> {
@@ -459,7 +459,7 @@ impl<'de> Deserialize<'de> for Value {
                 Ok(Value::Int(n))
             }
             fn visit_u64<E: de::Error>(self, n: u64) -> Result<Value, E> {
-                let n = i64::try_from(n).map_err(|_| E::custom("a value beyond 64 signed bits"))?;
+                let n = i64::try_from(n).map_err(|_| E::custom("a value does not fit in a signed 64-bit integer"))?;
                 Ok(Value::Int(n))
             }
             fn visit_seq<A: SeqAccess<'de>>(self, mut seq: A) -> Result<Value, A::Error> {
@@ -520,17 +520,17 @@ mod tests {
             ("[[\"w\",true,1]]", "a key: a string or a 64-bit integer"),
             ("[[\"r\"]]", "invalid length 1"),
             ("[[\"r\",1,null,2]]", "invalid length 4"),
-            ("[[\"w\",1,9223372036854775808]]", "beyond 64 signed bits"),
+            ("[[\"w\",1,9223372036854775808]]", "does not fit in a signed"),
         ] {
             let error = call(json).expect_err(json);
             assert!(error.contains(message), "{json}: {error}");
         }
         let asked = call("[[\"w\",1,1]]").expect("a transaction");
         for (json, message) in [
-            ("[]", "the transaction had 1 steps, and 0 came back"),
+            ("[]", "the transaction has 1 steps, but its completion has 0"),
             (
                 "[[\"w\",1,2]]",
-                "step 1 of the transaction came back as another",
+                "step 1 of the transaction differs between the call and its completion",
             ),
         ] {
             let error = Txn::decode_return(&asked, Some(&raw(json))).expect_err(json);

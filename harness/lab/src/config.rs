@@ -121,13 +121,13 @@ impl LabConfig {
         // of this directory must be short.
         if self.dir.as_os_str().len() > 90 {
             return Err(LabError::Config {
-                reason: format!("dir {}: at most 90 bytes are possible", self.dir.display()),
+                reason: format!("dir {}: the path must be at most 90 bytes long", self.dir.display()),
             });
         }
         let refuse = |reason: String| Err(LabError::Config { reason });
         if !(1..=MAX_NODES).contains(&self.nodes) {
             return refuse(format!(
-                "{} nodes asked for: 1 to {MAX_NODES} are possible",
+                "{} nodes requested: a lab can have 1 to {MAX_NODES}",
                 self.nodes
             ));
         }
@@ -142,7 +142,7 @@ impl LabConfig {
                 .is_some_and(|p| !p.contains([',', ':', '\\', '\n']));
             if !path.is_absolute() || !plain || path.parent().is_none() {
                 return refuse(format!(
-                    "{what} {}: an absolute path without comma, colon or backslash is needed",
+                    "{what} {}: must be an absolute path without commas, colons or backslashes",
                     path.display()
                 ));
             }
@@ -157,7 +157,7 @@ pub(crate) fn check_name(name: &str) -> Result<(), LabError> {
     if name.is_empty() || name.len() > MAX_NAME || !name.bytes().all(fits) {
         return Err(LabError::Config {
             reason: format!(
-                "lab name {name:?}: 1 to {MAX_NAME} lower-case letters, digits and dashes are needed"
+                "lab name {name:?}: must consist of 1 to {MAX_NAME} lowercase letters, digits and dashes"
             ),
         });
     }

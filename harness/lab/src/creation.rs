@@ -91,11 +91,11 @@ fn begin(dir: &RunDir, charter: Charter) -> Result<Created, LabError> {
             Ok(Some(said)) => match parse::<Report>(&said) {
                 Ok(report) if report == *expected => return Ok(()),
                 Ok(Report::Failed(reason)) => reason,
-                Ok(other) => format!("{other:?} where {expected:?} was expected"),
+                Ok(other) => format!("got {other:?}, but expected {expected:?}"),
                 Err(error) => format!("{} does not run labs: {error}", config.exe.display()),
             },
             Ok(None) => format!("its supervisor ended early: {}", dir.tail("supervisor")),
-            Err(error) => format!("no word from its supervisor: {error}"),
+            Err(error) => format!("no response from its supervisor: {error}"),
         };
         Err(LabError::Start {
             name: config.name.clone(),
@@ -140,7 +140,7 @@ fn charter(config: &LabConfig) -> Result<Charter, LabError> {
         let found = statfs(nearest).map_err(LabError::io("looking at", nearest))?;
         if found.f_type == OVERLAYFS {
             notes.push(format!(
-                "nodes keep their data in memory: {} is on an overlay itself, which cannot carry another one",
+                "nodes keep their data in memory: {} is itself on an overlay filesystem, which cannot hold another overlay",
                 nearest.display()
             ));
             config.storage = Storage::Tmpfs;

@@ -27,7 +27,7 @@ pub enum LabError {
         reason: String,
     },
     /// A lab with this name is already up.
-    #[error("lab {name} is up already (supervisor {pid}): `schism lab down` removes it")]
+    #[error("lab {name} is already up (supervisor {pid}): `schism lab down` removes it")]
     AlreadyUp {
         /// The name of the lab.
         name: String,
@@ -126,7 +126,7 @@ impl LabError {
 fn list(missing: &[Missing]) -> String {
     missing
         .iter()
-        .map(|m| format!("\n  {} is missing, {}: {}", m.what, m.why, m.fix))
+        .map(|m| format!("\n  {} is missing (needed {}): {}", m.what, m.why, m.fix))
         .collect()
 }
 
@@ -143,7 +143,7 @@ mod tests {
         }]);
         assert_eq!(
             error.to_string(),
-            "a lab is not possible here:\n  sshd is missing, to log in to nodes: apt-get install openssh-server"
+            "a lab is not possible here:\n  sshd is missing (needed to log in to nodes): apt-get install openssh-server"
         );
     }
 }

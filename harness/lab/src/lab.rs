@@ -269,7 +269,7 @@ impl Lab {
         let threads = threads_after(Duration::from_secs(1))?;
         if threads > 1 {
             return Err(refuse(format!(
-                "this process has {threads} threads already, which would stay outside"
+                "this process already has {threads} threads, and the others would stay outside that network"
             )));
         }
         let path = format!("/proc/{}/ns/net", self.supervisor.pid);

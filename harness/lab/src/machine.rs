@@ -89,7 +89,7 @@ impl Machine {
         if self.is_running(&mut first) {
             return Err(LabError::Node {
                 node: node_name(self.number),
-                reason: "is up already: crash it before booting it".into(),
+                reason: "is already up: crash it before booting it".into(),
             });
         }
         self.restarting.store(false, Ordering::Relaxed);

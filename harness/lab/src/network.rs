@@ -93,7 +93,7 @@ pub(crate) fn ip(batch: &str) -> Result<(), LabError> {
         return Ok(());
     }
     Err(failed(format!(
-        "{} (of: {})",
+        "{} (commands: {})",
         String::from_utf8_lossy(&output.stderr).trim(),
         batch.trim().replace('\n', "; ")
     )))

@@ -68,7 +68,7 @@ pub fn node_init_main(args: &[OsString]) -> ExitCode {
 
 fn no_use() -> LabError {
     LabError::Config {
-        reason: "the supervisor of a lab starts this; it is of no use by itself".into(),
+        reason: "this command is started by the supervisor of a lab; do not run it directly".into(),
     }
 }
 
@@ -85,7 +85,7 @@ fn start(dir: &Path, number: u8) -> Result<(), LabError> {
     let _ = setsid();
     let namespaces =
         UnshareFlags::NEWNS | UnshareFlags::NEWNET | UnshareFlags::NEWUTS | UnshareFlags::NEWIPC;
-    launch::leave(namespaces).map_err(LabError::io("making namespaces for", &name))?;
+    launch::leave(namespaces).map_err(LabError::io("creating namespaces for", &name))?;
     sethostname(name.as_bytes()).map_err(LabError::io("naming", &name))?;
     // This must happen before the PID namespace is created, or `ip` would become its first process.
     ip(&network::interface(number))?;
@@ -101,7 +101,7 @@ fn say(said: Said) -> Result<(), LabError> {
     let mut out = io::stdout();
     out.write_all(&protocol::line(&said))
         .and_then(|()| out.flush())
-        .map_err(LabError::io("telling", "the supervisor"))
+        .map_err(LabError::io("reporting to", "the supervisor"))
 }
 
 /// Runs the first process of the node.
@@ -111,7 +111,7 @@ fn run(dir: &RunDir, number: u8) -> Result<(), LabError> {
     let kit = Kit::read(dir)?;
     root::assemble(dir, &config, &node_name(number), &kit)?;
     privileges::raise_limits().map_err(LabError::io("raising", "limits"))?;
-    privileges::give_up().map_err(LabError::io("giving up", "capabilities"))?;
+    privileges::give_up().map_err(LabError::io("dropping", "capabilities"))?;
 
     let mut sshd = Sshd::start(&kit.program)?;
     say(Said::Ready)?;

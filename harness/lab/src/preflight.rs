@@ -42,7 +42,7 @@ pub fn preflight() -> Vec<Missing> {
         missing.push(Missing {
             what: "overlayfs in the kernel".into(),
             why: "to give every node its own root directory",
-            fix: "modprobe overlay, or a kernel with CONFIG_OVERLAY_FS".into(),
+            fix: "run `modprobe overlay`, or use a kernel with CONFIG_OVERLAY_FS".into(),
         });
     }
     for (kind, option) in [
@@ -56,14 +56,14 @@ pub fn preflight() -> Vec<Missing> {
             missing.push(Missing {
                 what: format!("the namespace `{kind}` in the kernel"),
                 why: "to isolate nodes",
-                fix: format!("a kernel with CONFIG_{option}"),
+                fix: format!("use a kernel with CONFIG_{option}"),
             });
         }
     }
     let programs = [
         ("sshd", "openssh-server", "to log in to nodes"),
-        ("ssh-keygen", "openssh-client", "to make the lab's keys"),
-        ("ip", "iproute2", "to make the lab's network"),
+        ("ssh-keygen", "openssh-client", "to generate the lab's keys"),
+        ("ip", "iproute2", "to set up the lab's network"),
     ];
     for (program, package, why) in programs {
         if find_program(program).is_none() {

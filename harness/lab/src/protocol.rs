@@ -103,7 +103,7 @@ impl<R: Read + AsFd> Lines<R> {
                 return Ok(Some(line));
             }
             if self.buffer.len() > MAX_LINE {
-                return Err(io::Error::other("an endless line"));
+                return Err(io::Error::other("a line is too long"));
             }
             wait_readable(&self.source, deadline)?;
             let mut chunk = [0; 4096];

@@ -47,7 +47,7 @@ pub fn supervisor_main(args: &[OsString]) -> ExitCode {
         Some((Step::Launch, dir, [])) => start(&dir),
         Some((Step::Run, dir, [])) => supervise(RunDir::new(dir)),
         _ => Err(LabError::Config {
-            reason: "`schism lab up` starts this; it is of no use by itself".into(),
+            reason: "this command is started by `schism lab up`; do not run it directly".into(),
         }),
     };
     match done {

@@ -38,10 +38,10 @@ pub enum RunError {
     #[error("there are no nodes to connect to; name at least one")]
     NoNodes,
     /// There are too few or too many workers.
-    #[error("{0} workers: there must be from 1 to {max}", max = Workers::MAX)]
+    #[error("{0} workers: the number must be between 1 and {max}", max = Workers::MAX)]
     Workers(usize),
     /// A sink could not store an event, so the run was stopped.
-    #[error("the run was stopped because a record of it cannot be kept: {0}")]
+    #[error("the run was stopped because it could not be recorded: {0}")]
     Sink(#[from] SinkError),
     /// A sink failed in an earlier phase.
     #[error("the records were closed by an earlier failure; nothing more can be run")]

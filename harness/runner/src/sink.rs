@@ -118,7 +118,7 @@ impl Notice {
                 format!("no connection to {}: {reason}", nodes.name(*node))
             }
             Self::Abandoned { node, process } => format!(
-                "the client of process {} at {} blocks its thread: call given up",
+                "the client of process {} at {} is blocking its thread: the call was abandoned",
                 process.0,
                 nodes.name(*node)
             ),

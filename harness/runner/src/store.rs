@@ -71,7 +71,7 @@ pub enum Error {
         source: io::Error,
     },
     /// A name is not allowed in a run directory.
-    #[error("{name:?} cannot be a name in a run directory: {why}")]
+    #[error("{name:?} is not a valid name in a run directory: {why}")]
     Name {
         /// The name.
         name: String,
@@ -87,7 +87,7 @@ pub enum Error {
         root: PathBuf,
     },
     /// A run of that name exists already.
-    #[error("{} exists already; give the run another suffix", .path.display())]
+    #[error("{} already exists; give the run another suffix", .path.display())]
     Exists {
         /// The existing directory.
         path: PathBuf,

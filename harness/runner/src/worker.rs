@@ -238,6 +238,6 @@ fn words(panic: &(dyn Any + Send)) -> String {
     } else if let Some(text) = panic.downcast_ref::<String>() {
         text.clone()
     } else {
-        "it did not say why".to_owned()
+        "no panic message".to_owned()
     }
 }

@@ -13,7 +13,7 @@ for try in 1 2; do
     [ -d "$dir" ] && break
 done
 if [ -L "$dir" ] || [ ! -d "$dir" ] || [ ! -O "$dir" ]; then
-    echo "$dir is not ours" >&2
+    echo "$dir is not a directory owned by this user" >&2
     exit 1
 fi
 [ -e "$dir/expired" ] && late

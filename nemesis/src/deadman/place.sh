@@ -11,6 +11,6 @@ beat() {
         mv "$dir/.beat.$$" "$dir/beat"
 }
 late() {
-    echo "the node's own timer has run out and undoes what it knows" >&2
+    echo "the node's own timer has expired and is undoing the faults that it knows of" >&2
     exit 75
 }

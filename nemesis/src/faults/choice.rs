@@ -49,12 +49,12 @@ pub(super) fn leader(
     match view.leaders {
         Leaders::NotAsked => Err(Skip("this system does not report a leader".into())),
         Leaders::Said(leaders, why) => match leaders.as_slice() {
-            [] => Err(Skip(format!("no node says that it leads{why}"))),
+            [] => Err(Skip(format!("no node claims to be the leader{why}"))),
             [one] => Ok(one.clone()),
             several => {
                 let one = several.choose(rng).expect("there are several").clone();
                 notes.push(format!(
-                    "{} all say that they lead; {one} was drawn",
+                    "{} all claim to be the leader; {one} was chosen at random",
                     several.join(", ")
                 ));
                 Ok(one)
@@ -183,9 +183,9 @@ pub(super) fn already(view: &View<'_>) -> String {
     let impaired: Vec<_> = view.impaired().into_iter().collect();
     match (impaired.is_empty(), view.tight) {
         (true, _) => "with each node seeing just a majority".to_owned(),
-        (false, false) => format!("with {} impaired already", impaired.join(", ")),
+        (false, false) => format!("with {} already impaired", impaired.join(", ")),
         (false, true) => format!(
-            "with {} impaired already and each node seeing just a majority",
+            "with {} already impaired and each node seeing just a majority",
             impaired.join(", ")
         ),
     }

@@ -1,5 +1,6 @@
 //! Damages data on disk while the system runs (`schism node spoil`). Bits are flipped, the end of a file is cut off, or chunks
-//! of files are overwritten with an old version or with data from another place. The chunks are divided among the nodes, and a
+//! of files are overwritten with an old version \
+                   or with data from another place. The chunks are divided among the nodes, and a
 //! node only damages the chunks of its own share. So no chunk is ever damaged on all nodes, and a system that notices the damage
 //! can repair itself.
 //!
@@ -87,7 +88,8 @@ pub enum Damage {
 impl Fault for Corrupt {
     fn about(&self) -> About {
         About {
-            does: "damages the data of a node on its disk: flips bits, cuts off the end of a file, or overwrites data with an old version or with data from another place; no chunk is damaged on all nodes",
+            does: "damages the data of a node on its disk: flips bits, truncates a file, or overwrites data with an old version \
+                   or with data from another place; no chunk is damaged on all nodes",
             needs: "root, and a target that says where its data is",
             verified: "the damaged bytes are read back",
             healed: "bytes that are still as the fault left them are restored; the process runs",
@@ -102,13 +104,13 @@ impl Fault for Corrupt {
             .chunk
             .is_some_and(|chunk| chunk == 0 || chunk % 4096 != 0)
         {
-            case.refuse("`chunk` is a multiple of 4096", "leave it out");
+            case.refuse("`chunk` must be a positive multiple of 4096", "leave it out");
         }
         if self.probability.is_some_and(|p| !(0.0..=1.0).contains(&p)) {
-            case.refuse("`probability` goes from 0 to 1", "leave it out");
+            case.refuse("`probability` must be between 0 and 1", "leave it out");
         }
         if self.age.is_some_and(|age| age.0 > Duration::from_secs(60)) {
-            case.refuse("`age` is a minute at most", "choose a shorter one");
+            case.refuse("`age` must be at most one minute", "choose a shorter one");
         }
     }
     choice::aims!();
@@ -117,7 +119,7 @@ impl Fault for Corrupt {
         let how = self.how.choose(&mut rng).copied().unwrap_or(Damage::Flip);
         let words = match how {
             Damage::Flip => "flip bits of",
-            Damage::Truncate => "cut off the ends of files of",
+            Damage::Truncate => "truncate files of",
             Damage::Stale => "bring back old data of",
             Damage::Misplace => "misplace data of",
         };
@@ -130,7 +132,7 @@ impl Fault for Corrupt {
         let plan = process::each(Kind::Corrupt, words, &self.at, view, seed, act)?;
         if how == Damage::Truncate && plan.nodes.len() == view.nodes.len() {
             return Err(Skip(
-                "an end that is cut off on all nodes is lost for good".into(),
+                "truncating files on all nodes would lose their data for good".into(),
             ));
         }
         Ok(Plan { probes, ..plan })

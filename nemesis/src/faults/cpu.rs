@@ -34,7 +34,7 @@ pub struct Cpu {
 impl Fault for Cpu {
     fn about(&self) -> About {
         About {
-            does: "burns processor time on a node with as many threads as it has processors",
+            does: "burns CPU time on a node with one thread per processor",
             needs: "root; nodes that share a machine share its processors, too",
             verified: "the processor time that the threads use, from /proc",
             healed: "the process with these threads is gone",
@@ -43,13 +43,13 @@ impl Fault for Cpu {
     fn check(&self, case: &mut Case<'_>) {
         pressure::check(case, &self.at);
         if self.nice.is_some_and(|nice| !(-20..=19).contains(&nice)) {
-            case.refuse("`nice` goes from -20 to 19", "choose one of these");
+            case.refuse("`nice` must be between -20 and 19", "choose a value in this range");
         }
         if self
             .threads
             .is_some_and(|threads| !(1..=1024).contains(&threads))
         {
-            case.refuse("`threads` goes from 1 to 1024", "choose one of these");
+            case.refuse("`threads` must be between 1 and 1024", "choose a value in this range");
         }
     }
     choice::aims!();
@@ -57,7 +57,7 @@ impl Fault for Cpu {
         let load = json!({ "cpu": { "threads": self.threads, "nice": self.nice.unwrap_or(0) } });
         pressure::plan(
             Kind::Cpu,
-            "burn processors of",
+            "CPU load on",
             &self.at,
             view,
             seed,

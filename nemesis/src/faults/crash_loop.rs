@@ -55,7 +55,7 @@ pub struct CrashLoop {
 impl Fault for CrashLoop {
     fn about(&self) -> About {
         About {
-            does: "kills the processes of a node and starts them, again and again",
+            does: "kills the processes of a node and restarts them, again and again",
             needs: "processes that schism started, on the nodes",
             verified: "a loop on the node has seen the process end repeatedly",
             healed: "the loop has ended; the process is started, and runs",

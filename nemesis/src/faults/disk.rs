@@ -126,7 +126,7 @@ impl Fault for Disk {
         About {
             does: "makes the disk with a node's data full, read-only or slow, or fails its reads, writes or syncs, for all files or some",
             needs: "root, /dev/fuse on the nodes, and a target that says where its data is",
-            verified: "the same is done to a file next to the data, and fails or is late; a failure of fewer than 0.7 % of the calls may be missed",
+            verified: "the same operation on a file next to the data fails or is slow; a failure rate below 0.7 % may be missed",
             healed: "nothing fails any more; the process runs",
         }
     }
@@ -135,13 +135,13 @@ impl Fault for Disk {
         case.root();
         case.fuse();
         if self.probability.is_some_and(|p| !(p > 0.0 && p <= 1.0)) {
-            case.refuse("`probability` is above 0 and at most 1", "leave it out");
+            case.refuse("`probability` must be above 0 and at most 1", "leave it out");
         }
         if self
             .delay
             .is_some_and(|d| d.0.as_millis() < 1 || d.0.as_secs() > 10)
         {
-            case.refuse("`delay` goes from 1 ms to 10 s", "leave it out");
+            case.refuse("`delay` must be between 1 ms and 10 s", "leave it out");
         }
     }
     choice::aims!();

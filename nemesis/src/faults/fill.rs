@@ -68,7 +68,7 @@ impl Fault for Fill {
         About {
             does: "fills the file system that holds the data of a node",
             needs: "root, and data on a small file system of its own, never the root file system",
-            verified: "the file system says that nothing is free",
+            verified: "the file system reports no free space",
             healed: "the file that filled it is gone; the process runs",
         }
     }
@@ -93,7 +93,7 @@ impl Fault for Fill {
             };
             case.refuse(
                 format!("{node}: {why}"),
-                "put the data on a small file system of its own, or say `most`",
+                "put the data on a small file system of its own, or raise `most`",
             );
         }
     }

@@ -50,7 +50,7 @@ impl Fault for Freeze {
             does: "freezes the processes of a node with all their descendants, as if their container were suspended",
             needs: "root, writable control groups on the nodes, and processes that schism started, with pid files",
             verified: "the kernel says that the group is frozen",
-            healed: "the processes are thawed and in the group they were in",
+            healed: "the processes are thawed and back in their original group",
         }
     }
     fn check(&self, case: &mut Case<'_>) {

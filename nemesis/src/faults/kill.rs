@@ -38,9 +38,9 @@ const DEED: Deed = Deed {
 impl Fault for Kill {
     fn about(&self) -> About {
         About {
-            does: "kills the processes of a node with SIGKILL, and starts them again with the data they have",
+            does: "kills the processes of a node with SIGKILL, and restarts them with their existing data",
             needs: "processes that schism started, on the nodes",
-            verified: "the process is gone, and the port for clients accepts no connections",
+            verified: "the process is gone, and the client port accepts no connections",
             healed: "the process is started again",
         }
     }

@@ -106,7 +106,7 @@ impl Fault for LoseUnsynced {
         About {
             does: "kills the processes of a node and loses what they had written but not synced, as a power failure does",
             needs: "root, /dev/fuse on the nodes, and a target that says where its data is",
-            verified: "of two files written just before, the synced one is whole and the other one is empty",
+            verified: "of two files written just before, the synced one is intact and the other one is empty",
             healed: "it is started with the data that is left, and runs",
         }
     }
@@ -122,9 +122,9 @@ impl Fault for LoseUnsynced {
         let survive = survive.unwrap_or(Survive::None);
         let words = match survive {
             Survive::None => "power loss of",
-            Survive::Prefix => "power loss (the first of what was not synced survives) of",
+            Survive::Prefix => "power loss (the earliest unsynced changes survive) of",
             Survive::Torn => "power loss (with a torn write) of",
-            Survive::Any => "power loss (any of what was not synced survives) of",
+            Survive::Any => "power loss (a random subset of the unsynced changes survives) of",
         };
         let mut probes = Vec::new();
         let act = |node: &Node| {

@@ -103,7 +103,7 @@ impl Fault for Maintenance {
         let administration = view
             .system
             .administration()
-            .ok_or_else(|| Skip("how this target is administered is not known".into()))?;
+            .ok_or_else(|| Skip("schism does not know how to administer this target".into()))?;
         let mut rng = Pcg64::seed_from_u64(seed);
         let aim = choice::draw(&self.at, process::defaults(view.has_leader), &mut rng);
         let mut notes = Vec::new();
@@ -115,7 +115,7 @@ impl Fault for Maintenance {
             chores.retain(|chore| meant(&chore.name));
             let chore = chores
                 .choose(&mut rng)
-                .ok_or_else(|| Skip(format!("there is nothing of the kind to do on {node}")))?;
+                .ok_or_else(|| Skip(format!("there is no such chore on {node}")))?;
             same_login(&[&chore.run, &chore.look, &Command::new(["true"]).root()])?;
             let (run, look) = (line(&chore.run)?, line(&chore.look)?);
             let mark = mark(view, node, seed);

@@ -78,7 +78,7 @@ impl Fault for Membership {
         case.administration();
         if case.cluster.nodes().len() < 3 {
             case.refuse(
-                "fewer than three nodes cannot do without one",
+                "a cluster of fewer than three nodes cannot spare a member",
                 "use three nodes or more",
             );
         }

@@ -40,13 +40,13 @@ impl Fault for Memory {
     fn check(&self, case: &mut Case<'_>) {
         pressure::check(case, &self.at);
         if self.megabytes == Some(0) {
-            case.refuse("nothing is taken", "say how many `megabytes`");
+            case.refuse("`megabytes` is 0", "set it to 1 or more");
         }
     }
     choice::aims!();
     fn plan(&self, view: &View<'_>, seed: u64) -> Result<Plan, Skip> {
         let load = json!({ "memory": { "megabytes": self.megabytes.unwrap_or(1024) } });
-        pressure::plan(Kind::Memory, "take memory of", &self.at, view, seed, |_| {
+        pressure::plan(Kind::Memory, "memory pressure on", &self.at, view, seed, |_| {
             Ok(load.clone())
         })
     }

@@ -32,7 +32,7 @@ impl Fault for MoveLeader {
         About {
             does: "hands the leadership to another node",
             needs: "a target with a command that moves its leader, with its tools on the nodes",
-            verified: "the other node says that it leads",
+            verified: "the other node reports that it is the leader",
             healed: "there is nothing to undo: any node may lead",
         }
     }

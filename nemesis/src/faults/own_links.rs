@@ -20,7 +20,7 @@ pub(super) fn shape(
     seed: u64,
     effects: &Effects,
 ) -> Result<Plan, Skip> {
-    let cut_only = || Skip("links here can be cut, and nothing else".into());
+    let cut_only = || Skip("the links of this target can only be cut".into());
     let net = view.net.ok_or_else(cut_only)?;
     let fault = view.fault_name();
     for (at, node) in view.nodes.iter().enumerate() {

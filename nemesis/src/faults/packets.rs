@@ -198,9 +198,9 @@ fn defaults(has_leader: bool, nodes: usize) -> &'static [Aim] {
 impl Fault for Packets {
     fn about(&self) -> About {
         About {
-            does: "delays, loses, doubles, reorders, corrupts or slows down packets between nodes",
+            does: "delays, drops, duplicates, reorders, corrupts or slows down packets between nodes",
             needs: "tc netem, or iptables with NFQUEUE, and root on the nodes; or a system that delays and loses messages itself",
-            verified: "pings between the nodes are late, lost, doubled, overtaken, damaged or slow, as requested",
+            verified: "pings between the nodes are late, lost, duplicated, reordered, corrupted or slow, as requested",
             healed: "its queue and rules, or its qdisc, are removed, and pings are as they were",
         }
     }
@@ -210,7 +210,7 @@ impl Fault for Packets {
         for (name, share) in self.shares() {
             if share.is_some_and(|share| !(0.0..=100.0).contains(&share)) {
                 case.refuse(
-                    format!("{name} is a share in percent"),
+                    format!("{name} must be a percentage"),
                     format!("write `{name}: 20`, or any number up to 100"),
                 );
             }
@@ -218,27 +218,27 @@ impl Fault for Packets {
         let said = self.said();
         if said.delay + said.jitter > LONGEST {
             case.refuse(
-                "packets can be held back for a second, not longer",
+                "packets can be delayed by at most one second",
                 "use partition, which holds them back for good",
             );
         }
         if said.jitter.is_zero() && self.distribution.is_some() {
             case.refuse(
-                "a distribution spreads nothing without jitter",
-                "say `jitter`, too",
+                "`distribution` has no effect without `jitter`",
+                "set `jitter` as well",
             );
         }
         if said.corrupt <= 0.0 && self.undetected {
             case.refuse(
-                "there is no corruption to leave undetected",
-                "say `corrupt`, too",
+                "`undetected` has no effect without `corrupt`",
+                "set `corrupt` as well",
             );
         }
         case.shaper();
         if case.system.net().is_some_and(|net| net.slows()) && !self.only_slow() {
             case.refuse(
                 format!(
-                    "the links of {} can delay and lose messages, and nothing else",
+                    "the links of {} can only delay and drop messages",
                     case.system.name()
                 ),
                 "use `delay`, `jitter` and `loss`, or another target",
@@ -264,7 +264,7 @@ impl Fault for Packets {
     fn plan(&self, view: &View<'_>, seed: u64) -> Result<Plan, Skip> {
         let size = view.nodes.len();
         if size < 2 {
-            return Err(Skip("one node alone has no links".into()));
+            return Err(Skip("a single node has no links".into()));
         }
         let mut rng = Pcg64::seed_from_u64(seed);
         let aim = choice::draw(&self.at, defaults(view.has_leader, size), &mut rng);
@@ -281,7 +281,7 @@ impl Fault for Packets {
             }
         }
         let way = if self.one_way {
-            "what reaches"
+            "on the way to"
         } else {
             "to and from"
         };

@@ -80,7 +80,7 @@ impl Fault for Partition {
         About {
             does: "cuts links between nodes, so that packets are dropped silently",
             needs: "nftables or iptables on the nodes and root, or a system that cuts its links itself",
-            verified: "connections across the cut fail, those inside the sides succeed, and packets are counted as dropped",
+            verified: "connections across the cut fail, those within each side succeed, and packets are counted as dropped",
             healed: "its own table or chain is removed, and every link is seen to work",
         }
     }
@@ -106,7 +106,7 @@ impl Fault for Partition {
         {
             case.refuse(
                 format!(
-                    "{} cuts its links itself, all of them and in silence",
+                    "{} cuts its links itself, and can only drop all traffic of a link silently",
                     case.system.name()
                 ),
                 "leave `how`, `ports`, `protocol` and `flap` out, or use another target",
@@ -116,7 +116,7 @@ impl Fault for Partition {
         if self.protocol == Some(Protocol::Icmp) && !self.ports.is_empty() {
             case.refuse(
                 "ICMP has no ports",
-                "leave `ports` out, or say `protocol: udp`",
+                "leave `ports` out, or set `protocol: udp`",
             );
         }
         if self.clients && !tcp {
@@ -137,7 +137,7 @@ impl Fault for Partition {
             .is_some_and(|Time(period)| !FLAPS.contains(&period))
         {
             case.refuse(
-                "links can flap between every 50 ms and every minute",
+                "the interval of `flap` must be between 50 ms and one minute",
                 "write `flap: 500ms`",
             );
         }
@@ -152,10 +152,10 @@ impl Fault for Partition {
     fn plan(&self, view: &View<'_>, seed: u64) -> Result<Plan, Skip> {
         let net = view
             .net
-            .ok_or_else(|| Skip("there is no means to cut links here".into()))?;
+            .ok_or_else(|| Skip("there is no way to cut links here".into()))?;
         let size = view.nodes.len();
         if size < 2 {
-            return Err(Skip("one node alone cannot be partitioned".into()));
+            return Err(Skip("a single node cannot be partitioned".into()));
         }
         let mut rng = Pcg64::seed_from_u64(seed);
         let shape = choice::draw(&self.at, defaults(size, view.has_leader), &mut rng);
@@ -202,7 +202,7 @@ impl Fault for Partition {
             }
             let cut = net
                 .cut_as(&fault, node, &from, &manner)
-                .ok_or_else(|| Skip("links here are cut in silence and as a whole".into()))?;
+                .ok_or_else(|| Skip("a cut here can only drop all traffic of a link silently".into()))?;
             let (heal, remaining) = (net.heal(&fault, node), net.remaining(node));
             let (apply, undo, look, during, after) = match self.flap {
                 None => (
@@ -270,7 +270,7 @@ impl Fault for Partition {
             what.push_str(&format!(", {} only", only.join(" ")));
         }
         if self.how == How::Reject {
-            what.push_str(", senders are told");
+            what.push_str(", packets rejected");
         }
         if let Some(period) = self.flap {
             what.push_str(&format!(", on and off every {period}"));

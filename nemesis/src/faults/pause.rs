@@ -40,7 +40,7 @@ impl Fault for Pause {
         About {
             does: "stops the processes of a node with SIGSTOP, and resumes them later",
             needs: "processes that schism started, on the nodes",
-            verified: "the process is stopped, and so is any process that accepts connections at the port for clients",
+            verified: "the process is stopped, and so is any process that accepts connections on the client port",
             healed: "the process gets SIGCONT, and runs again",
         }
     }

@@ -47,7 +47,7 @@ impl Fault for ReadOnly {
     fn about(&self) -> About {
         About {
             does: "makes the data directories of a node read-only; files that are already open stay writable",
-            needs: "root that may mount, and a target that says where its data is",
+            needs: "root with permission to mount, and a target that says where its data is",
             verified: "the kernel says that nobody can write there",
             healed: "the mount is gone, and root can write there; the process runs",
         }
@@ -89,7 +89,7 @@ impl Fault for ReadOnly {
         };
         let plan = process::each(
             Kind::ReadOnly,
-            "read-only data of",
+            "read-only data on",
             &self.at,
             view,
             seed,

@@ -37,7 +37,7 @@ pub(super) fn shape(
         .capabilities
         .shaper
         .as_deref()
-        .ok_or_else(|| Skip("there is no means to shape packets here".into()))?;
+        .ok_or_else(|| Skip("there is no way to shape traffic here".into()))?;
     // Use the same mechanism (netem, or schism's own delayer) for all links. Otherwise, the fault would behave like two faults.
     let mut means = Means::Netem;
     for effect in effects.values() {

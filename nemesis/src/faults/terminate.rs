@@ -28,9 +28,9 @@ pub struct Terminate {
 impl Fault for Terminate {
     fn about(&self) -> About {
         About {
-            does: "asks the processes of a node to end with SIGTERM, and starts them again with the data they have",
+            does: "shuts down the processes of a node with SIGTERM, and restarts them with their existing data",
             needs: "processes that schism started, on the nodes",
-            verified: "the process is gone, and the port for clients accepts no connections",
+            verified: "the process is gone, and the client port accepts no connections",
             healed: "the process is started again",
         }
     }
@@ -42,7 +42,7 @@ impl Fault for Terminate {
         };
         if case.system.processes().is_some_and(deaf) {
             case.refuse(
-                format!("{} cannot be asked to end", case.system.name()),
+                format!("{} cannot be shut down gracefully", case.system.name()),
                 "use kill",
             );
         }
@@ -53,7 +53,7 @@ impl Fault for Terminate {
         let act = |node: &Node| {
             let apply = processes
                 .terminate(node)
-                .ok_or_else(|| Skip(format!("the process of {node} cannot be asked to end")))?;
+                .ok_or_else(|| Skip(format!("the process of {node} cannot be shut down gracefully")))?;
             Ok(Action {
                 node: node.name.clone(),
                 apply,

@@ -84,25 +84,25 @@ impl Fault for Wan {
             for b in &regions[..i] {
                 match self.round_trip(a, b) {
                     None => case.refuse(
-                        format!("it is not known how far {a} is from {b}"),
+                        format!("the round-trip time between {a} and {b} is unknown"),
                         format!(
-                            "say so in `round-trips`, or use regions of {}",
+                            "set it in `round-trips`, or choose regions from {}",
                             regions::names().join(", ")
                         ),
                     ),
                     Some(far) if far > LONGEST => case.refuse(
                         format!("{b} and {a} are more than two seconds apart"),
-                        "stay on this planet",
+                        "use a round-trip time of at most 2s",
                     ),
                     Some(_) => {}
                 }
             }
         }
         if regions.len() < 2 {
-            case.refuse("one region has no distances", "name at least two regions");
+            case.refuse("a single region has no delays between regions", "name at least two regions");
         }
         if self.jitter.is_some_and(|j| !(0.0..=100.0).contains(&j)) {
-            case.refuse("jitter is a share in percent", "write `jitter: 5`");
+            case.refuse("jitter must be a percentage", "write `jitter: 5`");
         }
         case.shaper();
     }
@@ -115,7 +115,7 @@ impl Fault for Wan {
             for to in (0..view.nodes.len()).filter(|to| *to != from) {
                 let far = self.round_trip(region(from), region(to)).ok_or_else(|| {
                     Skip(format!(
-                        "it is not known how far {} is from {}",
+                        "the round-trip time between {} and {} is unknown",
                         region(from),
                         region(to)
                     ))

@@ -42,7 +42,7 @@ impl Injector {
             return Err(Skip("the run is ending".into()));
         }
         if state.has(fault) {
-            return Err(Skip(format!("f{} is in force already", fault.0)));
+            return Err(Skip(format!("f{} is already active", fault.0)));
         }
         let busy = state.busy();
         let (apart, tight) = state.apart(self.cluster.nodes().len());

@@ -246,8 +246,8 @@ fn sum_up(probes: &[&Probe], judged: &[Judged], said: &[String], phase: Phase) -
                 }
             }
             Judged::Unmet(said) => wrong.push(format!("{place}: {said}")),
-            Judged::Unknown(why) => wrong.push(format!("{place}: could not be asked: {why}")),
-            Judged::Open => wrong.push(format!("{place}: not asked")),
+            Judged::Unknown(why) => wrong.push(format!("{place}: could not be probed: {why}")),
+            Judged::Open => wrong.push(format!("{place}: not probed")),
         }
         // A probe without an answer neither crossed a cut nor was stopped by it.
         *asked += usize::from(matches!(judged, Judged::Met | Judged::Unmet(_)));

@@ -104,7 +104,7 @@ fn none(node: &Node, said: &str) -> NoFilter {
     } else {
         NoFilter {
             node: node.name.clone(),
-            why: format!("its packet filter refuses us: {said}"),
+            why: format!("its packet filter rejects schism's commands: {said}"),
             instead: "give it CAP_NET_ADMIN and a kernel with nftables or iptables".into(),
         }
     }
@@ -129,7 +129,7 @@ pub(in crate::net) fn unusable(cluster: &Cluster, addresses: &Addresses) -> Vec<
         if own.is_empty() || own.iter().any(std::net::IpAddr::is_loopback) {
             refused.push(refuse(
                 format!(
-                    "{} is no address that other nodes could be cut off from",
+                    "{} is not an address that other nodes can be cut off from",
                     node.address
                 ),
                 "give the node's address in the network that it shares with the others",
@@ -154,7 +154,7 @@ pub(in crate::net) fn unusable(cluster: &Cluster, addresses: &Addresses) -> Vec<
             .any(|name| addresses.of(name).iter().any(|ip| own.contains(ip)));
         if ours {
             refused.push(refuse(
-                "schism runs on it: cutting it off from the others would cut our own SSH".into(),
+                "schism runs on it: cutting it off from the others would cut schism's own SSH connections".into(),
                 "run schism on a machine that is not a node",
             ));
         }

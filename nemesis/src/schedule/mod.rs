@@ -149,7 +149,7 @@ impl Schedule {
                 // The first leader that is seen does not count as a change.
                 let before = std::mem::replace(&mut track.leaders, leaders.clone());
                 let told = format!(
-                    "the leader was {}, and is {}",
+                    "the leader was {}, and is now {}",
                     before.join(", "),
                     leaders.join(", ")
                 );

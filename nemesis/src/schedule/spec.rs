@@ -128,19 +128,19 @@ pub enum BadSchedule {
     #[error("the weights of a mix are all zero, or there are no faults to mix")]
     NoWeight,
     /// There is more than one arrangement.
-    #[error("{0} and {1} exclude each other: say one of mix, sequence and script")]
+    #[error("{0} and {1} cannot be combined: use only one of mix, sequence and script")]
     Both(&'static str, &'static str),
     /// A key belongs to another arrangement.
     #[error("`{0}` belongs to {1}")]
     Misplaced(&'static str, &'static str),
     /// Only one of the two settings for a period is there.
-    #[error("quiet: `for` and `every` belong together: {{ for: 20s, every: 60s }}")]
+    #[error("quiet: set both `for` and `every`: {{ for: 20s, every: 60s }}")]
     HalfQuiet,
     /// The whole period is quiet.
-    #[error("quiet: {0} of every {1} leave no time for faults")]
+    #[error("quiet: {0} of every {1} leaves no time for faults")]
     AlwaysQuiet(Time, Time),
     /// Quiet times are not allowed in a script, which has exact times.
-    #[error("a script says exactly when, so `quiet` has no place beside it")]
+    #[error("a script has exact times, so it cannot be combined with `quiet`")]
     QuietScript,
     /// A line is invalid.
     #[error("line {line} of the {part}: {why}")]
@@ -303,7 +303,7 @@ fn sequence(lines: &[Line], repeat: bool) -> Result<(Source, Nanos), BadSchedule
         };
         match line {
             line if *line != own => {
-                return Err(bad("it may say `inject` and `for`, or `rest`"));
+                return Err(bad("a line may only have `inject` and `for`, or `rest`"));
             }
             Line {
                 inject: Some(fault),
@@ -326,14 +326,14 @@ fn sequence(lines: &[Line], repeat: bool) -> Result<(Source, Nanos), BadSchedule
             }
             Line {
                 inject: Some(_), ..
-            } => return Err(bad("it says not for how long: `for: 5s`")),
+            } => return Err(bad("the duration is missing: add `for: 5s`")),
             _ => {
-                return Err(bad("there is neither a fault to inject nor a `rest` in it"));
+                return Err(bad("a line needs either a fault to inject or a `rest`"));
             }
         }
     }
     let Some(last) = steps.last_mut() else {
-        return Err(bad_line("sequence", 0, "there is nothing to inject in it"));
+        return Err(bad_line("sequence", 0, "the sequence has no fault to inject"));
     };
     if repeat {
         last.rest = sum(&last.rest, &first);
@@ -355,19 +355,19 @@ fn script(lines: &[Line], run: Duration, seed: u64) -> Result<Vec<Track>, BadSch
     for (i, line) in lines.iter().enumerate() {
         let bad = |why: &str| bad_line("script", i, why);
         if line.rest.is_some() {
-            return Err(bad("`rest` belongs to a sequence; here are exact times"));
+            return Err(bad("`rest` belongs to a sequence; a script uses exact times"));
         }
         if let Some(at) = line.at
             && at.0 >= run
         {
-            let why = format!("{at} is not within the run, which takes {}", Time(run));
+            let why = format!("{at} is not within the run, which lasts {}", Time(run));
             return Err(bad(&why));
         }
         let seed = seed ^ (i as u64 + 1).wrapping_mul(0x9e37_79b9_7f4a_7c15);
         match (line.at, line.on, &line.inject, &line.heal) {
             (Some(at), None, Some(fault), None) => {
                 if line.after.is_some() || line.times.is_some() {
-                    return Err(bad("`after` and `times` belong to `on`"));
+                    return Err(bad("`after` and `times` can only be used with `on`"));
                 }
                 let source = Source::Once(Shot {
                     fault: fault.clone(),
@@ -382,7 +382,7 @@ fn script(lines: &[Line], run: Duration, seed: u64) -> Result<Vec<Track>, BadSch
             }
             (None, Some(trigger), Some(fault), None) => {
                 let Some(lasting) = line.lasting else {
-                    return Err(bad("it says not for how long: `for: 5s`"));
+                    return Err(bad("the duration is missing: add `for: 5s`"));
                 };
                 let source = Source::On {
                     trigger,
@@ -408,7 +408,7 @@ fn script(lines: &[Line], run: Duration, seed: u64) -> Result<Vec<Track>, BadSch
             }
             _ => {
                 return Err(bad(
-                    "it says `at` with `inject` or `heal`, or `on` with `inject`",
+                    "a line needs `at` with `inject` or `heal`, or `on` with `inject`",
                 ));
             }
         }
@@ -443,11 +443,11 @@ fn read_one<'de, D: Deserializer<'de>>(from: D) -> Result<Option<FaultSpec>, D::
             Ok(Some(track.fault))
         }
         (Some(track), true) => Err(de::Error::custom(format!(
-            "{}: `every` and `for` are said beside `inject`, not in it",
+            "{}: `every` and `for` go next to `inject`, not inside it",
             track.fault.kind()
         ))),
         _ => Err(de::Error::custom(
-            "one fault a line: kill@leader, or { kill: { at: leader } }",
+            "write one fault per line: kill@leader, or { kill: { at: leader } }",
         )),
     }
 }

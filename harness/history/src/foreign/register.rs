@@ -119,7 +119,7 @@ impl Registers {
             Value::One(value) => Some(value),
             Value::Two(first, second) => {
                 return Err(wrong(format!(
-                    "a register holds 64-bit integers here, not [{first} {second}]"
+                    "a register value must be a 64-bit integer, not [{first} {second}]"
                 )));
             }
         };
@@ -239,7 +239,7 @@ fn read(value: Option<i64>, nil: Nil) -> Outcome<RegisterReturn> {
     match (value, nil) {
         (None, Nil::Unknown) => Outcome::Fail(Reason::with_detail(
             "nil-read",
-            "what was read is not known",
+            "the value that was read is unknown",
         )),
         (value, _) => Outcome::Ok(RegisterReturn::Value(value)),
     }
@@ -263,7 +263,7 @@ fn call(op: &Foreign, keyed: &mut Option<bool>) -> Result<RegisterCall, String> 
         let value = datum.as_int();
         value.ok_or_else(|| {
             format!(
-                "a register holds 64-bit integers here, not {}",
+                "a register value must be a 64-bit integer, not {}",
                 short(datum)
             )
         })
@@ -278,7 +278,7 @@ fn call(op: &Foreign, keyed: &mut Option<bool>) -> Result<RegisterCall, String> 
             },
             _ => {
                 return Err(format!(
-                    "a cas has the value [from to], not {}",
+                    "the value of a cas must be [from to], not {}",
                     short(value)
                 ));
             }
@@ -315,7 +315,7 @@ fn returned(
         Datum::Int(value) => Ok(read(Some(*value), nil)),
         Datum::Nil => Ok(read(None, nil)),
         other => Err(format!(
-            "a register holds 64-bit integers here, not {}",
+            "a register value must be a 64-bit integer, not {}",
             short(other)
         )),
     }

@@ -48,8 +48,8 @@ impl Start {
 impl std::fmt::Display for Start {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.write_str(match self {
-            Self::Absent => "registers hold nothing at first",
-            Self::Unknown => "registers may hold anything at first: one value each, written before the record begins",
+            Self::Absent => "registers start out empty",
+            Self::Unknown => "registers may start with any value: one value each, written before the record begins",
         })
     }
 }
@@ -238,13 +238,13 @@ fn as_many(call: &TxnCall, steps: usize) -> Result<(), String> {
     match call.0.len() {
         asked if asked == steps => Ok(()),
         asked => Err(format!(
-            "the transaction had {asked} steps, and {steps} came back"
+            "the transaction has {asked} steps, but its completion has {steps}"
         )),
     }
 }
 
 fn another(at: usize) -> String {
-    format!("step {} of the transaction came back as another", at + 1)
+    format!("step {} of the transaction differs between the call and its completion", at + 1)
 }
 
 fn take(builder: &mut Builder<Txn>, op: &Foreign) -> Result<(), ForeignError> {

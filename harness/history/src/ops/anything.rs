@@ -82,7 +82,7 @@ fn kept(f: &str) -> Result<&'static str, String> {
         return Ok(name);
     }
     if names.len() == FUNCTIONS {
-        return Err(format!("a history has up to {FUNCTIONS} functions"));
+        return Err(format!("a history can have at most {FUNCTIONS} functions"));
     }
     let name: &'static str = f.to_owned().leak();
     names.insert(name);

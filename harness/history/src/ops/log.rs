@@ -184,7 +184,7 @@ impl Codec for Log {
         }
         if parts.len() != asked.len() {
             let (had, came) = (asked.len(), parts.len());
-            return Err(format!("the call had {had} steps, and {came} came back"));
+            return Err(format!("the call has {had} steps, but its completion has {came}"));
         }
         let both = asked.iter().zip(&parts);
         let steps: Result<_, String> = both.map(|(asked, part)| seen(asked, part)).collect();
@@ -278,7 +278,7 @@ type Pair = (Option<i64>, i64);
 
 fn seen(asked: &LogStep, part: &[&RawValue]) -> Result<LogSeen, String> {
     let words: Vec<&str> = part.iter().map(|word| word.get()).collect();
-    let another = || "a step came back as another".to_owned();
+    let another = || "a step differs between the call and its completion".to_owned();
     match (asked, &words[..]) {
         (LogStep::Poll, [r#""poll""#]) => Ok(LogSeen::Polled(Vec::new())),
         (LogStep::Poll, [r#""poll""#, came]) => {
@@ -471,11 +471,11 @@ mod tests {
         );
         assert_eq!(
             back("[]"),
-            Err("the call had 1 steps, and 0 came back".to_owned())
+            Err("the call has 1 steps, but its completion has 0".to_owned())
         );
         assert_eq!(
             back(r#"[["send",1,[0,3]]]"#),
-            Err("a step came back as another".to_owned())
+            Err("a step differs between the call and its completion".to_owned())
         );
         assert_eq!(
             refused::<Log>("send", Some(r#"[["put",1]]"#)),

@@ -51,13 +51,13 @@ fn main() -> ExitCode {
 
 fn run(args: &[OsString]) -> Result<(), Box<dyn Error>> {
     let [verb, dir, rest @ ..] = args else {
-        return Err("see the top of schism-lab.rs".into());
+        return Err("for usage, see the top of schism-lab.rs".into());
     };
     let dir = Path::new(dir);
     let word = |index: usize| {
         rest.get(index)
             .and_then(|word: &OsString| word.to_str())
-            .ok_or("a word is missing")
+            .ok_or("an argument is missing")
     };
     match verb.to_str() {
         Some(verb @ ("up" | "own")) => {
@@ -98,7 +98,7 @@ fn run(args: &[OsString]) -> Result<(), Box<dyn Error>> {
             lab.enter_network()?;
             return Err(lab.ssh_command(word(0)?)?.args(&rest[1..]).exec().into());
         }
-        _ => return Err("see the top of schism-lab.rs".into()),
+        _ => return Err("for usage, see the top of schism-lab.rs".into()),
     }
     Ok(())
 }

@@ -30,7 +30,7 @@ pub(super) fn check(case: &mut Case<'_>, fault: &WrongClock, nodes: &[(Node, Opt
     }
     let processes = case.system.processes();
     if processes.is_some_and(|p| p.bypasses_libc()) {
-        let why = "its programs read the clock without the C library, as those in Go do, so libfaketime has no effect on them";
+        let why = "its programs read the clock without the C library, as Go programs do, so libfaketime has no effect on them";
         refuse(case, nodes, why, REWRITTEN);
         return;
     }
@@ -46,7 +46,7 @@ pub(super) fn check(case: &mut Case<'_>, fault: &WrongClock, nodes: &[(Node, Opt
     }
     if fault.ways(true).is_empty() {
         case.refuse(
-            "clocks of processes that are started with libfaketime can jump, and nothing else",
+            "the clocks of processes that are started with libfaketime can only jump",
             "use `how: [ahead, back]`",
         );
     }
@@ -81,19 +81,19 @@ pub(super) fn check(case: &mut Case<'_>, fault: &WrongClock, nodes: &[(Node, Opt
 }
 
 const REWRITTEN: &str =
-    "leave `with` out: clocks of live processes are rewritten then, in whatever language they are";
+    "leave `with` out: schism then changes the clocks of running processes, whatever language they are written in";
 
 fn refuse(case: &mut Case<'_>, nodes: &[(Node, Option<String>)], why: &str, instead: &str) {
     let needed = nodes.iter().find_map(|(_, needed)| needed.as_ref());
     match needed {
         Some(first) => case.refuse(
             format!(
-                "clocks of processes cannot be made wrong: {first}; nor with libfaketime: {why}"
+                "cannot change the clocks of processes: {first}; libfaketime does not work either: {why}"
             ),
-            "see that root may trace processes on the nodes (CAP_SYS_PTRACE), or that they have libfaketime for processes that can do with it",
+            "allow root to trace processes on the nodes (CAP_SYS_PTRACE), or install libfaketime there if the processes can use it",
         ),
         None => case.refuse(
-            format!("libfaketime cannot make its clocks wrong: {why}"),
+            format!("libfaketime cannot change its clocks: {why}"),
             instead,
         ),
     }
@@ -115,7 +115,7 @@ pub(super) fn set(view: &View<'_>, node: &Node, deed: &Deed) -> Result<Action, S
     let files = processes.and_then(|p| p.environment_file(node).zip(p.pid_file(node)));
     let (Some((file, pid_file)), Deed::Jump(milliseconds)) = (files, deed) else {
         return Err(Skip(format!(
-            "the clocks of {node} can jump, and nothing else"
+            "the clocks of {node} can only jump"
         )));
     };
     let set =

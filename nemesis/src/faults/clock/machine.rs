@@ -50,7 +50,7 @@ pub(super) fn check(case: &mut Case<'_>) {
         if let Some(why) = why {
             case.refuse(
                 why,
-                "leave `machine` out: clocks of processes can be wrong anywhere",
+                "leave out `machine` to change only the clocks of the processes",
             );
         }
     }
@@ -65,12 +65,12 @@ fn objection(node: &Node, text: &str, kernels: &mut BTreeMap<String, String>) ->
     }
     match state.trim() {
         "free" => None,
-        "container" => Some(format!("{node} is a container, whose clock is its host's")),
+        "container" => Some(format!("{node} is a container, which shares the clock of its host")),
         "forbidden" => Some(format!(
             "root on {node} may not set the clock (CAP_SYS_TIME)"
         )),
         _ => Some(format!(
-            "{node} has no `date` that knows milliseconds, as that of GNU coreutils does"
+            "{node} has no `date` that supports milliseconds, such as the one in GNU coreutils"
         )),
     }
 }

@@ -118,8 +118,10 @@ enum Deed {
 impl Fault for WrongClock {
     fn about(&self) -> About {
         About {
-            does: "makes a node's wall clock wrong: ahead, behind, jumping to and fro, or too fast or slow; the machine's own only where `machine: true` asks for it",
-            needs: "a system with clocks of its own, or root on the nodes and processes that schism started; libfaketime where those cannot be traced, or `with: libfaketime` asks for it",
+            does: "makes a node's wall clock wrong: ahead, behind, jumping back and forth, or too fast or slow; \
+                   changes the machine's own clock only with `machine: true`",
+            needs: "a system with clocks of its own, or root on the nodes and processes that schism started; \
+                    libfaketime if those cannot be traced or `with: libfaketime` is set",
             verified: "the error of the clock that the processes see is measured",
             healed: "the clock is right again, which may be another jump",
         }
@@ -131,29 +133,29 @@ impl Fault for WrongClock {
         if by.min < LEAST {
             case.refuse(
                 format!(
-                    "`by` begins with {}, and so little could not be seen",
+                    "`by` starts at {}, which is too small to be measured",
                     Time(by.min)
                 ),
-                format!("begin with {} or more", Time(LEAST)),
+                format!("start at {} or more", Time(LEAST)),
             );
         }
         let period = self.period.unwrap_or(PERIOD);
         if !PERIODS.contains(&period.min) || !PERIODS.contains(&period.max) {
             case.refuse(
-                "`period` goes from 1ms to 2s",
-                "choose a range within these",
+                "`period` must be between 1ms and 2s",
+                "choose a range within these limits",
             );
         }
         if !DRIFTS.contains(&self.drift.unwrap_or(DRIFT)) {
             case.refuse(
-                "`drift` goes from 10000 to 500000 ppm",
-                "choose one of these",
+                "`drift` must be between 10000 and 500000 ppm",
+                "choose a value in this range",
             );
         }
         let only_jump = self.only_jump(case.system);
         if only_jump && self.ways(true).is_empty() {
             case.refuse(
-                "these clocks can jump, and nothing else",
+                "these clocks can only jump",
                 "use `how: [ahead, back]`",
             );
         }
@@ -239,7 +241,7 @@ impl WrongClock {
     fn deed(&self, only_jump: bool, rng: &mut Pcg64) -> Result<Deed, Skip> {
         let ways = self.ways(only_jump);
         let way = ways.choose(rng);
-        let way = *way.ok_or_else(|| Skip("these clocks can jump, and nothing else".into()))?;
+        let way = *way.ok_or_else(|| Skip("these clocks can only jump".into()))?;
         let by = milliseconds(self.by.unwrap_or(BY), rng).cast_signed();
         Ok(match way {
             Wrong::Ahead => Deed::Jump(by),
@@ -265,10 +267,10 @@ impl WrongClock {
         {
             case.refuse(
                 format!(
-                    "{} has no clock that could be wrong, or it is not known which processes are its own",
+                    "{} has no clock that schism can change, or schism does not know which processes belong to it",
                     case.system.name()
                 ),
-                "let schism start a system that goes by the wall clock of its processes",
+                "let schism start a system whose processes use the wall clock",
             );
             return;
         }
@@ -386,7 +388,7 @@ fn rewritten(view: &View<'_>, node: &Node, deed: &Deed, seed: u64) -> Result<Act
     let helper = view.helper(node)?;
     let file = pid_file(view.system, node).ok_or_else(|| {
         Skip(format!(
-            "it is not known which processes of {node} to strike"
+            "schism does not know which processes of {node} the fault should affect"
         ))
     })?;
     let name = mark(view, node, seed);

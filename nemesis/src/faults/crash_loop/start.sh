@@ -2,7 +2,7 @@
 # start the process, the times that the process is down and up, and the number of rounds. The times are in tenths of a second.
 # The loop sleeps in short steps, so that it can end quickly. It never ends while it starts the process.
 umask 077
-mkdir -p "$dir" && [ -O "$dir" ] && [ ! -L "$dir" ] || { echo "$dir is not ours" >&2; exit 1; }
+mkdir -p "$dir" && [ -O "$dir" ] && [ ! -L "$dir" ] || { echo "$dir is not a directory owned by this user" >&2; exit 1; }
 find "$1" && exit 0
 rm -f "$dir/$1.stop"
 echo 0 >"$dir/$1.count" || exit 1

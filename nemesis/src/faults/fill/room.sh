@@ -5,7 +5,7 @@ mark=$1 most=$2
 shift 2
 room() {
   [ -d "$1" ] || { echo "there is no directory $1" >&2; exit 1; }
-  [ "$(stat -c %d "$1")" != "$(stat -c %d /)" ] || { echo "$1 is on the root file system, and everything else would be short of space, too" >&2; exit 1; }
+  [ "$(stat -c %d "$1")" != "$(stat -c %d /)" ] || { echo "$1 is on the root file system, so everything else would run out of space, too" >&2; exit 1; }
   free=$(($(stat -f -c '%a * %S' "$1") / 1024))
-  [ "$free" -le $((most * 1024)) ] || { echo "$1 has $((free / 1024)) MiB free, and at most $most are filled" >&2; exit 1; }
+  [ "$free" -le $((most * 1024)) ] || { echo "$1 has $((free / 1024)) MiB free, but schism fills at most $most MiB" >&2; exit 1; }
 }

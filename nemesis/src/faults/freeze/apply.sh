@@ -15,6 +15,6 @@ freeze yes || exit 1
 n=0
 until frozen; do
   n=$((n + 1))
-  [ $n -le 100 ] || { echo "the group does not freeze" >&2; exit 1; }
+  [ $n -le 100 ] || { echo "the control group did not freeze" >&2; exit 1; }
   sleep 0.05
 done

@@ -6,7 +6,7 @@ if [ -w /sys/fs/cgroup/freezer/cgroup.procs ]; then
 elif [ -e /sys/fs/cgroup/cgroup.controllers ] && [ -w /sys/fs/cgroup/cgroup.procs ]; then
   version=2 base=/sys/fs/cgroup
 fi
-[ -n "$base" ] || { echo "there are no control groups that could be written" >&2; exit 1; }
+[ -n "$base" ] || { echo "there are no writable control groups" >&2; exit 1; }
 group=$base/schism-$1
 # Succeeds if the kernel reports that all processes in the group are frozen.
 frozen() {

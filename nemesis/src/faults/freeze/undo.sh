@@ -23,7 +23,7 @@ if [ -d "$group" ]; then
   until rmdir "$group" 2>/dev/null; do
     for pid in $(cat "$group/cgroup.procs"); do back "$pid" "$home"; done
     n=$((n + 1))
-    [ $n -le 100 ] || { echo "$group does not become empty" >&2; exit 1; }
+    [ $n -le 100 ] || { echo "$group still contains processes" >&2; exit 1; }
     sleep 0.05
   done
 fi

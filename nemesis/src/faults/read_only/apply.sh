@@ -1,14 +1,14 @@
 # Makes directories read-only by mounting each one over itself. $1 is the name of the fault on the node, and the other arguments
 # are the directories. First, the script notes the number of mounts at each directory, so that undo.sh can recognize the new
 # mount.
-[ -e "$note" ] && { echo "undo it first" >&2; exit 1; }
+[ -e "$note" ] && { echo "this fault is already applied: undo it first" >&2; exit 1; }
 mkdir -p "$dir" || exit 1
 shift
 for data; do
   data=$(readlink -f "$data") && [ -d "$data" ] || { echo "there is no directory $data" >&2; exit 1; }
-  case $data in *[[:space:]]* | *\\*) echo "$data: a name that cannot be told from others" >&2; exit 1 ;; esac
+  case $data in *[[:space:]]* | *\\*) echo "$data: the path contains whitespace or a backslash, which is not supported" >&2; exit 1 ;; esac
   if cut -d' ' -f5 /proc/self/mountinfo | grep -q "^$data/"; then
-    echo "$data: a file system is mounted below it, which would disappear" >&2
+    echo "$data: a file system is mounted below it and would be hidden" >&2
     exit 1
   fi
   mounts "$data"

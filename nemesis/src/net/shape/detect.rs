@@ -133,8 +133,8 @@ fn round_trips(
                 None => refused.push(NoFilter {
                     node: node.name.clone(),
                     why: format!(
-                        "it gets no answer to a ping of {other}, by which effects are measured ({})",
-                        said.unwrap_or_else(|| text.lines().next().unwrap_or("it said nothing"))
+                        "its ping to {other} gets no answer, and pings are needed to measure the effects ({})",
+                        said.unwrap_or_else(|| text.lines().next().unwrap_or("no output"))
                     ),
                     instead: "let ICMP echo requests through between the nodes".into(),
                 }),

@@ -152,7 +152,7 @@ impl fmt::Display for Effect {
         for (word, share) in self.shares() {
             let done = match word {
                 "loss" => "lost",
-                "duplicate" => "doubled",
+                "duplicate" => "duplicated",
                 "reorder" => "out of order",
                 _ if self.undetected => "corrupted unnoticed",
                 _ => "corrupted",
@@ -240,7 +240,7 @@ mod tests {
         );
         assert_eq!(
             all.to_string(),
-            "50ms ± 10ms delay (normal), 5 % lost, 1 % doubled, 25 % out of order, 0.1 % corrupted, at most 1500kbit"
+            "50ms ± 10ms delay (normal), 5 % lost, 1 % duplicated, 25 % out of order, 0.1 % corrupted, at most 1500kbit"
         );
         let only = Effect {
             loss: 20.0,

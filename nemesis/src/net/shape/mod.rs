@@ -107,10 +107,10 @@ impl Shaper {
     /// Returns the part of this effect that netem cannot do here, and the setting that asks for it.
     pub(crate) fn beyond_netem(&self, effect: &Effect) -> Option<(&'static str, &'static str)> {
         if effect.corrupt > 0.0 && effect.undetected {
-            return Some(("netem cannot make checksums fit", "undetected"));
+            return Some(("netem cannot recompute checksums", "undetected"));
         }
         (effect.duplicate > 0.0 && !self.doubles).then_some((
-            "the kernel's netem does not double packets on several links at once",
+            "the kernel's netem does not duplicate packets on several links at once",
             "duplicate",
         ))
     }

@@ -56,7 +56,7 @@ for effect; do
                 5c??) echo "$dev is under another packet fault" >&2; off; exit 1 ;;
                 *)
                     [ -z "$(tc class show dev "$dev")" ] && [ "$(tc qdisc show dev "$dev" | grep -vc ' ingress \| clsact ')" = 1 ] ||
-                        { echo "$dev has traffic control of its own (${root#* }), which could not be put back" >&2; off; exit 1; }
+                        { echo "$dev has traffic control of its own (${root#* }), which could not be restored afterwards" >&2; off; exit 1; }
                     # tc shows the limit with a unit, but does not accept the unit in a command.
                     old="handle $number: $(printf '%s' "${root#* }" | sed 's/\(limit [0-9]*\)[pb]/\1/')" ;;
             esac
@@ -130,7 +130,7 @@ look_netem() {
     dev=schismprobe
     ip link del $dev 2>/dev/null
     ip link add $dev type dummy 2>/dev/null || ip link add $dev type veth peer name ${dev}2 2>/dev/null ||
-        { echo "no device to try netem on can be made"; return; }
+        { echo "cannot create a device to test netem on"; return; }
     said=$({ tc qdisc add dev $dev root handle 1: htb && tc class add dev $dev parent 1: classid 1:1 htb rate 1gbit &&
         tc qdisc add dev $dev parent 1:1 netem delay 1ms; } 2>&1)
     ok=$?
