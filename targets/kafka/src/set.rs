@@ -36,7 +36,7 @@ impl Set for KafkaClient {
                 let text = record.value_str().and_then(|text| text.rsplit_once(' '));
                 let element = text.and_then(|(set, element)| Some((set, element.parse().ok()?)));
                 let Some((set, element)) = element else {
-                    let text = format!("{:?} is no element of this run", record.value);
+                    let text = format!("{:?} is not an element of this run", record.value);
                     return Err(CallError::unsent("bad-message", text));
                 };
                 self.sets.0.entry(set.to_owned()).or_default().push(element);

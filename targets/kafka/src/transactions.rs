@@ -59,7 +59,7 @@ impl KafkaClient {
         if !producer.transaction_version().is_v2() {
             let version = features::version(&self.connection, "transaction.version").await;
             if version.map_err(|e| unsent(&e))? >= 2 {
-                let why = "no server reported the version of transactions in time";
+                let why = "no server reported the transaction protocol version in time";
                 return Err(CallError::unsent("not-sent", why));
             }
         }
@@ -140,7 +140,7 @@ impl KafkaClient {
                 .iter()
                 .map(|(topic, (_, next))| TopicPartitionOffset::new(topic, 0, *next));
             let next: Vec<TopicPartitionOffset> = next.collect();
-            let lost = || CallError::unsent("not-sent", "the client is in no consumer group");
+            let lost = || CallError::unsent("not-sent", "the client is not in a consumer group");
             let identity = member.identity().await.ok_or_else(lost)?;
             let added = producer.send_offsets(&next, &identity).await;
             added.map_err(|e| of_change(&e))?;

@@ -75,7 +75,7 @@ impl<A: Attachment> System for Attached<A> {
 
     fn version(&self, _: &Cluster) -> Result<String, Error> {
         self.ask()
-            .map_err(|reason| self.error("the version".to_owned(), reason))
+            .map_err(|reason| self.error("reading the version".to_owned(), reason))
     }
 
     fn install(&self, _: &Cluster) -> Result<(), Error> {
@@ -98,7 +98,7 @@ impl<A: Attachment> System for Attached<A> {
                 return Ok(());
             };
             if Instant::now() >= deadline || A::stays(&reason) {
-                let what = format!("{} lets nobody in", A::NAME);
+                let what = format!("cannot connect to {}", A::NAME);
                 return Err(self.error(what, reason));
             }
             std::thread::sleep(Duration::from_millis(200));
@@ -108,7 +108,7 @@ impl<A: Attachment> System for Attached<A> {
     fn stop(&self, _: &Cluster) -> Result<(), Error> {
         let removal = self.attachment.remove(self.first());
         block_on(within(REMOVAL, removal)).map_err(|reason| {
-            self.error(format!("{} is left there", self.attachment.made()), reason)
+            self.error(format!("could not remove {}", self.attachment.made()), reason)
         })
     }
 

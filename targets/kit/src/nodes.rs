@@ -66,7 +66,7 @@ pub fn await_healthy(
         }
         std::thread::sleep(Duration::from_millis(100));
     }
-    unreachable!("there are more looks than anybody waits for")
+    unreachable!("the deadline passes before the counter runs out")
 }
 
 /// Kills the daemons of all nodes, and removes the files that they wrote.

@@ -82,9 +82,9 @@ impl Access {
     /// Adds a hint to the error of a connection, if there is one that may help.
     fn advise(&self, why: String) -> String {
         let help = if self.login.password.is_none() && why.contains("Access denied") {
-            "; write --set 'target.password=${env:NAME}', or set MYSQL_PWD"
+            "; use --set 'target.password=${env:NAME}', or set MYSQL_PWD"
         } else if self.login.tls == Tls::Off && why.contains("insecure transport") {
-            "; write --set target.tls=on"
+            "; use --set target.tls=on"
         } else {
             ""
         };

@@ -38,10 +38,10 @@ const fn code(
 /// The class of a statement that the server does not understand.
 pub(crate) const BAD_STATEMENT: &str = "bad-statement";
 
-const ITSELF: &str = "what the error says of itself: the statement was refused";
+const ITSELF: &str = "the error message itself: the statement was refused";
 const INNODB: &str =
     "MySQL's documentation, InnoDB Error Handling: the statement or the transaction is rolled back";
-const UNSURE: &str = "it may come between a commit and its answer, so it proves nothing";
+const UNSURE: &str = "it can occur between a commit and its answer, so it proves nothing";
 const NOT_READY: &str = "MariaDB's documentation, Galera Cluster, Known Limitations: a node without a majority refuses it";
 
 /// The errors whose meaning is known. After any other error, a commit may have happened.

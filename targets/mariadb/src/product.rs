@@ -37,7 +37,7 @@ impl kit::Product for Product {
         ),
         (
             "snapshot_isolation",
-            "innodb_snapshot_isolation: repeatable-read refuses to change what others changed meanwhile",
+            "innodb_snapshot_isolation: repeatable-read refuses to change rows that another transaction has changed since the snapshot",
         ),
         (
             "flush",
@@ -45,7 +45,7 @@ impl kit::Product for Product {
         ),
         (
             "sync_wait",
-            "wsrep_sync_wait: a node of a cluster answers when it has what others committed",
+            "wsrep_sync_wait: a cluster node answers only after it has applied the commits of the other nodes",
         ),
     ];
 
@@ -66,7 +66,7 @@ impl kit::Product for Product {
 
     fn attached(options: Options, servers: Servers) -> Result<Service, String> {
         if options.flush != Flush::default() {
-            return Err("flush: others chose how this server writes".to_owned());
+            return Err("flush: cannot be set for a server that is already running".to_owned());
         }
         // MariaDB's own clients read the same variables.
         let said = |name| std::env::var(name).ok().filter(|text| !text.is_empty());
@@ -166,7 +166,8 @@ fn serving(
             .promising::<Registers>("monotonic-writes")
             .promising::<Sets>("eventual")
             .promising::<Counters>("eventual")
-            .with_caveat("nodes answer from what they have applied, which Galera documents as possibly behind: --set target.sync_wait=true");
+            .with_caveat("nodes may answer before they have applied all commits, as Galera documents; to prevent this, use \
+                          --set target.sync_wait=true");
     }
     service.promising::<Sets>("linearizable")
 }

@@ -170,7 +170,7 @@ impl Mariadb {
         if last.iter().all(|commit| *commit < 0) {
             return Err(Error::Io {
                 node: self.nodes[0].name.clone(),
-                what: "the cluster cannot be started again".to_owned(),
+                what: "the cluster cannot be restarted".to_owned(),
                 reason: "no node knows its last commit".to_owned(),
             });
         }
@@ -229,9 +229,9 @@ impl Mariadb {
                 _ if !self.is_cluster() => Ok(()),
                 (Some(met), Some("Synced")) if met == size => Ok(()),
                 (met, state) => Err(format!(
-                    "{} of {size} nodes have met, and it is {}",
-                    met.unwrap_or("no"),
-                    state.unwrap_or("no node of a cluster")
+                    "{} of {size} nodes have joined the cluster, and this node is {}",
+                    met.unwrap_or("none"),
+                    state.unwrap_or("not in a cluster")
                 )),
             }
         };

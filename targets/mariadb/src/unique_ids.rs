@@ -14,6 +14,6 @@ impl UniqueIds for MariadbClient {
         self.change("INSERT INTO ~.ids () VALUES ()").await?;
         let id = self.last_id().and_then(|id| i64::try_from(id).ok());
         id.map(Key::Int)
-            .ok_or_else(|| CallError::unsent("no-id", "the server gave no id"))
+            .ok_or_else(|| CallError::unsent("no-id", "the server returned no id"))
     }
 }

@@ -130,7 +130,7 @@ impl MongodbClient {
         number(added.as_ref()).ok_or_else(|| CallError {
             certainty: Certainty::MayHaveHappened,
             class: "bad-value",
-            text: format!("{added:?} has no number"),
+            text: format!("{added:?} does not contain a number"),
         })
     }
 }

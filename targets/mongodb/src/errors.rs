@@ -36,14 +36,14 @@ const fn code(
     }
 }
 
-const ITSELF: &str = "what the error says of itself: the command was refused";
+const ITSELF: &str = "the error message itself: the command was refused";
 const BEFORE: &str = "Server Discovery And Monitoring specification, \"not writable primary\" errors: refused before it runs";
-const UNSURE: &str = "Server Discovery And Monitoring specification, \"node is recovering\" errors: it may end a command that has \
-     changed something";
+const UNSURE: &str = "Server Discovery And Monitoring specification, \"node is recovering\" errors: it may interrupt a command \
+                      that has already changed data";
 const CONFLICT: &str = "MongoDB's documentation, Production Considerations for transactions, In-progress Transactions and Write \
      Conflicts: the change is undone";
-const COMMIT: &str = "Transactions specification, UnknownTransactionCommitResult: the driver sends a commit twice if it must, and this \
-     is what the second answer may be";
+const COMMIT: &str = "Transactions specification, UnknownTransactionCommitResult: the driver retries a commit if necessary, and \
+                      the retry may return this error";
 
 /// The error code IllegalOperation. A server that is not in a replica set refuses transactions with this code.
 const ALONE: i32 = 20;
@@ -122,7 +122,7 @@ pub(crate) fn words(error: &Error) -> String {
     match &*error.kind {
         // The driver replaces the server's message for this error by another one.
         ErrorKind::Command(command) if command.code == ALONE => {
-            format!("only servers of a replica set have transactions [{ALONE}]")
+            format!("only members of a replica set support transactions [{ALONE}]")
         }
         ErrorKind::Command(command) => format!("{} [{}]", command.message, command.code),
         ErrorKind::Write(WriteFailure::WriteError(write)) => {
@@ -145,7 +145,7 @@ fn unsuited(message: &str) -> String {
         Some(cause) if message.contains("No available servers") => {
             format!("no server can be reached: {cause}")
         }
-        _ => "no server leads, or none that can be reached".to_owned(),
+        _ => "there is no primary, or it cannot be reached".to_owned(),
     }
 }
 
@@ -178,6 +178,6 @@ mod tests {
             "No available servers",
             "None of the available servers suitable",
         );
-        assert!(unsuited(&said).starts_with("no server leads"));
+        assert!(unsuited(&said).starts_with("there is no primary"));
     }
 }

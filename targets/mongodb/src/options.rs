@@ -37,7 +37,7 @@ impl FromStr for WriteConcern {
             _ if text == "majority" => Ok(Self::Majority),
             Ok(nodes @ 1..) => Ok(Self::Nodes(nodes)),
             _ => Err(format!(
-                "{text} is no write concern: write majority, or a number of nodes from 1"
+                "{text} is not a write concern: use majority, or a number of nodes (at least 1)"
             )),
         }
     }

@@ -10,7 +10,7 @@ use crate::{Options, client::is_command, connection::Access, errors::words};
 
 /// The error code Unauthorized, for clients that have not logged in.
 const UNAUTHORIZED: i32 = 13;
-const WHO: &str = "say who you are: --set target.user=NAME --set 'target.password=${env:NAME}'";
+const WHO: &str = "log in with --set target.user=NAME --set 'target.password=${env:NAME}'";
 
 /// Existing servers, and the means to reach them.
 pub(crate) struct Others {

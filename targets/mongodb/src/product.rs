@@ -24,7 +24,7 @@ impl kit::Product for Product {
     const OPTIONS: &'static [(&'static str, &'static str)] = &[
         (
             "write_concern",
-            "who must have a change before it is acknowledged: majority, or a number of nodes",
+            "how many nodes must have a change before it is acknowledged: majority, or a number of nodes",
         ),
         (
             "read_concern",
@@ -34,7 +34,7 @@ impl kit::Product for Product {
             "read_preference",
             "the node that answers reads: primary, or nearest (the client's own node)",
         ),
-        ("binaries", "the directory on the nodes that has mongod"),
+        ("binaries", "the directory on the nodes that contains mongod"),
     ];
 
     const ATTACHES: bool = true;
@@ -45,7 +45,7 @@ impl kit::Product for Product {
             && !nodes.is_empty()
             && wanted as usize > nodes.len()
         {
-            return Err(format!("write_concern: there are {} nodes", nodes.len()));
+            return Err(format!("write_concern: cannot exceed the number of nodes ({})", nodes.len()));
         }
         let mongodb = Mongodb::new(nodes, &options);
         let access = Arc::clone(&mongodb.access);
@@ -55,7 +55,7 @@ impl kit::Product for Product {
     fn attached(options: Options, servers: Servers) -> Result<Service, String> {
         check(&options)?;
         if !options.binaries.is_empty() {
-            return Err("binaries: others chose the version of this server".to_owned());
+            return Err("binaries: cannot be set for a server that is already running".to_owned());
         }
         let access = Arc::new(Access::to_others(servers.at.clone(), servers.login));
         let others = Others {
@@ -145,7 +145,7 @@ fn serving(
         .serves::<UniqueIds, _, _>(opens!(UniqueIds));
     if loses {
         service = service.with_caveat(
-            "write_concern is not majority: what a primary acknowledged may be lost with it, as MongoDB documents",
+            "write_concern is not majority: acknowledged writes may be lost when the primary fails, as MongoDB documents",
         );
     }
     if stale {

@@ -63,10 +63,10 @@ fn well(status: &Document, size: usize) -> Result<(), String> {
     let (leads, others): (Vec<&Document>, Vec<&Document>) =
         members.iter().partition(|m| state(m) == "PRIMARY");
     let [primary] = leads[..] else {
-        return Err(format!("{} members lead", leads.len()));
+        return Err(format!("the replica set has {} primaries", leads.len()));
     };
     if members.len() != size {
-        return Err(format!("{} of {size} nodes have met", members.len()));
+        return Err(format!("{} of {size} nodes have joined the replica set", members.len()));
     }
     for other in others {
         let name = other.get_str("name").unwrap_or("?");
@@ -105,7 +105,7 @@ mod tests {
         let why = |members| well(members).expect_err("it is not well");
         assert!(why(&[("PRIMARY", 9), ("SECONDARY", 7)]).contains("caught up"));
         assert!(why(&[("PRIMARY", 9), ("ROLLBACK", 9)]).contains("is ROLLBACK"));
-        assert!(why(&[("SECONDARY", 9), ("SECONDARY", 9)]).contains("0 members lead"));
+        assert!(why(&[("SECONDARY", 9), ("SECONDARY", 9)]).contains("has 0 primaries"));
         assert!(why(&[("PRIMARY", 9)]).contains("1 of 2"));
     }
 }

@@ -165,7 +165,7 @@ impl Primaries for Mongodb {
             let said = said.map_err(|e| words(&e))?;
             said.get_str("primary")
                 .map(str::to_owned)
-                .map_err(|_| "it does not know a leader".to_owned())
+                .map_err(|_| "it does not know of a primary".to_owned())
         };
         let named = kit::ask_all(&self.nodes, ANSWER, ask);
         let named: Vec<String> = named.into_iter().filter_map(|(_, n)| n.ok()).collect();

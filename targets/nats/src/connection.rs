@@ -62,7 +62,7 @@ impl Access {
                 }
             }
             Tls::Unverified => {
-                return Err("a server must prove its name here: target.tls=on, or off".to_owned());
+                return Err("TLS without certificate verification is not supported for NATS: set target.tls to on or off".to_owned());
             }
         };
         let host = match server.node.address.contains(':') {

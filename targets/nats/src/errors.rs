@@ -32,15 +32,15 @@ pub(crate) const NO_STREAM: u64 = 10059;
 /// The error class for a stream that does not exist.
 pub(crate) const GONE: &str = "no-stream";
 
-const UNSENT: &str = "this client: it looks whether it is connected before it sends";
-const UNHEARD: &str = "server/client.go, processInboundClientMsg: 503 is answered only if the message was delivered to nobody";
-const UNANSWERED: &str = "what was sent may be on its way, or done";
+const UNSENT: &str = "this client: it checks that it is connected before it sends";
+const UNHEARD: &str = "server/client.go, processInboundClientMsg: 503 is returned only if the message was not delivered to any subscriber";
+const UNANSWERED: &str = "the request may still be in transit, or may have been carried out";
 const BEFORE: &str = "server/jetstream_cluster.go, processClusteredInboundMsg, and server/stream.go, processJetStreamMsg: \
-    looked at before a message is stored";
+    checked before a message is stored";
 const REQUEST: &str =
-    "server/jetstream_api.go: a request of the interface is refused before anything is done";
+    "server/jetstream_api.go: an API request is refused before anything is done";
 const APPLIED: &str =
-    "server/stream.go, processJetStreamMsg: one replica says so after all agreed on the message";
+    "server/stream.go, processJetStreamMsg: one replica reports this after the message was committed";
 
 /// The errors whose meaning is known. After any other error, a change may have happened.
 pub const ROWS: &[Row] = &[

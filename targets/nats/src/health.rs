@@ -32,7 +32,7 @@ pub(crate) async fn look(link: &Link, replicas: usize) -> Result<(), String> {
         }
         let behind = others.iter().find(|other| other["current"] != true);
         if let Some(name) = behind.map(|other| &other["name"]) {
-            return Err(format!("{name} lacks something of the stream {stream}"));
+            return Err(format!("{name} has not caught up with the stream {stream}"));
         }
     }
     Ok(())
@@ -48,7 +48,7 @@ pub(crate) async fn leader(link: &Link) -> Result<String, String> {
     leader
         .as_str()
         .map(str::to_owned)
-        .ok_or_else(|| "nobody leads".to_owned())
+        .ok_or_else(|| "there is no leader".to_owned())
 }
 
 /// Returns the state of a stream's replicas, as its leader reports it.

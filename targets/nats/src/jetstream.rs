@@ -151,7 +151,7 @@ fn number(answer: &Value, field: &str) -> Result<i64, Ended> {
 fn value(data: &[u8]) -> Result<i64, Ended> {
     let text = String::from_utf8_lossy(data);
     let read = text.parse();
-    read.map_err(|_| Ended::new(Code(0), format!("{text:?} was read, which nobody wrote")))
+    read.map_err(|_| Ended::new(Code(0), format!("read {text:?}, which nobody wrote")))
 }
 
 #[cfg(test)]

@@ -32,7 +32,7 @@ impl Options {
         }
         let most = servers.clamp(1, MOST);
         match usize::from(self.replicas) > most && servers > 0 {
-            true => Err(format!("replicas: there can be {most} here")),
+            true => Err(format!("replicas: must be at most {most} for this cluster")),
             false => Ok(()),
         }
     }

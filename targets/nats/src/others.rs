@@ -41,7 +41,7 @@ impl Attachment for Others {
     }
 
     fn made(&self) -> String {
-        format!("each stream that begins with {0}_ or KV_{0}_", self.space)
+        format!("the streams whose names begin with {0}_ or KV_{0}_", self.space)
     }
 }
 

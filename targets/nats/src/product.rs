@@ -43,17 +43,17 @@ impl kit::Product for Product {
         Ok(match &options.sync_interval[..] {
             "always" => service,
             "" => service.with_caveat(
-                "NATS before 2.10 cannot write to disk before it acknowledges: the last messages may be lost with the power",
+                "NATS before 2.10 cannot write to disk before it acknowledges: the last messages may be lost in a power failure",
             ),
             interval => service.with_caveat(format!(
-                "messages reach the disk up to {interval} after they are acknowledged: the last ones may be lost with the power"
+                "messages reach the disk up to {interval} after they are acknowledged: the last ones may be lost in a power failure"
             )),
         })
     }
 
     fn attached(options: Options, servers: Servers) -> Result<Service, String> {
         if !options.sync_interval.is_empty() || !options.binaries.is_empty() {
-            return Err("sync_interval, binaries: others chose how this server runs".to_owned());
+            return Err("sync_interval, binaries: cannot be set for a server that is already running".to_owned());
         }
         // The environment variables below are the same ones that NATS's own client reads.
         let said = |name| std::env::var(name).ok().filter(|text| !text.is_empty());

@@ -126,13 +126,13 @@ impl Access {
     /// Adds a hint to the error of a connection, if there is one that may help.
     fn advise(&self, why: String) -> String {
         let help = if self.tls.is_some() && why.contains("does not support TLS") {
-            "; write --set target.tls=off if the way to it is safe"
+            "; use --set target.tls=off if you trust the network path to the server"
         } else if self.tls.is_some() && why.contains("certificate verify failed") {
-            "; write --set target.ca=FILE to trust its authority"
+            "; use --set target.ca=FILE to trust its certificate authority"
         } else if self.tls.is_none() && (why.contains("no encryption") || why.contains("SSL off")) {
-            "; write --set target.tls=on"
+            "; use --set target.tls=on"
         } else if self.password.is_none() && why.contains("password") {
-            "; write --set 'target.password=${env:NAME}', or set PGPASSWORD"
+            "; use --set 'target.password=${env:NAME}', or set PGPASSWORD"
         } else {
             ""
         };

@@ -52,7 +52,7 @@ const APPENDIX: &str = "PostgreSQL's documentation, appendix A";
 const FLOW: &str = "PostgreSQL's documentation, Message Flow: an error rolls the transaction back";
 const RETRIES: &str = "PostgreSQL's documentation, Serialization Failure Handling";
 const SHUTDOWN: &str =
-    "src/backend/tcop/postgres.c, ProcessInterrupts: it may come between a commit and its answer";
+    "src/backend/tcop/postgres.c, ProcessInterrupts: it can occur between a commit and its answer";
 
 /// The SQLSTATEs with a known special meaning. All others are errors of a statement, and roll back its transaction.
 pub const STATES: &[State] = &[

@@ -20,7 +20,8 @@ const CONNECTED: Duration = Duration::from_secs(5);
 
 /// A note for reports of runs with asynchronous replication. It explains why acknowledged data may be missing after a standby
 /// took over.
-pub(crate) const ASYNCHRONOUS: &str = "replication is asynchronous: what a primary acknowledged may be lost with it, as PostgreSQL documents";
+pub(crate) const ASYNCHRONOUS: &str = "replication is asynchronous: acknowledged writes may be lost when the primary fails, as \
+                                       PostgreSQL documents";
 
 /// The target for PostgreSQL.
 #[derive(Debug)]
@@ -59,11 +60,11 @@ impl kit::Product for Product {
         ),
         (
             "binaries",
-            "a directory on the nodes with another version's programs",
+            "a directory on the nodes with the binaries of another version",
         ),
         (
             "upgrade",
-            "a directory with the programs that nodes are upgraded to, and back: --faults maintenance",
+            "a directory with the binaries that --faults maintenance upgrades nodes to, and downgrades them from",
         ),
         (
             "database",
@@ -86,7 +87,7 @@ impl kit::Product for Product {
 
     fn attached(options: Options, servers: Servers) -> Result<Service, String> {
         if !options.binaries.is_empty() || !options.upgrade.is_empty() {
-            return Err("binaries, upgrade: others chose the version of this server".to_owned());
+            return Err("binaries, upgrade: cannot be set for a server that is already running".to_owned());
         }
         // Read the environment variables that all clients of PostgreSQL read.
         let said = |name| std::env::var(name).ok().filter(|text| !text.is_empty());
@@ -186,7 +187,7 @@ pub(crate) fn serving(
                 .promising::<ListAppend>(level)
                 .promising::<RwRegister>(level)
                 .promising::<Sets>("eventual")
-                .with_caveat("reads go to standbys, which PostgreSQL documents as possibly behind")
+                .with_caveat("reads go to standbys, which may lag behind the primary, as PostgreSQL documents")
         }
     };
     match (options.writes, options.isolation) {

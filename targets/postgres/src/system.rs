@@ -50,11 +50,11 @@ as_user() { setpriv --reuid "$user" --regid "$(id -g "$user")" --init-groups "$@
 
 /// Installs Debian's package if PostgreSQL is missing, and keeps the package from creating and starting a cluster of its own.
 const INSTALL: &str = r#"
-setpriv --help 2>&1 | grep -q reuid || { echo "PostgreSQL is started with the setpriv of util-linux: install it on this node" >&2; exit 1; }
+setpriv --help 2>&1 | grep -q reuid || { echo "schism needs setpriv from util-linux to start PostgreSQL: install it on this node" >&2; exit 1; }
 binaries "$1" && exit 0
 [ -z "$1" ] || exit 1
 command -v apt-get >/dev/null || {
-  echo "PostgreSQL is not installed and there is no apt-get: install it, or say where it is: --set target.binaries=DIR" >&2
+  echo "PostgreSQL is not installed and there is no apt-get: install it, or give its location with --set target.binaries=DIR" >&2
   exit 1
 }
 prepare() { temporary /etc/postgresql-common/createcluster.conf 'create_main_cluster = false'; }

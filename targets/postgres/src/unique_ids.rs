@@ -12,7 +12,7 @@ impl UniqueIds for PostgresClient {
     async fn generate(&mut self) -> Result<Key, PostgresError> {
         let next = self.change_one("SELECT nextval('~.ids')", &[]).await?;
         let next =
-            next.ok_or_else(|| PostgresError::unsent("no-id", "the sequence gave nothing"))?;
+            next.ok_or_else(|| PostgresError::unsent("no-id", "the sequence returned no value"))?;
         Ok(Key::Int(next.get(0)))
     }
 }

@@ -36,7 +36,7 @@ impl Client {
             stream.set_nonblocking(true)?;
             UnixStream::from_std(stream)
         };
-        let stream = connect().map_err(|e| format!("the router is gone: {e}"))?;
+        let stream = connect().map_err(|e| format!("cannot connect to the router: {e}"))?;
         let (from, to) = stream.into_split();
         Ok(Self {
             node: node.to_owned(),
@@ -57,7 +57,7 @@ impl Client {
         loop {
             let mut line = String::new();
             match self.from.read_line(&mut line).await {
-                Ok(0) => return Err(lost("the router went away".to_owned())),
+                Ok(0) => return Err(lost("the router closed the connection".to_owned())),
                 Ok(_) => {}
                 Err(e) => return Err(lost(e.to_string())),
             }

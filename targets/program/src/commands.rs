@@ -46,7 +46,7 @@ pub fn node_main(args: &[OsString]) -> ExitCode {
         .collect();
     let result = match words {
         Some(words) => perform(&words),
-        None => Err("the arguments are not text".to_owned()),
+        None => Err("the arguments are not valid UTF-8".to_owned()),
     };
     let (said, code) = match result {
         Ok(text) => (io::stdout().write_all(text.as_bytes()), ExitCode::SUCCESS),
@@ -78,7 +78,7 @@ fn perform(words: &[String]) -> Result<String, String> {
 }
 
 fn on_cluster(dir: &Path, command: &str, rest: &[&str]) -> Result<String, String> {
-    let node = *rest.first().ok_or("a node is missing")?;
+    let node = *rest.first().ok_or("the node name is missing")?;
     let Ok(mut line) = Line::open(dir) else {
         return match command {
             "state" => Ok("gone\n".to_owned()),
@@ -141,7 +141,7 @@ fn on_cluster(dir: &Path, command: &str, rest: &[&str]) -> Result<String, String
 
 /// Sends a command to the router of this directory, and returns its answer.
 pub(crate) fn tell(dir: &Path, command: &str) -> Result<Value, String> {
-    let mut line = Line::open(dir).map_err(|e| format!("the router is gone: {e}"))?;
+    let mut line = Line::open(dir).map_err(|e| format!("the connection to the router failed: {e}"))?;
     line.ask(command, ANSWER)
 }
 
@@ -173,7 +173,7 @@ impl Line {
         self.to.set_read_timeout(Some(within.max(LOOK)))?;
         let mut line = String::new();
         match self.from.read_line(&mut line) {
-            Ok(0) => Err(io::Error::other("the router went away")),
+            Ok(0) => Err(io::Error::other("the router closed the connection")),
             Ok(_) => Ok(serde_json::from_str(&line)?),
             Err(e) if e.kind() == io::ErrorKind::WouldBlock => Err(io::Error::other("no answer")),
             Err(e) => Err(e),

@@ -56,7 +56,7 @@ impl kit::Product for Product {
     type Options = Options;
     const NAME: &'static str = "program";
     const ABOUT: &'static str =
-        "your own node: a program that speaks Maelstrom's protocol; needs nothing";
+        "your own node: a program that speaks Maelstrom's protocol; needs no setup";
     /// The defaults. Runs are short, because people who are learning want a quick answer. The only faults are partitions, because
     /// a program that keeps nothing on disk does not survive a kill.
     const DEFAULTS: &'static [(&'static str, &'static str)] = &[
@@ -67,7 +67,7 @@ impl kit::Product for Product {
     ];
 
     const OPTIONS: &'static [(&'static str, &'static str)] = &[
-        ("program", "the program of every node, with its arguments"),
+        ("program", "the program that every node runs, with its arguments"),
         (
             "latency",
             "how long a message between nodes takes on average",
@@ -140,7 +140,7 @@ impl Options {
         let found = find(program)?;
         let found = found
             .to_str()
-            .ok_or("the path of the program is not text")?;
+            .ok_or("the path of the program is not valid UTF-8")?;
         let words = [found.to_owned()].into_iter();
         Ok(words.chain(arguments.iter().cloned()).collect())
     }
@@ -184,7 +184,7 @@ fn find(program: &str) -> Result<PathBuf, String> {
         .find(|path| runs(path))
         .ok_or_else(|| match Path::new(program).is_file() {
             true => format!(
-                "there is no program {program} on the PATH; for the file here, say ./{program}"
+                "there is no program {program} on the PATH; for the file in this folder, use ./{program}"
             ),
             false => format!("there is no program {program} on the PATH"),
         })

@@ -327,11 +327,12 @@ impl Router {
             return self.send(&from, message);
         }
         let hint = match dest {
-            "n0" => ". The names begin with n0 if you add --set target.first=0",
+            "n0" => ". Node names start at n0 if you add --set target.first=0",
             _ => "",
         };
         let what = format!(
-            "sent {} to {dest:?}, which does not exist; there are {}, the services {}, and the clients that ask{hint}",
+            "sent {} to {dest:?}, which does not exist; valid destinations are {}, the services {}, and clients that have sent \
+             a request{hint}",
             message.kind(),
             self.layout.nodes.join(", "),
             services::NAMES.join(", ")

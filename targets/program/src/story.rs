@@ -93,7 +93,7 @@ impl Messages {
             });
             let when = match cut {
                 Some(cut) => format!(
-                    " before the cut: it was told at {at}, and the cut began at {}",
+                    " before the partition: it was told at {at}, and the partition began at {}",
                     cut.began
                 ),
                 None => format!(" at {at}"),
@@ -222,7 +222,7 @@ mod tests {
         let text = explain(7, 9).expect("a record");
         assert_eq!(
             text,
-            "n3 forgot what n1 told it before the cut: it was told at 0:01.000, and the cut began at 0:02.000."
+            "n3 forgot what n1 told it before the partition: it was told at 0:01.000, and the partition began at 0:02.000."
         );
         assert_eq!(explain(8, 9).as_deref(), Some("No node ever sent 8 to n3."));
         assert_eq!(explain(7, 0).as_deref(), Some("No node ever sent 7 to n3."));

@@ -130,7 +130,7 @@ impl RabbitmqClient {
             Confirmation::Nack(None) | Confirmation::NotRequested => Err(CallError {
                 certainty: Certainty::MayHaveHappened,
                 class: "nack",
-                text: "the server could not take responsibility for it".to_owned(),
+                text: "the server could not take responsibility for the message".to_owned(),
             }),
         }
     }
@@ -141,7 +141,7 @@ pub(crate) fn number(body: &[u8]) -> Result<i64, CallError> {
     let number = std::str::from_utf8(body).ok().and_then(|n| n.parse().ok());
     number.ok_or_else(|| {
         let why = format!(
-            "{:?} came out, which nobody put in",
+            "received {:?}, which no client sent",
             body.escape_ascii().to_string()
         );
         CallError::unsent("bad-value", why)

@@ -7,10 +7,10 @@ const HEALTHY: &str = r#"
 Listens = [L || L <- rabbit_networking:node_listeners(node()), element(3, L) =:= amqp] =/= [],
 Met = length(rabbit_mnesia:cluster_nodes(running)),
 case {rabbit:is_running() andalso Listens, rabbit_node_monitor:partitions()} of
-  {false, _} -> "it does not serve yet";
+  {false, _} -> "it is not accepting clients yet";
   {true, [_ | _]} when {apart} -> healthy;
-  {true, [_ | _] = Lost} -> lists:flatten(io_lib:format("it stays apart from ~p", [Lost]));
-  {true, []} when Met < {size} -> lists:flatten(io_lib:format("~b of {size} nodes have met", [Met]));
+  {true, [_ | _] = Lost} -> lists:flatten(io_lib:format("it is still partitioned from ~p", [Lost]));
+  {true, []} when Met < {size} -> lists:flatten(io_lib:format("~b of {size} nodes have joined the cluster", [Met]));
   {true, []} -> healthy
 end.
 "#;

@@ -63,7 +63,7 @@ impl Attachment for Others {
     }
 
     fn made(&self) -> String {
-        format!("each queue that begins with {}.", self.space)
+        format!("the queues whose names begin with {}.", self.space)
     }
 }
 

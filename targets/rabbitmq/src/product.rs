@@ -55,11 +55,11 @@ impl kit::Product for Product {
 
     fn attached(options: Options, servers: Servers) -> Result<Service, String> {
         if options.partition_handling != PartitionHandling::default() {
-            return Err("partition_handling: others chose what these servers do".to_owned());
+            return Err("partition_handling: cannot be set for servers that are already running".to_owned());
         }
         if options.queues == Queues::Mirrored {
             return Err(
-                "queues: whether classic queues are mirrored is for a policy of this server to say"
+                "queues: on a server that is already running, its own policies decide whether classic queues are mirrored"
                     .to_owned(),
             );
         }
@@ -92,13 +92,13 @@ fn caveat(options: &Options) -> Option<&'static str> {
     match (options.queues, options.partition_handling) {
         (Queues::Quorum, _) => None,
         (Queues::Mirrored, PartitionHandling::PauseMinority) => Some(
-            "mirrored queues may lose acknowledged messages when nodes fail, as RabbitMQ documents: quorum queues are there instead",
+            "mirrored queues may lose acknowledged messages when nodes fail, as RabbitMQ documents: use quorum queues instead",
         ),
         (Queues::Mirrored, _) => Some(
             "mirrored queues keep working on both sides of a partition, and messages that one side acknowledged may be lost, as RabbitMQ documents",
         ),
         (Queues::Classic, _) => Some(
-            "the messages of a classic queue are on one node, and nobody gets them while it is away",
+            "the messages of a classic queue are on one node, and are unavailable while that node is down or unreachable",
         ),
     }
 }

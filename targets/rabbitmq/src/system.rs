@@ -48,12 +48,12 @@ export HOME="$1" LANG=C.UTF-8 ERL_EPMD_PORT="$5" RABBITMQ_NODENAME="$2" RABBITMQ
   RABBITMQ_CONFIG_FILE="$1/rabbitmq.conf" RABBITMQ_CONF_ENV_FILE="$1/environment" RABBITMQ_ENABLED_PLUGINS_FILE="$1/plugins" \
   RABBITMQ_MNESIA_BASE="$1/data" RABBITMQ_LOG_BASE="$1" RABBITMQ_LOGS=- RUNNING_UNDER_SYSTEMD=true \
   RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS='-kernel net_ticktime 10'
-setpriv --help 2>&1 | grep -q pdeathsig || { echo "RabbitMQ is started with the setpriv of util-linux: install it on this node" >&2; exit 1; }
+setpriv --help 2>&1 | grep -q pdeathsig || { echo "schism needs setpriv from util-linux to start RabbitMQ: install it on this node" >&2; exit 1; }
 setpriv --pdeathsig KILL epmd &
 tries=0
 until epmd -names >/dev/null 2>&1; do
   tries=$((tries + 1))
-  [ $tries -lt 100 ] || { echo "epmd does not start" >&2; exit 1; }
+  [ $tries -lt 100 ] || { echo "epmd did not start" >&2; exit 1; }
   sleep 0.1
 done
 server=/usr/lib/rabbitmq/bin/rabbitmq-server
@@ -170,7 +170,7 @@ impl System for Rabbitmq {
             Ok(said) if said == "ok" => Ok(()),
             Ok(reason) | Err(reason) => Err(Error::Io {
                 node: first.name.clone(),
-                what: "asking for mirrors".to_owned(),
+                what: "setting the mirroring policy".to_owned(),
                 reason,
             }),
         }

@@ -125,7 +125,7 @@ impl RedisClient {
             had => Err(CallError {
                 certainty: Certainty::MayHaveHappened,
                 class: "too-few-replicas",
-                text: format!("{had} of {wanted} replicas had it after a second"),
+                text: format!("{had} of {wanted} replicas acknowledged the change within a second"),
             }),
         }
     }

@@ -127,7 +127,7 @@ impl Access {
             Tls::Off => ConnectionAddr::Tcp(host, port),
             Tls::Verified { .. } | Tls::Unverified => {
                 return Err(
-                    "connections to Redis are not encrypted here: target.tls=off".to_owned(),
+                    "schism does not support encrypted connections to Redis: set target.tls=off".to_owned(),
                 );
             }
         };

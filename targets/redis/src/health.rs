@@ -53,7 +53,7 @@ pub(crate) async fn look(
         return Err("it does not follow the primary".to_owned());
     }
     if leads && replication.number("connected_slaves") < replicas {
-        return Err(format!("not all of {replicas} replicas follow it"));
+        return Err(format!("fewer than {replicas} replicas follow it"));
     }
     match access.guide() {
         Guide::Nobody => Ok(()),
@@ -61,13 +61,13 @@ pub(crate) async fn look(
             let cluster = Said::by(&mut server, ["CLUSTER", "INFO"]).await?;
             let met = cluster.number("cluster_known_nodes");
             if met != servers {
-                return Err(format!("{met} of {servers} servers have met"));
+                return Err(format!("{met} of {servers} servers have joined the cluster"));
             }
             let whole =
                 cluster.has("cluster_state", "ok") && cluster.has("cluster_slots_ok", SLOTS);
             match whole {
                 true => Ok(()),
-                false => Err("not every key has a server that serves it".to_owned()),
+                false => Err("not all hash slots are served".to_owned()),
             }
         }
         Guide::Sentinel => sentinel(access, node, servers - 1).await,
@@ -82,11 +82,11 @@ async fn sentinel(access: &Access, node: &Node, others: usize) -> Result<(), Str
     let known: BTreeMap<String, String> = known.query_async(&mut sentinel).await.map_err(words)?;
     for field in ["num-slaves", "num-other-sentinels"] {
         if known.get(field).is_none_or(|n| *n != others.to_string()) {
-            return Err(format!("its sentinel has not met all others ({field})"));
+            return Err(format!("its sentinel has not discovered all other nodes ({field})"));
         }
     }
     match known.get("flags").map(String::as_str) {
         Some("master") => Ok(()),
-        flags => Err(format!("its sentinel says of the primary: {flags:?}")),
+        flags => Err(format!("its sentinel reports these flags for the primary: {flags:?}")),
     }
 }

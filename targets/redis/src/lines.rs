@@ -102,7 +102,7 @@ impl Lines {
         }
         let slot = slot(key);
         let share = self.shares.iter().find(|share| share.slots.contains(&slot));
-        let share = share.ok_or_else(|| format!("nobody has slot {slot}"))?;
+        let share = share.ok_or_else(|| format!("no server serves slot {slot}"))?;
         Ok(share.primary.clone())
     }
 

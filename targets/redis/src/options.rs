@@ -43,7 +43,7 @@ impl Topology {
         match self {
             Self::Sentinel => Ok(servers.saturating_sub(1)),
             Self::Cluster if servers < CLUSTER => Err(format!(
-                "topology: a Redis Cluster has {CLUSTER} servers or more, and with {CLUSTER_WITH_REPLICAS} it has replicas"
+                "topology: a Redis Cluster needs at least {CLUSTER} servers, or {CLUSTER_WITH_REPLICAS} to have replicas"
             )),
             Self::Cluster => Ok(usize::from(servers >= CLUSTER_WITH_REPLICAS)),
             Self::Redlock => Ok(0),

@@ -76,6 +76,6 @@ impl Attachment for Others {
     }
 
     fn made(&self) -> String {
-        format!("each key that begins with {}:", self.space)
+        format!("the keys that begin with {}:", self.space)
     }
 }

@@ -44,7 +44,7 @@ impl kit::Product for Product {
         ),
         (
             "streams",
-            "whether a queue is a stream with a consumer group, and not a list",
+            "whether a queue is a stream with a consumer group instead of a list",
         ),
     ];
 
@@ -57,7 +57,7 @@ impl kit::Product for Product {
         };
         if usize::from(options.wait.max(options.min_replicas)) > replicas && !nodes.is_empty() {
             return Err(format!(
-                "wait, min_replicas: there are {replicas} replicas of each primary"
+                "wait, min_replicas: cannot exceed the number of replicas of each primary ({replicas})"
             ));
         }
         let redis = Redis::new(nodes.clone(), &options, replicas);
@@ -72,14 +72,14 @@ impl kit::Product for Product {
         Ok(match replicas {
             0 => service,
             _ => service.with_caveat(
-                "replication is asynchronous: what a primary acknowledged may be lost with it, as Redis documents",
+                "replication is asynchronous: acknowledged writes may be lost when the primary fails, as Redis documents",
             ),
         })
     }
 
     fn attached(options: Options, servers: Servers) -> Result<Service, String> {
         if options.flush != Flush::default() || options.min_replicas > 0 {
-            return Err("flush, min_replicas: others chose how this server writes".to_owned());
+            return Err("flush, min_replicas: cannot be set for a server that is already running".to_owned());
         }
         // Redis's own client reads the same variable.
         let said = std::env::var("REDISCLI_AUTH")

@@ -99,7 +99,7 @@ impl Redlock {
             self.resource = Some(opened.map_err(|why| CallError::unsent("no-resource", why))?);
         }
         let resource = self.resource.as_mut();
-        resource.ok_or_else(|| CallError::unsent("no-resource", "nothing is there"))
+        resource.ok_or_else(|| CallError::unsent("no-resource", "there is no connection to the resource"))
     }
 }
 

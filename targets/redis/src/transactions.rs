@@ -44,7 +44,7 @@ fn numbers(answer: &Value) -> Result<Vec<i64>, CallError> {
         value => number(value).map(|value| vec![value]),
     };
     all.ok_or_else(|| {
-        let why = format!("{answer:?} was read, which nobody wrote");
+        let why = format!("read {answer:?}, which nobody wrote");
         CallError::unsent("bad-value", why)
     })
 }

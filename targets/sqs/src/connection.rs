@@ -112,7 +112,7 @@ impl Access {
         secured.map_err(|e| {
             let why = kit::causes(&e);
             let help = match why.contains("certificate verify failed") {
-                true => "; write --set target.ca=FILE to trust its authority",
+                true => "; use --set target.ca=FILE to trust its certificate authority",
                 false => "",
             };
             format!("TLS: {why}{help}")

@@ -40,7 +40,7 @@ pub(crate) fn signer(
     let (Some(id), Some(secret)) = (id, secret) else {
         return match is_amazon(host) {
             true => Err(
-                "Amazon asks for credentials: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY"
+                "Amazon requires credentials: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY"
                     .to_owned(),
             ),
             false => Ok(None),

@@ -39,7 +39,7 @@ impl Options {
     pub(crate) fn check(&self) -> Result<(), String> {
         match self.visibility {
             // With 0, a message would be given to several consumers at once.
-            0 => Err("visibility: it must be at least 1 second".to_owned()),
+            0 => Err("visibility: must be at least 1 second".to_owned()),
             1..=LONGEST => Ok(()),
             _ => Err(format!("visibility: SQS accepts at most {LONGEST} seconds")),
         }

@@ -70,7 +70,7 @@ impl Attachment for Others {
     }
 
     fn made(&self) -> String {
-        format!("each queue that begins with {}_", self.queues.space)
+        format!("the queues whose names begin with {}_", self.queues.space)
     }
 }
 

@@ -16,8 +16,8 @@ const CONNECTS: Duration = Duration::from_secs(3);
 
 /// A note for reports of runs with FIFO queues. The reason is in DBMessage.scala, toInternalMessage: a message that was read from the
 /// database no longer knows that its queue is a FIFO queue.
-const RESTORED: &str = "ElasticMQ 1.7.1 does not keep the order of a FIFO queue when it starts again: a message that was with a consumer comes \
-                        out after later ones";
+const RESTORED: &str = "ElasticMQ 1.7.1 does not keep the order of a FIFO queue when it restarts: a message that was in flight \
+                        is delivered after later ones";
 
 /// The target `sqs`.
 #[derive(Debug)]
@@ -26,7 +26,8 @@ pub struct Product;
 impl kit::Product for Product {
     type Options = Options;
     const NAME: &'static str = "sqs";
-    const ABOUT: &'static str = "ElasticMQ, which has the interface of Amazon SQS, over SSH; or a server that is already running, such as SQS: --at URL";
+    const ABOUT: &'static str = "ElasticMQ, which implements the Amazon SQS API, over SSH; or a server that is already running, \
+                                 such as SQS: --at URL";
 
     const DEFAULTS: &'static [(&'static str, &'static str)] = &[("workload", "queue")];
 
@@ -65,15 +66,15 @@ impl kit::Product for Product {
         }
         Ok(service.with_caveat(match options.storage {
             Storage::Disk => {
-                "messages are in a file when they are acknowledged, but ElasticMQ does not sync the file: the last ones may be lost \
-                 with the power"
+                "messages are in a file when they are acknowledged, but ElasticMQ does not sync the file: the last ones may be \
+                 lost in a power failure"
             }
             Storage::Later => {
                 "storage is `later`: the last half second of acknowledged messages is lost when the server is killed, as ElasticMQ \
                  documents"
             }
             Storage::Memory => {
-                "storage is `memory`, the default of ElasticMQ: all messages are lost when the server ends"
+                "storage is `memory`, the default of ElasticMQ: all messages are lost when the server stops"
             }
         }))
     }
@@ -81,7 +82,7 @@ impl kit::Product for Product {
     fn attached(options: Options, servers: Servers) -> Result<Service, String> {
         options.check()?;
         if options.storage != Storage::default() || !options.binaries.is_empty() {
-            return Err("storage, binaries: others chose how this server runs".to_owned());
+            return Err("storage, binaries: cannot be set for a server that is already running".to_owned());
         }
         let host = servers.at.first().map_or("", |first| &first.node.address);
         let variable = |name: &str| std::env::var(name).ok();

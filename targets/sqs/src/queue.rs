@@ -124,7 +124,7 @@ impl SqsClient {
             }
         }
         let url = self.clients.queues.urls().get(queue).cloned();
-        url.ok_or_else(|| CallError::unsent("no-queue", format!("nobody created {queue}")))
+        url.ok_or_else(|| CallError::unsent("no-queue", format!("the queue {queue} was never created")))
     }
 
     /// Receives a message; `None` if the queue is empty. Waits for messages that other consumers have received and might never
@@ -141,7 +141,7 @@ impl SqsClient {
             }
             tokio::time::sleep(PAUSE).await;
         }
-        let why = "there may be messages that others have received and not deleted";
+        let why = "there may be messages that other clients have received but not deleted";
         Err(CallError::unsent("in-flight", why))
     }
 
@@ -155,7 +155,7 @@ impl SqsClient {
             return Ok(None);
         };
         delivery(first).map(Some).ok_or_else(|| {
-            let why = format!("{first} came out, which nobody put in");
+            let why = format!("received {first}, which no client sent");
             CallError::unsent("bad-value", why)
         })
     }

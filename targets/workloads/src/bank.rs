@@ -44,9 +44,9 @@ impl Default for BankSettings {
 
 impl Settings for BankSettings {
     const KEYS: &'static [(&'static str, &'static str)] = &[
-        ("accounts", "accounts that money is moved between"),
+        ("accounts", "the number of accounts that money is moved between"),
         ("balance", "the initial balance of each account"),
-        ("transfer", "the most that is moved at once"),
+        ("transfer", "the maximum amount of a transfer"),
     ];
 
     fn wrong(&self) -> Option<(&'static str, String)> {
@@ -55,9 +55,9 @@ impl Settings for BankSettings {
                 Some(("accounts", "a transfer needs two accounts".to_owned()))
             }
             Self { accounts, .. } if *accounts > KEYS => {
-                Some(("accounts", format!("at most {KEYS}, as each read is of all")))
+                Some(("accounts", format!("it must be at most {KEYS}, because each read returns all accounts")))
             }
-            Self { transfer: 0, .. } => Some(("transfer", "at least 1 is moved".to_owned())),
+            Self { transfer: 0, .. } => Some(("transfer", "it must be at least 1".to_owned())),
             _ => None,
         }
     }

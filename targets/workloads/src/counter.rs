@@ -43,7 +43,7 @@ impl Default for CounterSettings {
 impl Settings for CounterSettings {
     const KEYS: &'static [(&'static str, &'static str)] = &[
         ("keys", "counters"),
-        ("amount", "the most that is added at once"),
+        ("amount", "the maximum amount of an increment"),
         (
             "subtract",
             "whether a program's counter also goes down, as in `pn-counter`",

@@ -21,7 +21,7 @@ impl Workload for Echoes {
     const NAME: &'static str = "echo";
     const ABOUT: &'static str = "every answer repeats the text of its call";
     const ASKS: &'static str = "Does everybody get the answer to their own call?";
-    const HARM: &'static str = "A user sees what was meant for another one.";
+    const HARM: &'static str = "A user sees what was meant for another user.";
     const FUNCTIONS: &'static [&'static str] = &["echo"];
 
     fn expects() -> Vec<&'static str> {

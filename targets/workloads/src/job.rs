@@ -56,7 +56,7 @@ impl Workload for Jobs {
     const NAME: &'static str = "job";
     const ABOUT: &'static str = "a job counts each record of its input";
     const ASKS: &'static str = "Is each record counted once, even if workers die during the job?";
-    const HARM: &'static str = "Reports and bills miss some records, or have them twice.";
+    const HARM: &'static str = "Reports and bills miss some records, or count them twice.";
     const FUNCTIONS: &'static [&'static str] = &["submit", "output"];
     const SMALLER: &'static [&'static str] = &["records"];
     const AT_WORK: Option<AtWork<Job>> = Some(Counted::periods_of_work);

@@ -23,7 +23,7 @@ impl Workload for ListAppend {
     const NAME: &'static str = "list-append";
     const ALSO: &'static [&'static str] = &["append", "txn-list-append"];
     const ABOUT: &'static str = "transactions that append to lists and read them: isolation";
-    const ASKS: &'static str = "Do transactions behave as if they came one after the other?";
+    const ASKS: &'static str = "Do transactions behave as if they ran one after the other?";
     const HARM: &'static str = "A payment uses a balance that another payment has already spent, or part of a change is lost.";
     const FUNCTIONS: &'static [&'static str] = &["txn"];
     const SMALLER: &'static [&'static str] = &["keys", "steps"];

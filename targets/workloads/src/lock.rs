@@ -64,7 +64,7 @@ impl Settings for LockSettings {
         ("keys", "locks in use at a time"),
         (
             "fenced",
-            "whether a resource refuses a write with an older token than one that it has seen",
+            "whether a resource refuses a write whose token is older than one it has already seen",
         ),
         (
             "pause",
@@ -72,7 +72,7 @@ impl Settings for LockSettings {
         ),
         (
             "writes",
-            "how often a lock is taken, at most, before another takes its place",
+            "the maximum number of times a lock is acquired before a new lock replaces it",
         ),
     ];
 
@@ -87,8 +87,8 @@ impl Workload for Locks {
 
     const NAME: &'static str = "lock";
     const ALSO: &'static [&'static str] = &["mutex"];
-    const ABOUT: &'static str = "no two clients have a lock at the same time";
-    const ASKS: &'static str = "While I have the lock, can somebody else do what it protects?";
+    const ABOUT: &'static str = "no two clients hold a lock at the same time";
+    const ASKS: &'static str = "While I hold the lock, can somebody else do what it protects?";
     const HARM: &'static str = "Two workers write the same file or ship the same order at once.";
     const FUNCTIONS: &'static [&'static str] = &["acquire", "release", "write", "write-unfenced", "read"];
     const SMALLER: &'static [&'static str] = &["keys"];

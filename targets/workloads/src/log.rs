@@ -24,7 +24,7 @@ impl Workload for Logs {
 
     const NAME: &'static str = "log";
     const ALSO: &'static [&'static str] = &["kafka", "stream"];
-    const ABOUT: &'static str = "logs of messages are neither lost nor doubled, and read in one order";
+    const ABOUT: &'static str = "messages in a log are neither lost nor duplicated, and are read in one order";
     const ASKS: &'static str = "Does every consumer get every message that was accepted, once, and in one order?";
     const HARM: &'static str = "Events that were accepted are missing downstream, or counted twice.";
     const FUNCTIONS: &'static [&'static str] = &["send", "poll", "txn", "assign", "subscribe", "crash"];

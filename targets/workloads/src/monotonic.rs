@@ -41,7 +41,7 @@ impl Settings for TimestampSettings {
         ("keys", "tables in use at a time"),
         (
             "rows",
-            "the most rows of a table before another takes its place",
+            "the maximum number of rows in a table before a new table replaces it",
         ),
     ];
 
@@ -55,8 +55,8 @@ impl Workload for Timestamps {
     type Settings = TimestampSettings;
 
     const NAME: &'static str = "monotonic";
-    const ABOUT: &'static str = "rows inserted one after the other are in that order by the system's timestamps";
-    const ASKS: &'static str = "Do the system's timestamps tell in which order things happened?";
+    const ABOUT: &'static str = "rows inserted one after the other get increasing timestamps from the system";
+    const ASKS: &'static str = "Do the system's timestamps reflect the order in which things happened?";
     const HARM: &'static str = "A log sorted by time shows the effect before its cause.";
     const FUNCTIONS: &'static [&'static str] = &["add", "read"];
     const SMALLER: &'static [&'static str] = &["keys", "rows"];

@@ -81,7 +81,7 @@ impl FromStr for Concurrency {
             Ok(n @ 1..=10_000) if per_node => Ok(Self::PerNode(n)),
             Ok(n @ 1..=10_000) => Ok(Self::Total(n)),
             _ => Err(format!(
-                "{text} is not a number of clients: write 20, or 4n for four a node"
+                "{text} is not a number of clients: write 20, or 4n for four per node"
             )),
         }
     }

@@ -50,7 +50,7 @@ impl Workload for Queues {
     const ALSO: &'static [&'static str] = &["total-queue"];
     const ABOUT: &'static str = "what was enqueued is dequeued, and nothing else";
     const ASKS: &'static str = "Does every message that was accepted come out again?";
-    const HARM: &'static str = "Jobs, mails or payments that were accepted are never done, or done twice.";
+    const HARM: &'static str = "Jobs, emails or payments that were accepted are never processed, or are processed twice.";
     const FUNCTIONS: &'static [&'static str] = &["enqueue", "dequeue", "drain"];
     const SMALLER: &'static [&'static str] = &["keys"];
 

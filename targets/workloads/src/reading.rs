@@ -197,7 +197,7 @@ pub fn read<O: Codec>(path: &Path, how: &Reading, import: Import<O>) -> Result<R
     }
     let journal = ours(path)?;
     let told = journal.torn.map(|Torn { line, bytes }| {
-        format!("line {line} was torn off after {bytes} bytes, and is left out")
+        format!("line {line} was cut off after {bytes} bytes, and is left out")
     });
     Ok(Read {
         history: journal.history,
@@ -266,7 +266,7 @@ pub fn registers(
     assumed.nil = how.nil.unwrap_or(assumed.nil);
     let nil = match assumed.nil {
         Nil::Unknown => "a read of nil says nothing",
-        Nil::Absent => "a read of nil means that there is nothing",
+        Nil::Absent => "a read of nil means that there is no value",
     };
     let (imported, named) = match foreign::read_registers(text.ops, &assumed) {
         Ok(imported) => (imported, Vec::new()),
@@ -346,7 +346,8 @@ pub fn transactions(text: Text<'_>, how: &Reading) -> Result<(Imported<Txn>, Vec
         Some(Initial::Nothing) => Start::Absent,
         Some(Initial::Unknown) => Start::Unknown,
         Some(Initial::Value(_)) => {
-            return Err(Error::Asked("transactions on registers begin with nil or with unknown values: --initial nil, --initial unknown".to_owned()));
+            return Err(Error::Asked("transactions on registers start with nil or with unknown values: use --initial nil or \
+                                     --initial unknown".to_owned()));
         }
     };
     let (imported, named) = match foreign::read_transactions(text.ops) {
@@ -361,7 +362,7 @@ pub fn transactions(text: Text<'_>, how: &Reading) -> Result<(Imported<Txn>, Vec
     told.extend(named);
     if !text.format.has_real_time() {
         told.push(
-            "this notation has sessions and no real time: levels with real time cannot be judged"
+            "this notation records sessions but not real time: levels that depend on real time cannot be checked"
                 .to_owned(),
         );
     }
@@ -447,7 +448,7 @@ const LOOKS: usize = 50_000_000;
 /// which contains 1 once the value is written. Each read becomes a read of all these registers.
 fn sets_of_writes(text: &Text<'_>) -> Result<(Imported<Snapshot>, Vec<String>), Error> {
     let ops = || {
-        let file = open(text.path)?.ok_or_else(|| Error::Asked("it is empty now".to_owned()))?;
+        let file = open(text.path)?.ok_or_else(|| Error::Asked("the file became empty while it was being read".to_owned()))?;
         let (_, ops) = foreign::open(file).map_err(|e| complaint(text.path, e))?;
         Ok::<_, Error>(ops)
     };
@@ -470,7 +471,7 @@ fn sets_of_writes(text: &Text<'_>) -> Result<(Imported<Snapshot>, Vec<String>), 
     }
     if reads.saturating_mul(writes) > LOOKS {
         return Err(Error::Asked(format!(
-            "{}: {reads} reads of up to {writes} values are too many for this question; judge a part of them",
+            "{}: {reads} reads of up to {writes} values are too many for this check; use a shorter part of the history",
             text.path.display()
         )));
     }
@@ -548,7 +549,7 @@ fn number(op: &mut Foreign, numbers: &mut Numbers) {
 fn keys(text: &Text<'_>, how: &Reading) -> Result<(Keys, Vec<String>), Error> {
     if how.initial.is_some() || how.nil.is_some() {
         return Err(Error::Asked(
-            "--initial and --nil are for registers; other objects begin empty".to_owned(),
+            "--initial and --nil are for registers; other objects start empty".to_owned(),
         ));
     }
     let pairs = "assumed: values are pairs of a key and a value (--keys)".to_owned();
@@ -567,16 +568,16 @@ fn noted(notes: Notes) -> Vec<String> {
     [
         (
             notes.of_others,
-            "ops were not those of a client, and are left out",
+            "ops did not come from a client, and are left out",
         ),
         (notes.nil_reads, "reads of nil are left out"),
         (
             notes.retimed,
-            "times were missing or ran backwards; the order of the lines counts",
+            "times were missing or ran backwards; the order of the lines is used instead",
         ),
         (
             notes.resumed,
-            "calls were made by a process whose last one had an unknown end; they count as those of another process",
+            "calls were made by a process whose previous call had an unknown outcome; they count as calls of a new process",
         ),
     ]
     .into_iter()

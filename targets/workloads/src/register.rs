@@ -181,7 +181,7 @@ impl Workload for Registers {
             }
             None if assumed.initial.is_some() => {
                 return Err(Error::Asked(
-                    "staleness is judged of registers that hold nothing at first: --initial nil"
+                    "staleness can only be checked for registers that start empty: use --initial nil"
                         .to_owned(),
                 ));
             }

@@ -23,7 +23,7 @@ impl Workload for RwRegister {
     const NAME: &'static str = "rw-register";
     const ALSO: &'static [&'static str] = &["wr", "txn-rw-register"];
     const ABOUT: &'static str = "transactions that write and read registers: isolation";
-    const ASKS: &'static str = "Do transactions behave as if they came one after the other?";
+    const ASKS: &'static str = "Do transactions behave as if they ran one after the other?";
     const HARM: &'static str = "A decision relies on values that never existed at the same time.";
     const FUNCTIONS: &'static [&'static str] = &["txn"];
     const SMALLER: &'static [&'static str] = &["keys", "steps"];

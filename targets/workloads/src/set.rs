@@ -47,7 +47,7 @@ impl Settings for SetSettings {
         ("keys", "sets in use at a time"),
         (
             "elements",
-            "the most elements of a set before another takes its place",
+            "the maximum number of elements in a set before a new set replaces it",
         ),
     ];
 

@@ -245,7 +245,7 @@ impl Shape {
             quoted.join(", ")
         };
         if self.functions.is_empty() {
-            return "no call of a client".to_owned();
+            return "no client calls".to_owned();
         }
         let mut why = format!("the functions {}", list(&self.functions));
         if !self.steps.is_empty() {

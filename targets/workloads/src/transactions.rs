@@ -38,10 +38,10 @@ impl Default for TransactionSettings {
 impl Settings for TransactionSettings {
     const KEYS: &'static [(&'static str, &'static str)] = &[
         ("keys", "keys in use at a time"),
-        ("steps", "the most steps of a transaction"),
+        ("steps", "the maximum number of steps in a transaction"),
         (
             "writes",
-            "the most writes of a key before another takes its place",
+            "the maximum number of writes to a key before a new key replaces it",
         ),
     ];
 
@@ -81,7 +81,7 @@ pub(crate) fn checkers(assumed: &Assumed, expect: &str) -> Checks<Txn> {
     let level = level.expect("one of the workload's expectations");
     if level.needs_real_time() && !assumed.real_time {
         return Err(Error::Asked(format!(
-            "{level} is about real time, of which this notation says nothing; expect {} instead",
+            "{level} depends on real time, which this notation does not record; expect {} instead",
             Level::Serializable
         )));
     }

@@ -143,7 +143,7 @@ pub(crate) fn zero(settings: &[(&'static str, u32)]) -> Option<(&'static str, St
         .find(|(name, n)| *name == "keys" && *n > KEYS)?;
     Some((
         name,
-        format!("at most {KEYS}, as every key is read at the end"),
+        format!("it must be at most {KEYS}, because every key is read at the end"),
     ))
 }
 

@@ -37,7 +37,7 @@ impl Access {
         let port = self.port(node)?;
         if self.login.tls != Tls::Off {
             return Err(
-                "connections to ZooKeeper are not encrypted here: target.tls=off".to_owned(),
+                "schism does not support encrypted connections to ZooKeeper: set target.tls=off".to_owned(),
             );
         }
         let mut connector = Client::connector()

@@ -24,9 +24,9 @@ const fn refusal(error: Error, class: &'static str, source: &'static str) -> Ref
 }
 
 const CREATE: &str =
-    "server/PrepRequestProcessor.java, pRequest2TxnCreate: looked at before there is a transaction";
+    "server/PrepRequestProcessor.java, pRequest2TxnCreate: checked before a transaction is created";
 const CHANGE: &str =
-    "server/PrepRequestProcessor.java, pRequest2Txn: looked at before there is a transaction";
+    "server/PrepRequestProcessor.java, pRequest2Txn: checked before a transaction is created";
 
 /// The errors that prove that nothing was changed. After any other error, a change may have happened. Two errors are missing on
 /// purpose. A server reports "marshalling error" both before and after a change. When a session ends, the client library returns
@@ -70,7 +70,7 @@ pub(crate) fn of_read(error: Error) -> CallError {
 pub(crate) fn strange(what: &str) -> CallError {
     CallError::unsent(
         "bad-value",
-        format!("{what:?} was read, which nobody wrote"),
+        format!("read {what:?}, which nobody wrote"),
     )
 }
 

@@ -35,7 +35,7 @@ impl kit::Product for Product {
 
     const OPTIONS: &'static [(&'static str, &'static str)] = &[(
         "sync",
-        "whether a server catches up with the leader before it is read from",
+        "whether a server catches up with the leader before it answers a read",
     )];
 
     const ATTACHES: bool = true;
@@ -48,7 +48,7 @@ impl kit::Product for Product {
 
     fn attached(options: Options, servers: Servers) -> Result<Service, String> {
         if servers.login.user.is_none() && servers.login.password.is_some() {
-            return Err("password: ZooKeeper knows no password without a user".to_owned());
+            return Err("password: ZooKeeper accepts a password only together with a user".to_owned());
         }
         let access = Arc::new(Access::new(servers.at.clone(), servers.login));
         let others = Others {
@@ -101,7 +101,7 @@ fn serving(
             .promising::<Registers>("sequential-keys")
             .promising::<Sets>("eventual")
             .with_caveat(
-                "each server answers reads by itself, which ZooKeeper documents as possibly stale",
+                "each server answers reads locally, so they may be stale, as ZooKeeper documents",
             ),
     }
 }

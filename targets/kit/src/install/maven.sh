@@ -8,7 +8,7 @@ new=$kept/new
 rm -rf "$new" && mkdir -p "$new/libs" && printf %s "$project" >"$new/pom.xml" || exit 1
 if ! said=$(mvn -q -B -C -f "$new/pom.xml" dependency:copy-dependencies -DincludeScope=runtime -DoutputDirectory="$new/libs" 2>&1); then
   printf '%s\n' "$said" | grep -m 3 ERROR >&2
-  echo "Maven could not fetch $system: name a mirror in its settings.xml, or a directory that has the libs of $system, target.binaries=DIRECTORY" >&2
+  echo "Maven could not fetch $system: configure a mirror in its settings.xml, or set target.binaries=DIRECTORY to a directory with the jars of $system" >&2
   rm -rf "$new"
   exit 1
 fi

@@ -15,7 +15,7 @@ services() { find /etc/systemd/system /etc/rc[S2-5].d -type l 2>/dev/null | LC_A
 # killed.
 quietly() {
   notes=/run/schism-install
-  mkdir -p "$notes" && exec 9>"$notes/lock" && timeout 250 flock 9 || { echo "somebody else installs packages here" >&2; return 1; }
+  mkdir -p "$notes" && exec 9>"$notes/lock" && timeout 250 flock 9 || { echo "another process is installing packages on this node" >&2; return 1; }
   # Create the directory again, because the process that had the lock before may have removed it.
   mkdir -p "$notes" && services >"$notes/before.$$" || return 1
   setsid sh -c "$clear" clear "$notes" "$notes/before.$$" /usr/sbin/policy-rc.d /etc/postgresql-common/createcluster.conf </dev/null >/dev/null 2>&1 9>&- &

@@ -39,7 +39,7 @@ impl Options {
 impl kit::Product for Product {
     type Options = Options;
     const NAME: &'static str = "patroni";
-    const ABOUT: &'static str = "PostgreSQL under Patroni, which replaces a lost primary by itself, over SSH; three nodes or more";
+    const ABOUT: &'static str = "PostgreSQL under Patroni, which replaces a failed primary automatically, over SSH; three nodes or more";
 
     const OPTIONS: &'static [(&'static str, &'static str)] = &[
         (
@@ -58,7 +58,7 @@ impl kit::Product for Product {
 
     fn service(options: Options, nodes: Vec<Node>) -> Result<Service, String> {
         if matches!(nodes.len(), 1 | 2) {
-            return Err("Patroni needs three nodes, or nobody takes over: --lab 3".to_owned());
+            return Err("Patroni needs at least three nodes to fail over: use --lab 3".to_owned());
         }
         let patroni = Patroni::new(nodes, options.replication)?;
         let access = Arc::clone(&patroni.access);

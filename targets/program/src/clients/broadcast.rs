@@ -53,7 +53,7 @@ impl Broadcast for Gossip {
             loop {
                 let health = self.0.command("health").await?;
                 let states = serde_json::from_value::<Vec<(String, String)>>(health);
-                let states = states.expect("the router is of the same program");
+                let states = states.expect("the router is part of the same program");
                 if let Some((_, why)) = states.iter().find(|(state, _)| state == "broken") {
                     return Err(CallError::unsent("refused", why.clone()));
                 }
@@ -67,7 +67,7 @@ impl Broadcast for Gossip {
         answered.unwrap_or_else(|_| {
             Err(CallError::unsent(
                 "timeout",
-                "a node has not answered topology",
+                "a node has not answered the `topology` message",
             ))
         })
     }

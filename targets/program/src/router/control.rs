@@ -49,9 +49,9 @@ impl Router {
             _ => {}
         }
         let (command, rest) = words.split_first().ok_or("no command")?;
-        let name = *rest.first().ok_or("a node is missing")?;
+        let name = *rest.first().ok_or("the node name is missing")?;
         let node = self.position(name);
-        let node = node.ok_or_else(|| format!("no node {name:?}"))?;
+        let node = node.ok_or_else(|| format!("unknown node {name:?}"))?;
         let signal = |signal| match self.members[node].process() {
             Some(process) => done(process.signal(signal)),
             None => Ok(Value::Null),
@@ -89,7 +89,7 @@ impl Router {
             }
             ("remaining", []) => Ok(self.network.remaining(name).join("\n").into()),
             ("dropped", [fault]) => Ok(self.network.dropped(fault, name).into()),
-            _ => Err(format!("no command {:?}", words.join(" "))),
+            _ => Err(format!("unknown command {:?}", words.join(" "))),
         }
     }
 
@@ -169,7 +169,7 @@ fn slow(word: &str) -> Result<(String, Slow), String> {
         };
         Some((peer.to_owned(), slow))
     };
-    parsed().ok_or_else(|| format!("not FROM=DELAY,JITTER,LOSS: {word:?}"))
+    parsed().ok_or_else(|| format!("expected FROM=DELAY,JITTER,LOSS, but got {word:?}"))
 }
 
 /// The longest time that schism waits for the answer to a message that tests a link.

@@ -177,8 +177,8 @@ impl Router {
         let how = status.map_or_else(|e| e.to_string(), |status| status.to_string());
         let words = last_words(&node_dir(&self.dir, &name));
         self.members[node].stage = Stage::Off(Some(match words.is_empty() {
-            true => format!("ended ({how}) without a word on standard error"),
-            false => format!("ended ({how}); its last words on standard error:\n{words}"),
+            true => format!("ended ({how}) without writing to standard error"),
+            false => format!("ended ({how}); its last lines on standard error:\n{words}"),
         }));
         let mut lost = Vec::new();
         for (number, connection) in &mut self.connections {

@@ -32,7 +32,7 @@ pub(super) fn stores(objects: Objects) -> Vec<Simulated<Txn>> {
     let mut all = vec![
         store!(
             "lost-update",
-            "snapshot isolation in which everyone may commit",
+            "snapshot isolation without a check for write conflicts",
             "snapshot-isolation",
             "lost-update",
             ["read-atomic"],
@@ -64,7 +64,7 @@ pub(super) fn stores(objects: Objects) -> Vec<Simulated<Txn>> {
         ),
         store!(
             "forgetful-sessions",
-            "snapshots that need not have what the session did",
+            "snapshots that may lack the session's own writes",
             "strong-session-snapshot-isolation",
             "G-single-session",
             ["snapshot-isolation"],
@@ -72,7 +72,7 @@ pub(super) fn stores(objects: Objects) -> Vec<Simulated<Txn>> {
         ),
         store!(
             "long-fork",
-            "snapshot isolation over sites that replicate later",
+            "snapshot isolation over sites that replicate asynchronously",
             "snapshot-isolation",
             "G-nonadjacent",
             ["parallel-snapshot-isolation"],
@@ -80,7 +80,7 @@ pub(super) fn stores(objects: Objects) -> Vec<Simulated<Txn>> {
         ),
         store!(
             "blind-sites",
-            "sites that do not ask each other before they commit",
+            "sites that commit without checking each other for conflicts",
             "parallel-snapshot-isolation",
             "lost-update",
             ["read-atomic"],
@@ -96,7 +96,7 @@ pub(super) fn stores(objects: Objects) -> Vec<Simulated<Txn>> {
         ),
         store!(
             "torn-commit",
-            "a monotonic atomic view, shard by shard",
+            "commits that become visible shard by shard",
             "monotonic-atomic-view",
             "non-monotonic-view",
             ["read-committed"],
@@ -104,7 +104,7 @@ pub(super) fn stores(objects: Objects) -> Vec<Simulated<Txn>> {
         ),
         store!(
             "dirty-reads",
-            "read committed through the locks",
+            "read committed with reads that ignore locks",
             "read-committed",
             "G1a",
             ["read-uncommitted"],
@@ -120,7 +120,7 @@ pub(super) fn stores(objects: Objects) -> Vec<Simulated<Txn>> {
         ),
         store!(
             "late-write",
-            "timestamp ordering that forgets who has read",
+            "timestamp ordering that does not track reads",
             "serializable",
             "G-single",
             [],
@@ -128,7 +128,7 @@ pub(super) fn stores(objects: Objects) -> Vec<Simulated<Txn>> {
         ),
         store!(
             "skewed-clock",
-            "timestamp ordering with clocks that are trusted to agree",
+            "timestamp ordering that assumes synchronized clocks",
             "strict-serializable",
             "G-single-realtime",
             ["serializable"],
@@ -136,7 +136,7 @@ pub(super) fn stores(objects: Objects) -> Vec<Simulated<Txn>> {
         ),
         store!(
             "resurrected-abort",
-            "optimistic, and a replay that brings back what was rolled back",
+            "optimistic, and log replay restores aborted transactions",
             "strict-serializable",
             "G1a",
             [],
@@ -144,7 +144,7 @@ pub(super) fn stores(objects: Objects) -> Vec<Simulated<Txn>> {
         ),
         store!(
             "unread-own-writes",
-            "two-phase locking that reads past the own writes",
+            "two-phase locking in which a transaction misses its own writes",
             "repeatable-read",
             "internal",
             [],
@@ -152,7 +152,7 @@ pub(super) fn stores(objects: Objects) -> Vec<Simulated<Txn>> {
         ),
         store!(
             "bit-rot",
-            "optimistic, on a disk that forgets",
+            "optimistic, on a disk that flips bits",
             "strict-serializable",
             "garbage-read",
             [],
@@ -163,7 +163,7 @@ pub(super) fn stores(objects: Objects) -> Vec<Simulated<Txn>> {
         Objects::Lists => all.extend([
             store!(
                 "early-unlock",
-                "locking that lets go of write locks at once",
+                "locking that releases write locks immediately",
                 "repeatable-read",
                 "G0",
                 [],
@@ -171,7 +171,7 @@ pub(super) fn stores(objects: Objects) -> Vec<Simulated<Txn>> {
             ),
             store!(
                 "forgotten-commits",
-                "optimistic, and a crash takes commits along",
+                "optimistic, and a crash loses commits",
                 "strict-serializable",
                 "incompatible-order",
                 [],
@@ -191,7 +191,7 @@ pub(super) fn stores(objects: Objects) -> Vec<Simulated<Txn>> {
         Objects::Registers => all.extend([
             store!(
                 "effect-first",
-                "causal, without waiting for causes",
+                "causal, without waiting for dependencies",
                 "causal",
                 "G-single-session",
                 ["read-atomic"],
@@ -199,7 +199,7 @@ pub(super) fn stores(objects: Objects) -> Vec<Simulated<Txn>> {
             ),
             store!(
                 "roaming-sessions",
-                "causal, and sessions may go anywhere",
+                "causal, and sessions may use any replica",
                 "causal",
                 "G-single-session",
                 ["read-atomic"],
@@ -207,7 +207,7 @@ pub(super) fn stores(objects: Objects) -> Vec<Simulated<Txn>> {
             ),
             Simulated::new(
                 "second-attempt",
-                "optimistic, and transactions are tried again",
+                "optimistic, and the driver retries transactions",
                 bug("strict-serializable", "future-read", &[]),
                 || {
                     let engine = Box::new(Snapshots::new(Optimistic));

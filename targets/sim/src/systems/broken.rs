@@ -43,7 +43,7 @@ pub(super) fn registers() -> Vec<Simulated<Register>> {
         ),
         served(
             "unsynced-log",
-            "a crash takes the end of the log along",
+            "a crash loses the end of the log",
             bug("linearizable", "lost-write", &[]),
             || {
                 (
@@ -54,7 +54,7 @@ pub(super) fn registers() -> Vec<Simulated<Register>> {
         ),
         served(
             "compare-then-set",
-            "compares, and sets later",
+            "compares and sets in separate steps",
             bug("linearizable", "forked-cas", &[]),
             || {
                 (
@@ -65,7 +65,7 @@ pub(super) fn registers() -> Vec<Simulated<Register>> {
         ),
         served(
             "refused-but-kept",
-            "refuses writes and keeps them",
+            "refuses writes but keeps them",
             bug("linearizable", "aborted-read", &[]),
             || {
                 (
@@ -104,7 +104,7 @@ pub(super) fn sets() -> Vec<Simulated<Set>> {
     vec![
         served(
             "lost-elements",
-            "a crash takes the last elements along",
+            "a crash loses the last elements",
             bug("eventual", "lost-element", &[]),
             || {
                 (
@@ -143,7 +143,7 @@ pub(super) fn counters() -> Vec<Simulated<Counter>> {
     vec![
         served(
             "lost-increment",
-            "reads, adds and writes",
+            "reads, adds and writes in separate steps",
             bug("linearizable", "counter-too-low", &[]),
             || {
                 (
@@ -182,7 +182,7 @@ pub(super) fn banks() -> Vec<Simulated<Bank>> {
         ),
         served(
             "overdraft",
-            "looks first and takes later",
+            "checks the balance first and withdraws later",
             bug("linearizable", "negative-balance", &[]),
             || (bank::Accounts::new(overdraft::LooksFirst), bank::Callers),
         ),
@@ -194,7 +194,7 @@ pub(super) fn queues() -> Vec<Simulated<Queue>> {
     vec![
         served(
             "lost-messages",
-            "a crash takes the newest messages along",
+            "a crash loses the newest messages",
             bug("at-least-once", "lost-message", &[]),
             || {
                 (
@@ -205,7 +205,7 @@ pub(super) fn queues() -> Vec<Simulated<Queue>> {
         ),
         served(
             "redelivery",
-            "delivers again what was not acknowledged in time",
+            "redelivers messages that were not acknowledged in time",
             bug("exactly-once", "duplicate-delivery", &[]),
             || {
                 (
@@ -222,7 +222,7 @@ pub(super) fn locks() -> Vec<Simulated<Lock>> {
     vec![
         served(
             "expired-lease",
-            "a lease that ends while its owner works",
+            "a lease that expires while its owner is still working",
             bug("mutual-exclusion", "two-owners", &[]),
             || {
                 (
@@ -233,7 +233,7 @@ pub(super) fn locks() -> Vec<Simulated<Lock>> {
         ),
         served(
             "forgotten-token",
-            "tokens start again after a crash",
+            "fencing tokens are reset by a crash",
             bug("mutual-exclusion", "fencing-token-backwards", &[]),
             || {
                 (
@@ -249,7 +249,7 @@ pub(super) fn locks() -> Vec<Simulated<Lock>> {
 pub(super) fn unique_ids() -> Vec<Simulated<UniqueIds>> {
     vec![served(
         "repeated-ids",
-        "a count that is saved now and then",
+        "a counter that is saved only occasionally",
         bug("unique-ids", "duplicate-id", &[]),
         || {
             (
@@ -265,7 +265,7 @@ pub(super) fn elections() -> Vec<Simulated<Election>> {
     vec![
         served(
             "forgotten-vote",
-            "a crash takes the vote along",
+            "a crash loses the vote",
             bug("election", "two-leaders", &[]),
             || {
                 (
@@ -276,7 +276,7 @@ pub(super) fn elections() -> Vec<Simulated<Election>> {
         ),
         served(
             "forgotten-term",
-            "a crash takes the term along",
+            "a crash loses the term",
             bug("election", "term-backwards", &[]),
             || {
                 (
@@ -293,7 +293,7 @@ pub(super) fn decisions() -> Vec<Simulated<Consensus>> {
     vec![
         served(
             "own-value-first",
-            "a proposer that insists",
+            "a proposer that insists on its own value",
             bug("consensus", "two-decisions", &[]),
             || {
                 (
@@ -304,7 +304,7 @@ pub(super) fn decisions() -> Vec<Simulated<Consensus>> {
         ),
         served(
             "forgotten-decision",
-            "a crash takes the decision along",
+            "a crash loses the decision",
             bug("consensus", "decision-forgotten", &[]),
             || {
                 (
@@ -321,7 +321,7 @@ pub(super) fn snapshots() -> Vec<Simulated<Snapshot>> {
     vec![
         served(
             "forked-reads",
-            "each client's writes in its order",
+            "orders writes only per client",
             bug("long-fork", "long-fork", &[]),
             || {
                 (
@@ -332,7 +332,7 @@ pub(super) fn snapshots() -> Vec<Simulated<Snapshot>> {
         ),
         served(
             "disordered-writes",
-            "writes as they come",
+            "applies writes in any order",
             bug("sequential", "sequential-violation", &[]),
             || {
                 (
@@ -343,7 +343,7 @@ pub(super) fn snapshots() -> Vec<Simulated<Snapshot>> {
         ),
         served(
             "missed-write",
-            "each shard by its own clock",
+            "each shard uses its own clock",
             bug("causal-reverse", "causal-reverse", &[]),
             || {
                 (
@@ -359,7 +359,7 @@ pub(super) fn snapshots() -> Vec<Simulated<Snapshot>> {
 pub(super) fn guarded_inserts() -> Vec<Simulated<Guarded>> {
     vec![served(
         "phantom-insert",
-        "locks on rows",
+        "locks only existing rows",
         bug("serializable", "predicate-write-skew", &[]),
         || {
             (
@@ -386,7 +386,7 @@ pub(super) fn tables() -> Vec<Simulated<Rows>> {
         ),
         served(
             "rollback-in-name",
-            "a rollback that is not done",
+            "a rollback that is reported but not carried out",
             bug("atomic-commit", "aborted-read", &[]),
             || {
                 (
