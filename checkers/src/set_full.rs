@@ -346,7 +346,7 @@ fn judge_contents(history: &History<Set>, set: &One<'_>, findings: &mut Findings
                 (Some(add), _) if history.spans()[add].invoked > read.ended => {
                     findings.add("future-read", &[at, add], || {
                         let text = format!(
-                            "{} It was added only later: {} called for it at {}.",
+                            "{} It was added only later: {} called add at {}.",
                             got(),
                             words.who(add),
                             words.span(add).start

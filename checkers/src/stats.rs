@@ -84,7 +84,7 @@ impl<O: Operation> Checker<O> for Stats<O> {
         if !any || self.each && !never.is_empty() {
             let text = match (kinds.is_empty(), never.is_empty()) {
                 (true, _) => "no call was made".to_owned(),
-                (_, true) => "no call succeeded, but only few were made".to_owned(),
+                (_, true) => "no call succeeded, but only a few were made".to_owned(),
                 _ => format!("no successful calls of: {}", never.join(", ")),
             };
             return Verdict::Unknown(Cause {

@@ -67,7 +67,7 @@ pub struct Precedence {
     pub after: Index,
     /// The kind of order between them.
     pub kind: Dependency,
-    /// The evidence, as text. The transactions of the cycle are called T1, T2 and so on: `T2 read [1 2] of key x; T1 appended 2`.
+    /// The evidence, as text. The transactions of the cycle are called T1, T2 and so on: `T2 read [1 2] from key x; T1 appended 2`.
     pub because: String,
 }
 
@@ -104,7 +104,7 @@ impl Dependency {
         match self {
             Self::Ww => "write, then a later write",
             Self::Wr => "write, then a read of it",
-            Self::Rw => "read, then a write of what replaced it",
+            Self::Rw => "read, then a write that replaced the value read",
             Self::So => "the order of one session",
             Self::Rt => "real time",
         }

@@ -102,7 +102,8 @@ impl Checker<Guarded> for SkewAllowed {
         };
         let times: u64 = findings.iter().map(|found| 1 + found.more).sum();
         let note = format!(
-            "found predicate-write-skew ({times} times a row went into a group that had one), which serializable excludes"
+            "found predicate-write-skew ({times} times, a row was inserted into a group that already had one), \
+             which serializable excludes"
         );
         Verdict::Pass(evidence([("write skews", times)], vec![note]))
     }

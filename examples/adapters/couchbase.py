@@ -1,4 +1,4 @@
-"""Registers and counters in Couchbase, by its query service over HTTP. Needs nothing but Python.
+"""Registers and counters in Couchbase, through its query service over HTTP. Needs nothing but Python.
 
 There is no bank: it would read many documents at once, and Couchbase's transactions promise no more than read committed.
 """
@@ -21,7 +21,7 @@ ADD = f"UPDATE {KEYSPACE} AS d USE KEYS $1 SET d.v = d.v + $2 RETURNING RAW d.v"
 
 
 class Refused(Exception):
-    """It certainly did not happen."""
+    """Raised if a call certainly did not take effect."""
 
 
 def never_began(code, transaction):

@@ -1,4 +1,4 @@
-"""Banks and lists in Redis: each call is a Lua script, which Redis runs as a whole. Needs nothing but Python."""
+"""Banks and lists in Redis: each call is a Lua script, which Redis runs atomically. Needs nothing but Python."""
 import json
 import socket
 import sys
@@ -22,7 +22,7 @@ SCRIPTS = {  # S is the name that belongs to this run, V is the value of the cal
 
 
 class Refused(Exception):
-    """It certainly did not happen."""
+    """Raised if a call certainly did not take effect."""
 
 
 def ask(*words):

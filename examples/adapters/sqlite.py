@@ -8,12 +8,12 @@ FUNCTIONS = {}
 
 
 def of(workload):
-    """Marks a function as one of this workload."""
+    """Registers a function for this workload."""
     return lambda function: FUNCTIONS.setdefault((workload, function.__name__), function)
 
 
 class Refused(Exception):
-    """It certainly did not happen."""
+    """Raised if a call certainly did not take effect."""
 
 
 # --- register

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """A node of a distributed system. Every node runs this program, and the nodes communicate only by messages.
 
-A message is one line of JSON: who sent it, who shall get it, and what it says.
+A message is one line of JSON: who sent it, who should get it, and what it says.
 
     {"src": "c1", "dest": "n1", "body": {"type": "echo", "msg_id": 1, "echo": "Hello"}}
 

@@ -213,8 +213,8 @@ impl Checker<Register> for BoundedStaleness {
                     findings.add("versions-behind", &calls, || Told {
                         title: format!("read more than {k} versions old on key {key}"),
                         explanation: format!(
-                            "In every order of these calls that respects real time, some read of key {key} returns none \
-                             of the last {k} values written."
+                            "In every order of these calls that respects real time, some read of key {key} returns \
+                             a value that is not among the last {k} written."
                         ),
                         key: Some(key.clone()),
                         confidence: CERTAIN,
@@ -291,7 +291,7 @@ fn late(
     let words = Words(history);
     let what = pair.map_or(String::new(), |[read, write]| {
         format!(
-            " {} What it returned had been replaced before: {}",
+            " {} The value that it returned had already been replaced: {}",
             words.call(read),
             words.call(write)
         )

@@ -266,7 +266,7 @@ impl Anomaly {
             Self::DirtyUpdate => row(
                 "dirty-update",
                 "update of an aborted value",
-                "a committed write went on top of one that failed",
+                "a committed write was applied on top of one that failed",
                 "T1: append x 1, fails · T2: append x 2 · T3: r x → [1 2]",
                 &[ReadCommitted],
                 "writes in place without locks until commit; an incomplete rollback",
@@ -284,7 +284,7 @@ impl Anomaly {
             Self::IncompatibleOrder => row(
                 "incompatible-order",
                 "lists in two orders",
-                "two reads returned different lists, and neither is the beginning of the other",
+                "two reads returned different lists, and neither is a prefix of the other",
                 "T1: r x → [1 2] · T2: r x → [2 1]",
                 &[ReadCommitted],
                 "split brain; appends lost or reordered between replicas; values rolled back after they were read",
@@ -293,7 +293,7 @@ impl Anomaly {
             Self::NonMonotonicView => row(
                 "non-monotonic-view",
                 "an effect seen, then not seen",
-                "a transaction saw one effect of another, and later missed an effect of the same",
+                "a transaction saw one effect of another, and later missed an effect of that same transaction",
                 "T1: append x 1, append y 1 · T2: r x → [1], r y → []",
                 &[MonotonicAtomicView],
                 "commits that become visible key by key; reads from replicas that lag differently",

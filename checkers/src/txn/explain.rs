@@ -69,23 +69,24 @@ impl Teller<'_> {
         };
         let what = match incident.anomaly {
             Anomaly::GarbageRead if txns.len() == 2 => format!(
-                "T1 read {value} of key {key}, T2 read {}, and no transaction ever {made} either: only one of the two can have been there first.",
+                "T1 read {value} from key {key}, T2 read {}, and no transaction ever {made} either: only one of the two \
+                 can be the initial value.",
                 self.seen(txns[1], incident.key)
             ),
             Anomaly::GarbageRead => {
-                format!("T1 read {value} of key {key}, and no transaction ever {made} it.")
+                format!("T1 read {value} from key {key}, and no transaction ever {made} it.")
             }
             Anomaly::FutureRead => {
-                format!("T1 read {value} of key {key} before it {made} that itself.")
+                format!("T1 read {value} from key {key} before it {made} that value itself.")
             }
             Anomaly::DuplicateElements if txns.len() == 1 => format!(
-                "T1 read {value} of key {key} more than once, and {made} it only once itself."
+                "T1 read {value} from key {key} more than once, and {made} it only once itself."
             ),
             Anomaly::DuplicateElements => format!(
-                "T2 read {value} of key {key} more than once; only T1 {made} it, and only once."
+                "T2 read {value} from key {key} more than once; only T1 {made} it, and only once."
             ),
             Anomaly::TornAppends => format!(
-                "T2 read {value} of key {key}, but the element that T1 had {made} to that key just before {value} does \
+                "T2 read {value} from key {key}, but the element that T1 had {made} to that key just before {value} does \
                  not precede it: such a list never existed."
             ),
             Anomaly::AbortedRead => {
@@ -94,27 +95,27 @@ impl Teller<'_> {
                     _ => String::new(),
                 };
                 format!(
-                    "T2 read {value} of key {key}. Only T1 {made} it, and T1 was reported as failed{reason}."
+                    "T2 read {value} from key {key}. Only T1 {made} it, and T1 was reported as failed{reason}."
                 )
             }
             Anomaly::IntermediateRead => format!(
-                "T2 read key {key} as T1 left it for a moment: up to {value}. T1 {made} more to it before it committed."
+                "T2 read key {key} in an intermediate state, just after T1 {made} {value}. T1 {made} more to it before it committed."
             ),
             Anomaly::DirtyUpdate => format!(
-                "T1 {made} {value} to key {key} and was reported as failed; T2, which committed, went on top of it."
+                "T1 {made} {value} to key {key} and was reported as failed; T2, which committed, built on that write."
             ),
             Anomaly::Internal => format!(
                 "T1 {made} {value} to key {key}, and its next read of that key did not show what it had written."
             ),
             Anomaly::IncompatibleOrder => format!(
-                "T1 and T2 read key {key}, and neither of the two lists is the beginning of the other."
+                "T1 and T2 read key {key}, and neither of the two lists is a prefix of the other."
             ),
             Anomaly::NonRepeatableRead => format!(
                 "T1 read key {key} more than once and saw different versions, although it had not changed the key \
                  itself."
             ),
             Anomaly::LostUpdate => format!(
-                "T1 and T2 both read {} of key {key} and then both replaced it: one of the two did not see the other.",
+                "T1 and T2 both read {} from key {key} and then both replaced it: one of the two did not see the other.",
                 self.seen(incident.txns[0], incident.key)
             ),
             Anomaly::NonMonotonicView | Anomaly::FracturedRead => format!(
@@ -312,12 +313,12 @@ impl Teller<'_> {
         if let Some((reader, seen)) = reader {
             let (old, new) = (old.2, new.2);
             return Some(format!(
-                "T{reader} read {seen} of key {key}, and {a} appended {old}, {b} {new}"
+                "T{reader} read {seen} from key {key}, where {a} appended {old} and {b} appended {new}"
             ));
         }
         Some(match new.1 {
             UNSEEN => format!(
-                "{a} appended {} to key {key}, which was read without the {} of {b}",
+                "{a} appended {} to key {key}, which was read without the {} that {b} appended",
                 old.2, new.2
             ),
             _ => format!(
@@ -351,9 +352,9 @@ impl Teller<'_> {
             Seen::List(list) => {
                 let mut values: Vec<i64> = writes.filter(|value| list.contains(value)).collect();
                 let value = values.pop()?;
-                format!("{b} read {seen} of key {name}, and {a} appended {value}")
+                format!("{b} read {seen} from key {name}, and {a} appended {value}")
             }
-            _ => format!("{b} read {seen} of key {name}, which {a} wrote"),
+            _ => format!("{b} read {seen} from key {name}, which {a} wrote"),
         })
     }
 
@@ -372,16 +373,16 @@ impl Teller<'_> {
                     Seen::Nothing => Seen::List(&[]),
                     seen => seen,
                 };
-                format!("{a} read {seen} of key {name}, without the {value} that {b} appended")
+                format!("{a} read {seen} from key {name}, without the {value} that {b} appended")
             }
             (_, _) if seen == Seen::Nothing => {
-                format!("{a} read nothing of key {name}, and {b} wrote {value}")
+                format!("{a} read nothing from key {name}, and {b} wrote {value}")
             }
             _ if self.versions.version(at) == Some(0) => format!(
-                "{a} read {seen} of key {name}, which nobody wrote and so was there first, and {b} wrote {value}"
+                "{a} read {seen} from key {name}, which nobody wrote and so must be the initial value, and {b} wrote {value}"
             ),
             _ => format!(
-                "{a} read {seen} of key {name}, and {b} read that, too, and then wrote {value}"
+                "{a} read {seen} from key {name}, and {b} read that, too, and then wrote {value}"
             ),
         })
     }
@@ -399,7 +400,7 @@ impl Teller<'_> {
                 What::Write(value) if !label.is_rw() => {
                     format!("{a} {} {value} to", made(step.key))
                 }
-                What::Read(seen) if label.is_rw() => format!("{a} read {seen} of"),
+                What::Read(seen) if label.is_rw() => format!("{a} read {seen} from"),
                 _ => return None,
             };
             let new = self.writes(to).find(|new| new.0 == step.key)?;
@@ -432,7 +433,7 @@ impl Teller<'_> {
         let ((_, key, seen), (_, _, value, _)) = pairs.into_iter().next()?;
         let name = self.table.keys[key as usize];
         Some(format!(
-            "{a} read {seen} of key {name}, and {b} wrote {value}"
+            "{a} read {seen} from key {name}, and {b} wrote {value}"
         ))
     }
 }

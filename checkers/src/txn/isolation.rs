@@ -463,7 +463,7 @@ impl Judgement {
         match self.unviolated.is_empty() {
             true => format!("Overall, this history violates {violated} and every stronger level."),
             false => format!(
-                "Overall, this history violates {violated} and every stronger level; no violation was found of {}.",
+                "Overall, this history violates {violated} and every stronger level; no violation of {} was found.",
                 list(&self.unviolated, "or")
             ),
         }

@@ -161,7 +161,7 @@ impl FromStr for Level {
         let found = Self::ALL.into_iter().find(|level| level.name() == name);
         found.ok_or_else(|| {
             let names = Self::ALL.map(Self::name).join(", ");
-            format!("no level {name:?}; available: {names}")
+            format!("unknown level {name:?}; available: {names}")
         })
     }
 }

@@ -86,8 +86,8 @@ fn g0_dirty_write_whole() {
         explanation: "T1 is append x 1, append y 1, by process 0, from 0:00.000 to 0:00.000. \
             T2 is append x 2, append y 2, by process 1, from 0:00.000 to 0:00.000. \
             T3 is read x → [1 2], read y → [2 1], by process 2, from 0:00.000 to 0:00.000. \
-            T1 came before T2: T3 read [1 2] of key x, and T1 appended 1, T2 2. \
-            T2 came before T1: T3 read [2 1] of key y, and T2 appended 2, T1 1. \
+            T1 came before T2: T3 read [1 2] from key x, where T1 appended 1 and T2 appended 2. \
+            T2 came before T1: T3 read [2 1] from key y, where T2 appended 2 and T1 appended 1. \
             So each of them would have to come before itself."
             .into(),
         key: None,
@@ -107,7 +107,7 @@ fn g0_dirty_write_whole() {
     assert_eq!(circle, [(0, "ww", 1), (1, "ww", 0)]);
     assert_eq!(
         expected.order[1].because,
-        "T3 read [2 1] of key y, and T2 appended 2, T1 1"
+        "T3 read [2 1] from key y, where T2 appended 2 and T1 appended 1"
     );
     assert_eq!(judgement.violated, [Level::ReadUncommitted]);
     assert_eq!(judgement.unviolated, []);

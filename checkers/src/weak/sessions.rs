@@ -111,7 +111,7 @@ impl Guarantee {
             MonotonicReads => (
                 "reads-went-back",
                 "reads that went back",
-                "Once a session read something newer, it must not read the older value again.",
+                "Once a session has read something newer, it must not read the older value again.",
             ),
             MonotonicWrites => (
                 "writes-out-of-order",
@@ -126,7 +126,7 @@ impl Guarantee {
             Pram => (
                 "no-order-for-session",
                 "session without an order of writes",
-                "There is no order that keeps the writes of each session, and in which every read of one session \
+                "There is no order that keeps the writes of each session in sequence, and in which every read of one session \
                  returns the last write before it.",
             ),
             Causal => (
@@ -138,7 +138,8 @@ impl Guarantee {
             SequentialKeys => (
                 "no-order-for-key",
                 "key without an order",
-                "No order of the values keeps that of every session: each would have to come before itself, or before what was there first.",
+                "No order of the values agrees with every session: some value would have to come before itself, or \
+                 before the initial value.",
             ),
         }
     }
@@ -157,7 +158,7 @@ impl FromStr for Guarantee {
         let found = Self::ALL.into_iter().find(|g| g.name() == name);
         found.ok_or_else(|| {
             let names = Self::ALL.map(Self::name).join(", ");
-            format!("no guarantee {name:?}; available: {names}")
+            format!("unknown guarantee {name:?}; available: {names}")
         })
     }
 }

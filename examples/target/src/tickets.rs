@@ -21,7 +21,7 @@ impl Workload for Tickets {
     type Settings = ();
 
     const NAME: &'static str = "tickets";
-    const ABOUT: &'static str = "who draws a number later gets a larger one";
+    const ABOUT: &'static str = "whoever draws a number later gets a larger one";
     const ASKS: &'static str = "Is everybody served once, and in the order in which they came?";
     const HARM: &'static str =
         "Two customers have the same number, or one who came later is served first.";
@@ -62,7 +62,7 @@ impl Checker<Counter> for InOrder {
     }
 
     fn decides(&self) -> String {
-        "who draws a number later gets a larger one".to_owned()
+        "whoever draws a number later gets a larger one".to_owned()
     }
 
     fn limits(&self) -> &'static str {
@@ -105,7 +105,7 @@ impl Checker<Counter> for InOrder {
                 title: format!("number {number} was given after number {most}"),
                 property: "in-order".to_owned(),
                 explanation: format!(
-                    "Process {} had drawn number {most} before process {} asked for one, and was given {number}.",
+                    "Process {} had drawn number {most} before process {} asked for one, but the later request got {number}.",
                     earlier.process.0, later.process.0
                 ),
                 key: None,

@@ -32,7 +32,7 @@ impl fmt::Display for Failure {
 pub(crate) fn request<T: DeserializeOwned>(word: &OsString) -> Result<T, Failure> {
     let text = word.to_string_lossy();
     serde_json::from_str(&text)
-        .map_err(|error| Failure(format!("the request is unusable: {error}")))
+        .map_err(|error| Failure(format!("the request is invalid: {error}")))
 }
 
 /// Prints the result of a helper, and returns its exit code.

@@ -28,7 +28,7 @@ const INIT: [&str; 2] = ["node", "lab-init"];
 pub(crate) fn main(args: &[OsString]) -> ExitCode {
     let words: Vec<&str> = args.iter().filter_map(|word| word.to_str()).collect();
     answer(match words[..] {
-        ["check"] => check().map(|()| "a lab's node".into()),
+        ["check"] => check().map(|()| "a lab node".into()),
         ["off"] => check().and_then(|()| off()),
         _ => Err(Failure("usage: schism node power check | off".into())),
     })
@@ -41,7 +41,7 @@ fn check() -> Result<(), Failure> {
     let words = words.map_err(Failure::io("reading", "/proc/1/cmdline".as_ref()))?;
     match is_lab(&namespace.to_string_lossy(), &words) {
         true => Ok(()),
-        false => Err(Failure("this is not a lab's node".into())),
+        false => Err(Failure("this is not a lab node".into())),
     }
 }
 
@@ -55,8 +55,8 @@ fn is_lab(namespace: &str, cmdline: &[u8]) -> bool {
 
 fn off() -> Result<String, Failure> {
     reboot(RebootCommand::Restart)
-        .map_err(|errno| Failure(format!("the kernel refuses: {errno}")))?;
-    Ok("it has not ended yet".into())
+        .map_err(|errno| Failure(format!("the kernel refused to power off the node: {errno}")))?;
+    Ok("the node has not stopped yet".into())
 }
 
 #[cfg(test)]

@@ -84,7 +84,7 @@ impl Daemon {
     ) -> Command {
         const FENCE: &str = r#"
 lock "$1" || { echo "it is being started" >&2; exit 1; }
-find && { echo "it runs" >&2; exit 1; }
+find && { echo "it is running" >&2; exit 1; }
 shift
 "#;
         let args = args.into_iter().map(Into::into);

@@ -164,7 +164,7 @@ fn reader(pipe: Option<impl Read + Send + 'static>) -> mpsc::Receiver<std::io::R
             match std::io::copy(&mut pipe, &mut std::io::sink())? {
                 0 => Ok(()),
                 _ => Err(std::io::Error::other(format!(
-                    "it is more than {} MiB",
+                    "it exceeds {} MiB",
                     OUTPUT_LIMIT >> 20
                 ))),
             }

@@ -185,7 +185,7 @@ beside="$1.schism-$$"
 trap 'rm -f -- "$beside"' EXIT
 trap '' PIPE
 base64 -d >"$beside" || exit 1
-[ "$(wc -c <"$beside")" -eq "$3" ] || { echo "only a part of it arrived" >&2; exit 1; }
+[ "$(wc -c <"$beside")" -eq "$3" ] || { echo "only part of the file arrived" >&2; exit 1; }
 chmod "$2" -- "$beside" && mv -fT -- "$beside" "$1"
 "#;
         let size = contents.len().to_string();

@@ -23,7 +23,7 @@ pub fn read(path: &Path) -> io::Result<String> {
     String::from_utf8(bytes).map_err(|e| {
         let before = &e.as_bytes()[..e.utf8_error().valid_up_to()];
         let line = before.iter().filter(|byte| **byte == b'\n').count() + 1;
-        wrong(format!("line {line} is not in UTF-8"))
+        wrong(format!("line {line} is not valid UTF-8"))
     })
 }
 
@@ -122,7 +122,7 @@ mod tests {
         std::fs::write(&path, b"a: 1\nb: gr\xfcn\n").unwrap();
         assert_eq!(
             read(&path).unwrap_err().to_string(),
-            "line 2 is not in UTF-8"
+            "line 2 is not valid UTF-8"
         );
     }
 }

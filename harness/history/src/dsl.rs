@@ -82,7 +82,7 @@ fn line<O: Codec>(
     }
     let (head, _) = text
         .split_once(':')
-        .ok_or("a line begins with its process, like p0: or p0@n1:")?;
+        .ok_or("a line must begin with its process, like p0: or p0@n1:")?;
     let (process, node) = match head.trim().split_once('@') {
         Some((process, node)) => (process, Some(node)),
         None => (head.trim(), None),
@@ -148,7 +148,7 @@ fn op<O: Codec>(body: &str, closed: bool) -> Result<Op<O>, String> {
         None => (body, true),
     };
     match (closed, ends) {
-        (true, false) => return Err("an op that ends in ... has no second |".to_owned()),
+        (true, false) => return Err("an op that ends in ... must not have a second |".to_owned()),
         (false, true) => return Err(format!("the op {body:?} needs a second |, or ...")),
         _ => {}
     }
@@ -187,7 +187,7 @@ fn op<O: Codec>(body: &str, closed: bool) -> Result<Op<O>, String> {
             };
             Outcome::Ok(O::decode_return(&call, returned.as_deref())?)
         }
-        (end, Some(_)) => return Err(format!("an op that ends in {end} returns nothing")),
+        (end, Some(_)) => return Err(format!("an op that ends in {end} cannot return a value")),
         (end, None) => {
             let (kind, class) = end.split_once(':').unwrap_or((end, end));
             match kind {
@@ -265,7 +265,7 @@ mod tests {
         for (drawing, message) in [
             (
                 "\nx",
-                "line 2: a line begins with its process, like p0: or p0@n1:",
+                "line 2: a line must begin with its process, like p0: or p0@n1:",
             ),
             (
                 "q: |-read x-|",
@@ -277,14 +277,14 @@ mod tests {
             ),
             (
                 "p0: |-read x ...-|",
-                "line 1: an op that ends in ... has no second |",
+                "line 1: an op that ends in ... must not have a second |",
             ),
             ("p0: hi |-read x-|", "line 1: \"hi\" is outside of an op"),
             ("p0: |-read x-| hi", "line 1: \"hi\" is outside of an op"),
             ("p0: |-write x y-|", "line 1: y is not JSON"),
             (
                 "p0: |-read x fail -> 1-|",
-                "line 1: an op that ends in fail returns nothing",
+                "line 1: an op that ends in fail cannot return a value",
             ),
             (
                 "p0: |-read x info-| |-read x-|",

@@ -5,7 +5,7 @@
 use super::{CycleKind, CycleKind::*, Entry, Level, Level::*, Row, Tier, Tier::*};
 
 pub(super) fn entry(kind: CycleKind, tier: Tier, row: Row) -> Entry {
-    const CLOCKS: &str = "Adya 1999, 4.2; Daudjee & Salem 2004 for orders of sessions";
+    const CLOCKS: &str = "Adya 1999, 4.2; Daudjee & Salem 2004 for session order";
     const SI_SESSION: &[Level] = &[StrongSessionSnapshotIsolation];
     const SI_REALTIME: &[Level] = &[StrongSnapshotIsolation];
     const STALE_SESSION: &str = "a session that moves to a replica which has not caught up";
@@ -14,7 +14,7 @@ pub(super) fn entry(kind: CycleKind, tier: Tier, row: Row) -> Entry {
         (G0, Plain) => row(
             "G0",
             "dirty write",
-            "the writes of transactions are interleaved: each overwrote something of the other",
+            "the writes of transactions are interleaved: each overwrote a write of the other",
             "T1: append x 1, append y 1 · T2: append x 2, append y 2 · T3: r x → [1 2], r y → [2 1]",
             &[ReadUncommitted],
             "no write locks until commit; conflicts resolved key by key",
@@ -41,16 +41,16 @@ pub(super) fn entry(kind: CycleKind, tier: Tier, row: Row) -> Entry {
         (G1c, Plain) => row(
             "G1c",
             "circular information flow",
-            "transactions saw each other's effects in a circle, so none can have been first",
+            "transactions saw each other's effects in a cycle, so none can have been first",
             "T1: append x 1, r y → [1] · T2: append y 1, r x → [1]",
             &[ReadCommitted],
-            "reads of what is not yet committed",
+            "reads of uncommitted data",
             "Adya 1999, 4.2.2",
         ),
         (G1c, Session) => row(
             "G1c-session",
             "circular information flow with sessions",
-            "transactions saw each other's effects in a circle, and one step of it is the order of a session",
+            "transactions saw each other's effects in a cycle, and one step of it is the order of a session",
             "process 1: r x → [1], then append y 1 · T3: r y → [1], append x 1",
             &[StrongSessionReadCommitted],
             STALE_SESSION,
@@ -62,7 +62,7 @@ pub(super) fn entry(kind: CycleKind, tier: Tier, row: Row) -> Entry {
             "a transaction saw an effect of one that began only after it had ended",
             "T1: r x → [1], ends · T2: append x 1",
             SI_REALTIME,
-            "a client that repeats a call without saying so; answers attributed to the wrong call",
+            "a client that silently retries a call; answers attributed to the wrong call",
             CLOCKS,
         ),
         (GSingle, Plain) => row(
@@ -113,8 +113,8 @@ pub(super) fn entry(kind: CycleKind, tier: Tier, row: Row) -> Entry {
         (GNonadjacent, Realtime) => row(
             "G-nonadjacent-realtime",
             "long fork in real time",
-            "transactions saw writes in opposite orders, given what ended before what began",
-            "T1: append x 1, ends · T4: r y → [] · T2: append y 1, all the while · T3: r x → [], r y → [1], all the while",
+            "transactions saw writes in opposite orders, given their real-time order",
+            "T1: append x 1, ends · T4: r y → [] · T2: append y 1, concurrently · T3: r x → [], r y → [1], concurrently",
             SI_REALTIME,
             STALE,
             CLOCKS,
@@ -131,7 +131,7 @@ pub(super) fn entry(kind: CycleKind, tier: Tier, row: Row) -> Entry {
         (G2Item, Session) => row(
             "G2-item-session",
             "write skew with sessions",
-            "transactions missed each other's effects in a circle, and one step of it is the order of a session",
+            "transactions missed each other's effects in a cycle, and one step of it is the order of a session",
             "process 1: append y 1, then r x → [] · T3: r y → [], append x 1",
             &[StrongSessionSerializable],
             "reads from a replica or a snapshot that lags",
@@ -140,8 +140,8 @@ pub(super) fn entry(kind: CycleKind, tier: Tier, row: Row) -> Entry {
         (G2Item, Realtime) => row(
             "G2-item-realtime",
             "write skew in real time",
-            "transactions missed each other's effects in a circle that real time closes",
-            "T1: append y 1, ends · T2: r x → [] · T3: r y → [], append x 1, all the while",
+            "transactions missed each other's effects in a cycle, and one step of it is real-time order",
+            "T1: append y 1, ends · T2: r x → [] · T3: r y → [], append x 1, concurrently",
             &[StrictSerializable],
             STALE,
             CLOCKS,

@@ -22,7 +22,7 @@ pub(super) fn entry(rule: Rule, tier: Tier, row: Row) -> Entry {
         (Rule::Snapshots, Session) => row(
             "snapshot-order-session",
             "no order of snapshots that keeps sessions",
-            "no order of snapshots and commits in which each session stays in its order explains what transactions read",
+            "no order of snapshots and commits that preserves session order explains what transactions read",
             "process 1: w x 1, w y 1, then r y → 2 · T2: w y 2, r x → nothing",
             &[StrongSessionSnapshotIsolation],
             STALE,
@@ -49,7 +49,7 @@ pub(super) fn entry(rule: Rule, tier: Tier, row: Row) -> Entry {
         (Rule::Serial, Session) => row(
             "serial-order-session",
             "no serial order that keeps sessions",
-            "no serial order in which each session stays in its order explains what transactions read",
+            "no serial order that preserves session order explains what transactions read",
             "process 1: w x 2, then r x → 1, r y → nothing · T2: w x 1 · T3: w y 1, r x → 2",
             &[StrongSessionSerializable],
             STALE,
@@ -59,7 +59,7 @@ pub(super) fn entry(rule: Rule, tier: Tier, row: Row) -> Entry {
             "serial-order-realtime",
             "no serial order in real time",
             "no serial order that respects real time explains what transactions read",
-            "T1: w x 2, ends · T4: r x → 1, r y → nothing · all the while T2: w x 1 · T3: w y 1, r x → 2",
+            "T1: w x 2, ends · T4: r x → 1, r y → nothing · concurrently T2: w x 1 · T3: w y 1, r x → 2",
             &[StrictSerializable],
             STALE,
             SERIAL,

@@ -28,7 +28,7 @@ pub(super) fn entry(view: View, row: Row) -> Entry {
         View::SessionMonotonic => row(
             "session-view-order",
             "views against the order of sessions",
-            "what transactions saw, and then kept seeing, fits no order of commits that keeps sessions",
+            "what transactions saw, and then kept seeing, fits no order of commits that preserves session order",
             "process 1: w x 1, w y 1, then w x 2, w y 2 · T3: r x → 2, r y → 1",
             &[StrongSessionReadCommitted],
             "writes of a session that overtake each other on their way to a replica",
@@ -37,7 +37,7 @@ pub(super) fn entry(view: View, row: Row) -> Entry {
         View::SessionAtomic => row(
             "session-past-missed",
             "own session's past not seen",
-            "a transaction did not see what its own session had written, or saw half of another in the order of sessions",
+            "a transaction did not see what its own session had written, or, given session order, saw only half of another transaction",
             "process 1: w x 1, then r x → nothing",
             &[StrongSessionReadAtomic],
             "a session that moves to a replica which has not caught up",

@@ -75,11 +75,11 @@ impl Words<'_> {
         }
     }
 
-    /// Describes a read: `T3 read 1 of key x, which T1 wrote`.
+    /// Describes a read: `T3 read 1 from key x, which T1 wrote`.
     fn read(&self, reader: u32, key: u32, source: u32) -> String {
         let (a, b) = (self.of(reader), self.of(source));
         let seen = self.teller.seen(reader, key);
-        format!("{a} read {seen} of {}, which {b} wrote", self.key(key))
+        format!("{a} read {seen} from {}, which {b} wrote", self.key(key))
     }
 
     /// Describes two writes: `T1 and T2 both wrote key x`.
@@ -126,7 +126,7 @@ impl Words<'_> {
             Because::Supposed(why) => format!("{} Suppose {before}.", self.choice(*why)),
             Because::Refuted(_, lines) => {
                 self.lines(lines, told, order);
-                format!("That cannot be, so {before}.")
+                format!("That is impossible, so {before}.")
             }
         };
         told.push(sentence);
@@ -162,7 +162,7 @@ impl Words<'_> {
             Why::Wrote { key, one, other } => {
                 let (a, b) = (self.of(fact.from.0), self.of(fact.to.0));
                 format!(
-                    "{}, so that one had committed when the other began, and {a} began before {b} committed",
+                    "{}, so one had committed when the other began, and {a} began before {b} committed",
                     self.both(key, one, other)
                 )
             }

@@ -203,7 +203,7 @@ impl Names<'_> {
         format!("{made} {values} to key {name}")
     }
 
-    /// Describes what `txn` read of a key, such as `3 of key x`. This is a value that `source` wrote, or the initial value.
+    /// Describes what `txn` read of a key, such as `3 from key x`. This is a value that `source` wrote, or the initial value.
     fn saw(&self, txn: u32, key: u32, source: u32) -> String {
         let teller = self.teller;
         let of = |at: u32| teller.versions.source(at).unwrap_or(NOBODY);
@@ -212,9 +212,9 @@ impl Names<'_> {
         let read = reads.find(|(at, ..)| list || of(*at) == source);
         let name = teller.table.keys[key as usize];
         match read {
-            Some((.., Seen::Nothing)) if !list => format!("nothing of key {name}"),
-            Some((.., Seen::Nothing)) | None => format!("[] of key {name}"),
-            Some((.., seen)) => format!("{seen} of key {name}"),
+            Some((.., Seen::Nothing)) if !list => format!("nothing from key {name}"),
+            Some((.., Seen::Nothing)) | None => format!("[] from key {name}"),
+            Some((.., seen)) => format!("{seen} from key {name}"),
         }
     }
 }

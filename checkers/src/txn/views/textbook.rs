@@ -48,9 +48,9 @@ fn a_monotonic_view_that_fits_no_order_of_commits() {
     assert!(finding.minimal);
     assert!(
         finding.explanation.contains(
-            "T1 came before T2: T3 ought to see T1 (T3 read 1 of key x, which T1 wrote), which wrote 1 to key y; \
-             but T3 read 2 of key y, which T2 wrote. T2 came before T1: T4 ought to see T2 (T4 read 2 of key x, \
-             which T2 wrote), which wrote 2 to key y; but T4 read 1 of key y, which T1 wrote. So no order of commits \
+            "T1 came before T2: T3 ought to see T1 (T3 read 1 from key x, which T1 wrote), which wrote 1 to key y; \
+             but T3 read 2 from key y, which T2 wrote. T2 came before T1: T4 ought to see T2 (T4 read 2 from key x, \
+             which T2 wrote), which wrote 2 to key y; but T4 read 1 from key y, which T1 wrote. So no order of commits \
              is possible."
         ),
         "{}",
@@ -113,7 +113,7 @@ fn a_session_that_does_not_see_its_own_past() {
     );
     assert_eq!(finding.title, "own session's past not seen on key x");
     assert!(finding.explanation.ends_with(
-        "T2 ought to see T1: process 0 called T1 first. But T1 wrote 1 to key x, and T2 read nothing of key x, which is older."
+        "T2 ought to see T1: process 0 called T1 first. But T1 wrote 1 to key x, and T2 read nothing from key x, which is older."
     ));
 }
 

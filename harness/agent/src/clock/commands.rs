@@ -74,7 +74,7 @@ fn perform(args: &[OsString]) -> Result<String, String> {
             let name = options.name()?;
             let mended = mend(name)?;
             Ok(format!(
-                "{name}: {} mended, each stopped for {:.3} ms at most\n",
+                "{name}: {} restored, each stopped for {:.3} ms at most\n",
                 processes(mended.processes),
                 mended.pause.as_secs_f64() * 1e3
             ))
@@ -85,7 +85,7 @@ fn perform(args: &[OsString]) -> Result<String, String> {
         Some("witness") => witness::testify()
             .map(|()| String::new())
             .map_err(|e| e.to_string()),
-        _ => Err(format!("clock: no command {}", command.display())),
+        _ => Err(format!("clock: unknown command {}", command.display())),
     }
 }
 
@@ -107,7 +107,7 @@ impl Options {
             let value = args.next();
             let value = value.ok_or_else(|| format!("{} needs a value", option.display()))?;
             let text = value.to_str();
-            let text = || text.ok_or_else(|| format!("{} is not text", option.display()));
+            let text = || text.ok_or_else(|| format!("{} is not valid UTF-8", option.display()));
             match option.to_str() {
                 Some("--name") => options.name = Some(label(text()?)?),
                 Some("--pid-file") => options.aim.pid_files.push(PathBuf::from(value)),
@@ -122,10 +122,10 @@ impl Options {
                 Some("--drift") => {
                     options.drift = number(text()?)?;
                     if !(-MOST_PPM..=MOST_PPM).contains(&options.drift) {
-                        return Err(format!("--drift: at most {MOST_PPM} ppm either way"));
+                        return Err(format!("--drift must be at most {MOST_PPM} ppm in either direction"));
                     }
                 }
-                _ => return Err(format!("no option {}", option.display())),
+                _ => return Err(format!("unknown option {}", option.display())),
             }
         }
         Ok(options)
@@ -143,12 +143,12 @@ impl Options {
             (Some(to), Some(period)) if PERIODS.contains(&period) => Some(Strobe { to, period }),
             (Some(_), Some(_)) => {
                 return Err(format!(
-                    "--period: from {} to {} ms",
+                    "--period must be from {} to {} ms",
                     PERIODS.start(),
                     PERIODS.end()
                 ));
             }
-            _ => return Err("--strobe-to and --period belong together".into()),
+            _ => return Err("--strobe-to and --period must be used together".into()),
         };
         if self.aim == Aim::default() {
             return Err("name the processes with --pid-file or --pid".into());
@@ -170,7 +170,7 @@ fn label(text: &str) -> Result<String, String> {
     let plain = |c: char| c.is_ascii_alphanumeric() || "-_.".contains(c);
     if text.is_empty() || text.len() > 47 || text.starts_with('.') || !text.chars().all(plain) {
         return Err(format!(
-            "--name: 1 to 47 letters, digits, - _ or ., not {text:?}"
+            "--name must be 1 to 47 letters, digits, - _ or ., not {text:?}"
         ));
     }
     Ok(text.to_owned())
@@ -183,7 +183,7 @@ fn number<T: std::str::FromStr>(text: &str) -> Result<T, String> {
 fn milliseconds(text: &str) -> Result<i64, String> {
     let number: i64 = number(text)?;
     if number.unsigned_abs() > MOST_MILLISECONDS.unsigned_abs() {
-        return Err("at most fifty years either way".into());
+        return Err("the offset must be at most fifty years in either direction".into());
     }
     Ok(number)
 }
@@ -202,14 +202,14 @@ fn apply(options: &Options) -> Result<String, String> {
     let io = |e: io::Error| format!("{}: {e}", asked.name);
     if !rustix::process::geteuid().is_root() {
         return Err(
-            "clocks of processes need root; log in as root, or let the login use sudo".into(),
+            "changing the clocks of processes needs root; log in as root, or allow the user to use sudo".into(),
         );
     }
     for other in Home::all().map_err(io)? {
         let same = other.name() == asked.name || other.keeper().is_none();
         if !same && other.asked().is_ok_and(|other| other.overlaps(&asked.aim)) {
             return Err(format!(
-                "{} holds these clocks; undo it first",
+                "{} already controls these clocks; undo it first",
                 other.name()
             ));
         }
@@ -233,8 +233,8 @@ fn apply(options: &Options) -> Result<String, String> {
         let ended = keeper.try_wait().map_err(io)?.is_some();
         if ended || Instant::now() >= until {
             let said = std::fs::read_to_string(home.log()).unwrap_or_default();
-            let said = said.lines().last().unwrap_or("it says nothing");
-            return Err(format!("{}: the keeper does not work: {said}", asked.name));
+            let said = said.lines().last().unwrap_or("its log is empty");
+            return Err(format!("{}: the clock keeper did not start: {said}", asked.name));
         }
         thread::sleep(Duration::from_millis(2));
     };

@@ -64,7 +64,7 @@ pub(super) fn frozen(
                 if Instant::now() >= until {
                     return Err(io::Error::new(
                         io::ErrorKind::TimedOut,
-                        "a thread was always inside the functions to replace",
+                        "on every attempt, a thread was inside the functions that must be replaced",
                     ));
                 }
                 thread::sleep(AGAIN);
@@ -191,7 +191,7 @@ fn threads(pid: i32) -> io::Result<Vec<i32>> {
         .map(|entry| {
             let name = entry?.file_name();
             let tid = name.to_str().and_then(|name| name.parse().ok());
-            tid.ok_or_else(|| io::Error::other("a thread without a number"))
+            tid.ok_or_else(|| io::Error::other("a thread has no valid ID"))
         })
         .collect()
 }

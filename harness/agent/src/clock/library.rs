@@ -99,7 +99,7 @@ pub(super) fn perform(args: &[OsString]) -> Result<String, String> {
         }
         ["probe", environment, pid_file] => probe(Path::new(environment), pid_file),
         ["remove", environment] => remove(Path::new(environment)),
-        _ => Err("clock library: check, lay, set, follow, probe or remove".into()),
+        _ => Err("clock library: expected check, lay, set, follow, probe or remove".into()),
     }
 }
 
@@ -140,7 +140,7 @@ fn try_all(environment: &Path) -> Result<PathBuf, String> {
             }
             Ok(reading) => {
                 why = format!(
-                    "a process with {} that was set an hour ahead sees {} ms",
+                    "a process with {} whose clock was set an hour ahead sees an offset of {} ms",
                     library.display(),
                     reading.offset / 1_000_000
                 );
@@ -152,7 +152,7 @@ fn try_all(environment: &Path) -> Result<PathBuf, String> {
 }
 
 fn share(environment: &Path) -> Result<(), String> {
-    shared::make(environment).map_err(|e| format!("what processes share in /dev/shm: {e}"))
+    shared::make(environment).map_err(|e| format!("cannot create the shared files in /dev/shm: {e}"))
 }
 
 /// Returns the environment variables that make a process load the library and use the clock file.
@@ -217,15 +217,15 @@ fn lay(environment: &Path, run: &str) -> Result<String, String> {
 
 fn set(environment: &Path, milliseconds: i64) -> Result<String, String> {
     if milliseconds.unsigned_abs() > MOST_MILLISECONDS.unsigned_abs() {
-        return Err("at most fifty years either way".into());
+        return Err("the offset must be at most fifty years in either direction".into());
     }
     let clock = clock(environment);
     if !clock.exists() {
         // Without the file, all processes already see the right time.
         return match milliseconds {
-            0 => Ok("nothing to mend\n".into()),
+            0 => Ok("nothing to restore\n".into()),
             _ => Err(format!(
-                "there is no {}: nothing follows it",
+                "{} does not exist, so no process takes its time from it",
                 clock.display()
             )),
         };
@@ -267,7 +267,7 @@ fn follow(tree: &[Identity]) -> Result<usize, String> {
         let why = match obstacle(who.pid, &mut programs) {
             Ok(why) => why,
             Err(_) if !who.lives() => continue,
-            Err(error) => Some(format!("does not let itself be looked at: {error}")),
+            Err(error) => Some(format!("cannot be inspected: {error}")),
         };
         match why {
             Some(why) if who.lives() => {
@@ -301,7 +301,8 @@ fn obstacle(pid: i32, programs: &mut BTreeMap<PathBuf, bool>) -> io::Result<Opti
     Ok(if in_go {
         Some("is a Go program, which reads the clock without the C library".into())
     } else if !loaded {
-        Some("runs without libfaketime: its program is static, or was started without the variables of the environment file".into())
+        Some("runs without libfaketime: its program is statically linked, or was started without the \
+         variables of the environment file".into())
     } else {
         None
     })
@@ -328,7 +329,7 @@ fn probe(environment: &Path, pid_file: &str) -> Result<String, String> {
         }
         let asked = is_opened(&clock).map_err(|e| format!("{}: {e}", clock.display()))?;
         if !asked {
-            return Ok("none of them has asked for the time\n".into());
+            return Ok("none of the processes has read the clock\n".into());
         }
     }
     let reading = read(&own_variables(environment)?)?;
@@ -397,7 +398,7 @@ fn read_once(variables: &[(String, String)]) -> Result<Reading, String> {
         let [seconds, rest] = [seconds, rest].map(|number| number.parse::<i64>().ok());
         Some(seconds? * 1_000_000_000 + rest?)
     });
-    let shown = shown.ok_or("`date` does not say the nanoseconds, or hangs with libfaketime")?;
+    let shown = shown.ok_or("`date` does not print nanoseconds, or hangs with libfaketime")?;
     Ok(Reading {
         offset: shown - i64::midpoint(before, after),
         uncertainty: (after - before) / 2 + 1,
@@ -429,7 +430,7 @@ mod tests {
         assert!(
             set(&environment, 5)
                 .unwrap_err()
-                .contains("nothing follows")
+                .contains("does not exist")
         );
         assert!(set(&environment, 0).is_ok());
         place(&clock(&environment), &offset(0)).unwrap();

@@ -65,7 +65,7 @@ pub(super) fn mend(name: &str) -> Result<Mended, String> {
     }
     match troubles.is_empty() {
         true => Err(format!(
-            "{name}: new processes with a wrong clock appear faster than they can be mended"
+            "{name}: new processes with a wrong clock appear faster than their clocks can be restored"
         )),
         false => Err(troubles.join("; ")),
     }
@@ -105,7 +105,7 @@ pub(super) fn dismiss(home: &Home) -> io::Result<()> {
             let _ = kill_process(pid, Signal::KILL);
         }
         if began.elapsed() > DEATH {
-            return Err(io::Error::other("it outlives SIGKILL"));
+            return Err(io::Error::other("it is still running after SIGKILL"));
         }
         thread::sleep(Duration::from_millis(5));
     }

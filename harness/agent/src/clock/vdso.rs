@@ -60,7 +60,7 @@ impl Vdso {
         let elf = ElfFile64::<Endianness>::parse(&*image).map_err(|e| format!("the vDSO: {e}"))?;
         let machine = elf.elf_header().e_machine(elf.endian());
         if machine != shim::MACHINE {
-            return Err(format!("the vDSO is for another machine ({})", machine.0));
+            return Err(format!("the vDSO is for another architecture ({})", machine.0));
         }
         let at = place(&elf, image.len(), shim.code.len())?;
         let mut detours = Vec::new();
@@ -70,7 +70,7 @@ impl Vdso {
             let from = usize::try_from(from.address()).unwrap_or(usize::MAX);
             let jump = shim::detour(from, at + function)
                 .filter(|jump| from.checked_add(jump.len()).is_some_and(|end| end <= at))
-                .ok_or_else(|| format!("{name} cannot be led elsewhere"))?;
+                .ok_or_else(|| format!("{name} cannot be redirected"))?;
             detours.push((from, jump));
         }
         Ok(Self {
@@ -99,7 +99,7 @@ impl Vdso {
     /// Returns the condition of an image. Fails if another program has changed it, or if it is for another architecture.
     pub(super) fn condition(&self, image: &[u8]) -> Result<Condition, String> {
         if image.len() != self.image.len() {
-            return Err("its vDSO is not like ours: a 32-bit program?".into());
+            return Err("its vDSO differs from that of schism; is it a 32-bit program?".into());
         }
         let led = self
             .detours
@@ -190,7 +190,7 @@ fn place(elf: &ElfFile64<'_>, mapped: usize, length: usize) -> Result<usize, Str
     // Section headers may be overwritten: only debuggers read them, and running programs do not.
     room(segments.max(sections))
         .or_else(|| room(segments))
-        .ok_or_else(|| "the vDSO leaves no room behind its code".to_owned())
+        .ok_or_else(|| "the vDSO has no free space after its code".to_owned())
 }
 
 /// Returns the address range of a process's vDSO; `None` if the process has no vDSO, as is the case for kernel threads.

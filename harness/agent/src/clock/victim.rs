@@ -47,7 +47,7 @@ pub(super) enum Trouble {
     #[error("process {pid}: {why}")]
     Unfit { pid: i32, why: String },
     /// Another fault has already changed this clock.
-    #[error("process {pid}: {name} holds this clock")]
+    #[error("process {pid}: {name} already controls this clock")]
     Held { pid: i32, name: String },
     /// Another error.
     #[error("process {pid}: {error}")]
@@ -62,7 +62,7 @@ fn advice(pid: i32) -> String {
         .map(str::trim)
         .filter(|tracer| *tracer != "0");
     match tracer {
-        Some(tracer) => format!("process {tracer} traces it already; end that debugger"),
+        Some(tracer) => format!("process {tracer} is already tracing it; stop that debugger"),
         None => "run as root with CAP_SYS_PTRACE, and with kernel.yama.ptrace_scope below 3".into(),
     }
 }

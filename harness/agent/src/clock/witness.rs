@@ -74,17 +74,17 @@ impl Drop for Witness {
 
 /// Checks whether clocks can be changed. If not, the error has the reason, and says what to do about it.
 pub(super) fn check() -> Result<(), String> {
-    let io = |e: io::Error| format!("a process of our own as a witness: {e}");
+    let io = |e: io::Error| format!("the process that tests clock changes failed: {e}");
     if !rustix::process::geteuid().is_root() {
         return Err(
-            "clocks of processes need root; log in as root, or let the login use sudo".into(),
+            "changing the clocks of processes needs root; log in as root, or allow the user to use sudo".into(),
         );
     }
     let vdso = Vdso::own().map_err(|e| e.to_string())?;
     let mut witness = Witness::call().map_err(io)?;
     witness.wrong_by().map_err(io)?;
     let pid = witness.child.id().cast_signed();
-    let who = Identity::of(pid).ok_or("our own process is gone")?;
+    let who = Identity::of(pid).ok_or("the process that tests clock changes has exited")?;
     let victim = Victim::open(who).map_err(|e| e.to_string())?;
     let victim = victim.ok_or("this kernel gives its processes no vDSO")?;
     let skew = Skew::new(AN_HOUR, 0.0, 0);
@@ -94,7 +94,7 @@ pub(super) fn check() -> Result<(), String> {
     let seen = witness.wrong_by().map_err(io)?;
     if (seen - AN_HOUR).abs() > 1000 {
         return Err(format!(
-            "a process whose clock was set an hour ahead sees {seen} ms: what it reads is not the vDSO"
+            "a process whose clock was set an hour ahead sees an offset of {seen} ms: it does not read the time through the vDSO"
         ));
     }
     victim.release(&vdso).map_err(|e| e.to_string())?;
@@ -104,7 +104,7 @@ pub(super) fn check() -> Result<(), String> {
     match victim.condition(&vdso) {
         Ok(Condition::Pristine) if seen.abs() < 1000 => Ok(()),
         Ok(_) => Err(format!(
-            "a clock that was mended is still wrong by {seen} ms"
+            "a clock that was restored is still wrong by {seen} ms"
         )),
         Err(e) => Err(e.to_string()),
     }

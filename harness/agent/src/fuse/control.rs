@@ -84,7 +84,7 @@ fn one(stream: UnixStream, state: &State, kernel: &Notifier) -> io::Result<()> {
     BufReader::new(&stream).read_line(&mut line)?;
     let answer = match serde_json::from_str(&line) {
         Ok(request) => answer(request, state, kernel),
-        Err(e) => Answer::Error(format!("not understood: {e}")),
+        Err(e) => Answer::Error(format!("invalid request: {e}")),
     };
     let mut line = serde_json::to_vec(&answer)?;
     line.push(b'\n');

@@ -92,7 +92,7 @@ enum Deed {
         #[arg(long, default_value_t)]
         seed: u64,
     },
-    /// Make operations fail or slow, from now on.
+    /// Make operations fail or slow down, from now on.
     Fail {
         /// The directory.
         dir: PathBuf,
@@ -217,11 +217,11 @@ fn run(deed: Deed) -> Result<Option<String>, Error> {
             seed,
         } => {
             if error.is_none() && delay == 0 {
-                return Err(Error::Refused("say --error or --delay".into()));
+                return Err(Error::Refused("specify --error or --delay".into()));
             }
             if !(0.0..=1.0).contains(&probability) {
                 return Err(Error::Refused(format!(
-                    "{probability} is no probability: say 0 to 1"
+                    "{probability} is not a probability: use a number from 0 to 1"
                 )));
             }
             let paths = path.iter().map(|p| Glob::from(p.as_str())).collect();

@@ -130,7 +130,7 @@ impl Place {
 /// Checks whether filesystems can be mounted here. The error has the reason.
 pub(super) fn check() -> Result<(), Error> {
     if !rustix::process::geteuid().is_root() {
-        return Err(Error::NoFuse("it takes root".into()));
+        return Err(Error::NoFuse("root is required".into()));
     }
     match File::options().read(true).write(true).open("/dev/fuse") {
         Ok(_) => Ok(()),
@@ -155,7 +155,7 @@ pub(super) fn mount(dir: &Path, most: u64, owner: &str) -> Result<(), Error> {
     std::fs::write(place.owner(), owner)
         .map_err(io_error(format!("{}", place.owner().display())))?;
     let log = File::create(place.log()).map_err(io_error(format!("{}", place.log().display())))?;
-    let program = std::env::current_exe().map_err(io_error("this program's own path"))?;
+    let program = std::env::current_exe().map_err(io_error("cannot find the path of this program"))?;
     let mut daemon = Command::new(program)
         .args(["node", "fuse", "serve", "--most", &most.to_string()])
         .arg(&place.dir)
@@ -165,7 +165,7 @@ pub(super) fn mount(dir: &Path, most: u64, owner: &str) -> Result<(), Error> {
         .current_dir("/")
         .process_group(0)
         .spawn()
-        .map_err(io_error("the daemon of the filesystem cannot be started"))?;
+        .map_err(io_error("cannot start the filesystem daemon"))?;
     let until = Instant::now() + PATIENCE;
     loop {
         if place.ask(&Request::Stats).is_ok() {

@@ -27,7 +27,7 @@ pub(super) fn start(args: &[String]) -> Result<String, String> {
     let out = child.stdout.take().expect("it was asked for");
     BufReader::new(out)
         .read_line(&mut line)
-        .map_err(io("no word from the child"))?;
+        .map_err(io("cannot read the output of the child process"))?;
     if line.ends_with('\n') {
         return Ok(line.trim_end().to_owned());
     }

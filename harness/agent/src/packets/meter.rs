@@ -53,7 +53,7 @@ impl FromStr for What {
             "rate" => Self::Rate,
             _ => {
                 return Err(format!(
-                    "unknown measure {word:?}: there are delay, loss, duplicate, reorder, damage and rate"
+                    "unknown measure {word:?}: expected one of delay, loss, duplicate, reorder, damage or rate"
                 ));
             }
         })

@@ -45,7 +45,7 @@ pub(crate) fn main(args: &[OsString]) -> ExitCode {
         ["start", rest @ ..] => start(rest).map(|line| println!("{line}")),
         ["run", rest @ ..] => run(rest),
         ["measure", rest @ ..] => measure(rest).map(|line| println!("{line}")),
-        _ => Err("there are start and measure".to_owned()),
+        _ => Err("expected the command start or measure".to_owned()),
     };
     match said {
         Ok(()) => ExitCode::SUCCESS,
@@ -70,31 +70,31 @@ fn start(args: &[&str]) -> Result<String, String> {
 /// Runs the delayer, the process that decides about packets.
 fn run(args: &[&str]) -> Result<(), String> {
     let [pid_file, seed, first, rules @ ..] = args else {
-        return Err("it wants PID_FILE SEED QUEUE RULE…".to_owned());
+        return Err("expected the arguments PID_FILE SEED QUEUE RULE…".to_owned());
     };
-    let seed = seed.parse().map_err(|_| format!("{seed:?} is no seed"))?;
+    let seed = seed.parse().map_err(|_| format!("{seed:?} is not a seed"))?;
     let first = first
         .parse()
-        .map_err(|_| format!("{first:?} is no queue's number"))?;
+        .map_err(|_| format!("{first:?} is not a queue number"))?;
     let rules = rules
         .iter()
         .map(|rule| rule.parse().map_err(|e| format!("{rule}: {e}")))
         .collect::<Result<Vec<_>, String>>()?;
     daemon::settle(Path::new(pid_file)).map_err(|e| format!("{pid_file}: {e}"))?;
     let delayer = Delayer::open(rules, seed, first)
-        .map_err(|e| format!("no queue can be had of this kernel (NFQUEUE, as root): {e}"))?;
+        .map_err(|e| format!("cannot get a packet queue from this kernel (needs NFQUEUE and root): {e}"))?;
     daemon::ready(&delayer.queue_number().to_string()).map_err(|e| e.to_string())?;
     delayer.run().map_err(|e| e.to_string())
 }
 
 fn measure(args: &[&str]) -> Result<String, String> {
     let [what, address, count, gap, size, wait] = args else {
-        return Err("it wants WHAT ADDRESS COUNT GAP_US SIZE WAIT_MS".to_owned());
+        return Err("expected the arguments WHAT ADDRESS COUNT GAP_US SIZE WAIT_MS".to_owned());
     };
     let what = what.parse()?;
     let to = address
         .parse()
-        .map_err(|_| format!("{address:?} is no IP address"))?;
+        .map_err(|_| format!("{address:?} is not an IP address"))?;
     let number = |text: &str, most: u64| match text.parse::<u64>() {
         Ok(n) if n <= most => Ok(n),
         _ => Err(format!("{text:?} is not a number up to {most}")),

@@ -42,12 +42,12 @@ pub(super) enum Distribution {
 /// An error in a rule.
 #[derive(Debug, PartialEq, Eq, thiserror::Error)]
 pub(super) enum BadRule {
-    #[error("{0:?} is no IP address")]
+    #[error("{0:?} is not an IP address")]
     Address(String),
     #[error("{0:?} is not NAME=VALUE")]
     Word(String),
     #[error(
-        "unknown treatment {0:?}: there are delay, jitter, distribution, loss, duplicate, reorder, corrupt, undetected and rate"
+        "unknown treatment {0:?}: expected one of delay, jitter, distribution, loss, duplicate, reorder, corrupt, undetected or rate"
     )]
     Name(String),
     #[error("{name}={value}: {why}")]
@@ -108,7 +108,7 @@ impl Treatment {
         };
         let share = || match value.parse::<f64>() {
             Ok(percent) if (0.0..=100.0).contains(&percent) => Ok(percent / 100.0),
-            _ => Err(bad("not from 0 to 100 percent")),
+            _ => Err(bad("not a percentage from 0 to 100")),
         };
         match name {
             "delay" => self.delay = time()?,
@@ -118,7 +118,7 @@ impl Treatment {
                     "uniform" => Distribution::Uniform,
                     "normal" => Distribution::Normal,
                     "pareto" => Distribution::Pareto,
-                    _ => return Err(bad("there are uniform, normal and pareto")),
+                    _ => return Err(bad("expected uniform, normal or pareto")),
                 };
             }
             "loss" => self.loss = share()?,
@@ -171,12 +171,12 @@ mod tests {
     #[test]
     fn each_mistake_is_told() {
         let said = |text: &str| text.parse::<Rule>().unwrap_err().to_string();
-        assert_eq!(said(""), r#""" is no IP address"#);
-        assert_eq!(said("n2 delay=1"), r#""n2" is no IP address"#);
+        assert_eq!(said(""), r#""" is not an IP address"#);
+        assert_eq!(said("n2 delay=1"), r#""n2" is not an IP address"#);
         assert_eq!(said("::1 delay"), r#""delay" is not NAME=VALUE"#);
         assert!(said("::1 dealy=1").starts_with(r#"unknown treatment "dealy""#));
-        assert_eq!(said("::1 loss=101"), "loss=101: not from 0 to 100 percent");
-        assert_eq!(said("::1 loss=nan"), "loss=nan: not from 0 to 100 percent");
+        assert_eq!(said("::1 loss=101"), "loss=101: not a percentage from 0 to 100");
+        assert_eq!(said("::1 loss=nan"), "loss=nan: not a percentage from 0 to 100");
         assert_eq!(
             said("::1 delay=-1"),
             "delay=-1: not a number of microseconds"

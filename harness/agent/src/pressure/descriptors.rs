@@ -14,11 +14,11 @@ const OWN: u64 = 16;
 /// Opens `count` files, or fewer if less than a tenth of the table would remain for others.
 pub(super) fn take(count: u64) -> Result<Vec<File>, Failure> {
     let text = fs::read_to_string(TABLE).map_err(Failure::io("reading", TABLE.as_ref()))?;
-    let room = room(&text).ok_or_else(|| Failure(format!("{TABLE} is not understood")))?;
+    let room = room(&text).ok_or_else(|| Failure(format!("cannot parse {TABLE}")))?;
     let count = count.min(room);
     if count == 0 {
         return Err(Failure(
-            "nine tenths of the kernel's table of open files are in use already".into(),
+            "the kernel's table of open files is already 90% full".into(),
         ));
     }
     raise(count + OWN)?;
@@ -39,7 +39,7 @@ fn raise(wanted: u64) -> Result<(), Failure> {
     };
     setrlimit(Resource::Nofile, higher).map_err(|errno| {
         Failure(format!(
-            "one process may not hold {wanted} open files here: {errno}"
+            "cannot raise the limit on open files to {wanted}: {errno}"
         ))
     })
 }

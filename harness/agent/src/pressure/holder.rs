@@ -52,7 +52,7 @@ pub(super) fn start(request: &Request) -> Result<String, Failure> {
     let _turn = turn(&request.directory)?;
     let files = Files::of(&request.directory, &request.name)?;
     if Identity::in_file(&files.pid).is_some() {
-        return Ok("in force already".into());
+        return Ok("already in force".into());
     }
     let ourselves = env::current_exe().map_err(Failure::io("finding", "this program".as_ref()))?;
     let text = serde_json::to_string(request)
@@ -81,7 +81,7 @@ pub(super) fn start(request: &Request) -> Result<String, Failure> {
     clear(&files)?;
     leave(&request.directory);
     Err(Failure(match complaint.trim() {
-        "" => "the daemon ended without a word".into(),
+        "" => "the daemon exited without a message".into(),
         complaint => complaint.to_owned(),
     }))
 }
@@ -90,21 +90,21 @@ pub(super) fn start(request: &Request) -> Result<String, Failure> {
 pub(super) fn stop(directory: &Path, name: &str) -> Result<String, Failure> {
     let files = Files::of(directory, name)?;
     if !directory.exists() {
-        return Ok("nothing there".into());
+        return Ok("nothing to stop".into());
     }
     let _turn = turn(directory)?;
     let found = Identity::in_file(&files.pid);
     if let Some(daemon) = found {
         daemon
             .kill(GONE)
-            .map_err(Failure::io("ending the daemon of", &files.pid))?;
+            .map_err(Failure::io("stopping the daemon named in", &files.pid))?;
     }
     clear(&files)?;
     leave(directory);
     Ok(if found.is_some() {
         "ended"
     } else {
-        "nothing there"
+        "nothing to stop"
     }
     .into())
 }
@@ -118,7 +118,7 @@ pub(super) fn hold(request: &Request) -> Result<String, Failure> {
     let files = Files::of(&request.directory, &request.name)?;
     let own = Identity::own().map_err(Failure::io("finding", "this process".as_ref()))?;
     let load = serde_json::to_string(&request.load)
-        .map_err(|error| Failure(format!("the load cannot be written down: {error}")))?;
+        .map_err(|error| Failure(format!("the load cannot be recorded: {error}")))?;
     // Write the files before taking any resources, so that `stop` can find the daemon.
     write(&files.load, &load)?;
     write(&files.pid, &own.line())?;
@@ -221,7 +221,7 @@ fn turn(directory: &Path) -> Result<File, Failure> {
             .map_err(Failure::io("locking", directory))?;
         let locked = opened
             .metadata()
-            .map_err(Failure::io("looking at", directory))?;
+            .map_err(Failure::io("inspecting", directory))?;
         // The previous owner of the lock may have removed the directory.
         if fs::metadata(directory).is_ok_and(|now| now.ino() == locked.ino()) {
             return Ok(opened);

@@ -147,7 +147,7 @@ impl Keeper {
         }
         self.set.insert(process, now);
         set(process, Some(now), limit.maximum)
-            .map_err(Failure::io("lowering the limit named in", &self.pid_file))
+            .map_err(Failure::io("lowering the limit of the process named in", &self.pid_file))
     }
 
     fn write_down(&self) -> Result<(), Failure> {
@@ -169,7 +169,7 @@ pub(super) fn restore(file: &Path) -> Result<(), Failure> {
         if lowered.is_it(limit.current) {
             match set(lowered.process, lowered.before, limit.maximum) {
                 Err(error) if lowered.process.is_alive() => {
-                    return Err(Failure::io("setting back the limits in", file)(error));
+                    return Err(Failure::io("restoring the limits recorded in", file)(error));
                 }
                 _ => {}
             }

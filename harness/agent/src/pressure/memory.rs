@@ -23,12 +23,12 @@ impl Held {
         let megabytes = megabytes.min(room);
         if megabytes == 0 {
             return Err(Failure(format!(
-                "only {free} MiB of memory are free, and {LEFT} are left in any case"
+                "only {free} MiB of memory are free, and at least {LEFT} MiB must stay free"
             )));
         }
         // If the node still runs out of memory, the kernel should kill this process and not the system under test.
         let _ = fs::write("/proc/self/oom_score_adj", "1000");
-        let refused = || Failure(format!("{megabytes} MiB of memory cannot be had"));
+        let refused = || Failure(format!("cannot allocate {megabytes} MiB of memory"));
         let bytes = usize::try_from(megabytes << 20).map_err(|_| refused())?;
         let mut memory: Vec<u8> = Vec::new();
         memory.try_reserve_exact(bytes).map_err(|_| refused())?;
@@ -69,7 +69,7 @@ impl Held {
 fn free() -> Result<u64, Failure> {
     let path = "/proc/meminfo";
     let text = fs::read_to_string(path).map_err(Failure::io("reading", path.as_ref()))?;
-    available(&text).ok_or_else(|| Failure(format!("{path} does not say what is available")))
+    available(&text).ok_or_else(|| Failure(format!("{path} does not show how much memory is available")))
 }
 
 fn available(meminfo: &str) -> Option<u64> {

@@ -61,7 +61,7 @@ pub(super) enum Load {
 impl Request {
     /// Rejects requests with invalid values.
     pub(super) fn check(&self) -> Result<(), Failure> {
-        let refuse = |reason: &str| Err(Failure(format!("the request is unusable: {reason}")));
+        let refuse = |reason: &str| Err(Failure(format!("the request is invalid: {reason}")));
         check_name(&self.name)?;
         if !self.directory.is_absolute() {
             return refuse("`directory` is not an absolute path");
@@ -78,7 +78,7 @@ impl Request {
                 refuse("`nice` must be from -20 to 19")
             }
             Load::Memory { megabytes: 0 } | Load::Descriptors { count: 0 } => {
-                refuse("nothing is taken")
+                refuse("`megabytes` or `count` must be at least 1")
             }
             _ => Ok(()),
         }
@@ -89,7 +89,7 @@ impl Request {
 pub(super) fn check_name(name: &str) -> Result<(), Failure> {
     let plain = |c: char| c.is_ascii_alphanumeric() || c == '-' || c == '_';
     if name.is_empty() || !name.chars().all(plain) {
-        return Err(Failure(format!("{name:?} is no name for a fault")));
+        return Err(Failure(format!("{name:?} is not a valid fault name: use letters, digits, - and _")));
     }
     Ok(())
 }

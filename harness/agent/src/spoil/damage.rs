@@ -57,7 +57,7 @@ pub(super) fn apply(request: &Request) -> Result<String, Failure> {
     if pieces.is_empty() {
         return Err(Failure(match request.damage {
             Damage::Stale { .. } => {
-                "the file has not changed since, so an old copy would do no damage".into()
+                "the file has not changed since it was copied, so an old copy would do no damage".into()
             }
             _ => "nothing was damaged: the planned damage would not change any file".into(),
         }));
@@ -86,7 +86,7 @@ fn strike(request: &Request, pieces: &[Piece]) -> Result<String, Failure> {
     if done == 0 {
         record::remove(&request.record)?;
         return Err(Failure(
-            "the system wrote all of it again before it could be damaged".into(),
+            "the system rewrote all of the chosen data before it could be damaged".into(),
         ));
     }
     let more = done - places.len();
@@ -114,7 +114,7 @@ fn candidates(request: &Request) -> Result<Vec<Candidate>, Failure> {
         };
         let length = file
             .metadata()
-            .map_err(Failure::io("looking at", &path))?
+            .map_err(Failure::io("inspecting", &path))?
             .len();
         let (mut own, mut others) = (Vec::new(), Vec::new());
         for (chunk, ours) in stripe.chunks(length) {
@@ -171,7 +171,7 @@ fn choose<'a>(
         .sum();
     if bytes > LIMIT {
         return Err(Failure(format!(
-            "{} MiB would be damaged, and at most {} are: a lower probability or fewer files may help",
+            "{} MiB would be damaged, but the limit is {} MiB: a lower probability or fewer files may help",
             bytes >> 20,
             LIMIT >> 20
         )));

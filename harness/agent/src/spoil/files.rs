@@ -16,7 +16,7 @@ use crate::answer::Failure;
 pub(super) fn named(request: &Request) -> Result<Vec<PathBuf>, Failure> {
     let mut found = Vec::new();
     for path in &request.paths {
-        let kind = fs::symlink_metadata(path).map_err(Failure::io("looking at", path))?;
+        let kind = fs::symlink_metadata(path).map_err(Failure::io("inspecting", path))?;
         if kind.is_dir() {
             below(path, &request.ending, &mut found)?;
         } else if kind.is_file() {
@@ -63,7 +63,7 @@ pub(super) fn open(path: &Path) -> Result<Option<File>, Failure> {
         }
         opened => opened.map_err(Failure::io("opening", path))?,
     };
-    let kind = file.metadata().map_err(Failure::io("looking at", path))?;
+    let kind = file.metadata().map_err(Failure::io("inspecting", path))?;
     Ok(kind.is_file().then_some(file))
 }
 

@@ -73,7 +73,7 @@ fn write(record: &Path, pieces: &[Piece]) -> Result<(), Failure> {
         .collect();
     durably(&record.join(BYTES), &bytes)?;
     let text = serde_json::to_vec(&lines)
-        .map_err(|error| Failure(format!("a file's name cannot be written down: {error}")))?;
+        .map_err(|error| Failure(format!("a file's name cannot be recorded: {error}")))?;
     let (new, list) = (record.join("new"), record.join(PIECES));
     durably(&new, &[&text])?;
     fs::rename(&new, &list).map_err(Failure::io("creating", &list))?;

@@ -66,7 +66,7 @@ pub(super) enum Damage {
 impl Request {
     /// Rejects requests with invalid values.
     pub(super) fn check(&self) -> Result<(), Failure> {
-        let refuse = |reason: &str| Err(Failure(format!("the request is unusable: {reason}")));
+        let refuse = |reason: &str| Err(Failure(format!("the request is invalid: {reason}")));
         if let Some(path) = self
             .paths
             .iter()
@@ -79,7 +79,7 @@ impl Request {
             return refuse("it names no files");
         }
         if self.chunk < PIECE || !self.chunk.is_multiple_of(PIECE) {
-            return refuse(&format!("a chunk is a multiple of {PIECE} bytes"));
+            return refuse(&format!("`chunk` must be a positive multiple of {PIECE} bytes"));
         }
         if self.index >= self.of {
             return refuse("`index` must be below `of`");
@@ -88,13 +88,13 @@ impl Request {
             return refuse("`probability` must be from 0 to 1");
         }
         match self.damage {
-            Damage::Flip { bits: 0 } => refuse("no bit is flipped"),
+            Damage::Flip { bits: 0 } => refuse("`bits` must be at least 1"),
             Damage::Flip { bits } if u64::from(bits) > self.chunk => {
-                refuse("more bits than a chunk has bytes")
+                refuse("`bits` must not exceed the number of bytes in a chunk")
             }
-            Damage::Truncate { bytes: 0 } => refuse("no byte is cut off"),
+            Damage::Truncate { bytes: 0 } => refuse("`bytes` must be at least 1"),
             Damage::Stale { after_ms } if after_ms > LONGEST_WAIT_MS => {
-                refuse("an old copy may be a minute old at most")
+                refuse("a stale copy can be at most one minute old")
             }
             _ => Ok(()),
         }

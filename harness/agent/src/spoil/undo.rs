@@ -40,7 +40,7 @@ pub(super) fn undo(record: &Path) -> Result<String, Failure> {
     }
     record::remove(record)?;
     Ok(format!(
-        "{restored} pieces restored, {written} left alone since they were written or removed meanwhile"
+        "{restored} pieces restored, {written} left alone because they had since been rewritten or removed"
     ))
 }
 
@@ -67,7 +67,7 @@ pub(super) fn now(file: &File, piece: &Piece) -> Result<Now, Failure> {
     let there = files::read(file, &piece.file, chunk)?;
     let size = file
         .metadata()
-        .map_err(Failure::io("looking at", &piece.file))?
+        .map_err(Failure::io("inspecting", &piece.file))?
         .len();
     Ok(if there == piece.before {
         Now::Whole

@@ -9,6 +9,6 @@ while :; do
     *) exit 0 ;;
   esac
   n=$((n + 1))
-  [ $n -le 100 ] || { echo "outlives SIGKILL" >&2; exit 1; }
+  [ $n -le 100 ] || { echo "the container is still running after SIGKILL" >&2; exit 1; }
   [ $n = 1 ] || sleep 0.05
 done

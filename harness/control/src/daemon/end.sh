@@ -5,7 +5,7 @@ end() {
   while left; do
     kill -9 $left 2>/dev/null
     n=$((n + 1))
-    [ $n -le 200 ] || { echo "outlives SIGKILL:$left" >&2; exit 1; }
+    [ $n -le 200 ] || { echo "still running after SIGKILL:$left" >&2; exit 1; }
     [ $n = 1 ] || sleep 0.05
   done
 }

@@ -5,7 +5,7 @@ n=0
 family STOP
 while left && [ -n "$running" ]; do
   n=$((n + 1))
-  [ $n -le 100 ] || { echo "does not stop:$running" >&2; exit 1; }
+  [ $n -le 100 ] || { echo "these processes did not stop:$running" >&2; exit 1; }
   sleep 0.02
   kill -STOP $running 2>/dev/null
 done

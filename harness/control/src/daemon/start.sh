@@ -3,7 +3,7 @@
 dir=$1 environment=$2
 shift 2
 mkdir -p "$dir" "${pid_file%/*}" "${log%/*}" && cd "$dir" || exit 1
-lock "$dir" || { echo "another start of it does not end" >&2; exit 1; }
+lock "$dir" || { echo "another attempt to start it is still in progress" >&2; exit 1; }
 find && exit 0
 # Kill the processes that the previous daemon left behind, because they would still use its port and its files.
 family STOP

@@ -13,7 +13,7 @@ while left; do
     left && kill -"$1" $left 2>/dev/null
   fi
   n=$((n + 1))
-  [ $n -le 200 ] || { echo "has not ended ten seconds after SIG$1:$left" >&2; exit 1; }
+  [ $n -le 200 ] || { echo "still running ten seconds after SIG$1:$left" >&2; exit 1; }
   sleep 0.05
 done
 rm -f "$pid_file"

@@ -104,7 +104,7 @@ impl Trusted {
             _ if among(&self.own) => return Ok(()),
             HostKeys::Pinned(_) => {
                 format!(
-                    "{address} shows another host key than the one that was made for it ({print})"
+                    "{address} shows a different host key from the one that was generated for it ({print})"
                 )
             }
             HostKeys::Known(file) if !self.own.is_empty() => changed(to, file, &print),
@@ -137,7 +137,7 @@ fn unknown(to: &Endpoint, file: &Path, print: &str) -> String {
 fn changed(to: &Endpoint, file: &Path, print: &str) -> String {
     format!(
         "THE HOST KEY OF {} HAS CHANGED: it shows {print}, and {} has another. Somebody may be listening in, or the host \
-         was set up again. Only if you are sure of that, remove the old key: ssh-keygen -R '{}' -f {}",
+         was reinstalled. Remove the old key only if you are sure that it was: ssh-keygen -R '{}' -f {}",
         to.address(),
         file.display(),
         to.known_as(),

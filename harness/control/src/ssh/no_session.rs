@@ -9,7 +9,7 @@ pub(super) enum Session {}
 impl Session {
     /// Returns an error that says how to build schism with SSH.
     pub(super) fn open(to: &Endpoint) -> Result<Self, Error> {
-        let why = "this program was built without SSH: `cargo install --path .` builds all of it";
+        let why = "this program was built without SSH: `cargo install --path .` builds it with all features";
         Err(to.unreachable(why.to_owned()))
     }
 

@@ -19,7 +19,7 @@ impl Proxy {
     pub(super) fn start(words: &[String]) -> io::Result<(TcpStream, Self)> {
         let (program, arguments) = words
             .split_first()
-            .ok_or_else(|| io::Error::new(io::ErrorKind::InvalidInput, "the proxy has no words"))?;
+            .ok_or_else(|| io::Error::new(io::ErrorKind::InvalidInput, "the proxy command is empty"))?;
         let (ours, theirs) = UnixStream::pair()?;
         let child = Command::new(program)
             .args(arguments)

@@ -257,7 +257,7 @@ enum Failed {
     Ssh(#[from] ssh2::Error),
     #[error(transparent)]
     Io(#[from] std::io::Error),
-    #[error("it is more than {} MiB", OUTPUT_LIMIT >> 20)]
+    #[error("it exceeds {} MiB", OUTPUT_LIMIT >> 20)]
     TooMuch,
 }
 

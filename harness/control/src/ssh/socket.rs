@@ -45,7 +45,7 @@ fn direct(to: &Endpoint, until: Instant) -> Result<TcpStream, String> {
 /// Connects to the host. Tries the addresses of the host in turn, and gives each address its share of the time.
 fn reach(to: &Endpoint, until: Instant) -> std::io::Result<TcpStream> {
     let addresses: Vec<_> = (to.host.as_str(), to.port).to_socket_addrs()?.collect();
-    let mut last = std::io::Error::new(ErrorKind::NotFound, "the name has no address");
+    let mut last = std::io::Error::new(ErrorKind::NotFound, "the host name does not resolve to an address");
     for (tried, address) in addresses.iter().enumerate() {
         let untried = u32::try_from(addresses.len() - tried).unwrap_or(u32::MAX);
         let share = left(until) / untried;
@@ -79,20 +79,20 @@ fn greeted(socket: &TcpStream, until: Instant) -> Result<(), String> {
     loop {
         let left = left(until);
         if left.is_zero() {
-            return Err("it accepts connections, but says nothing in time".to_owned());
+            return Err("it accepts connections, but sent no SSH banner in time".to_owned());
         }
         socket
             .set_read_timeout(Some(left))
             .map_err(|e| e.to_string())?;
         match socket.peek(&mut seen) {
-            Ok(0) => return Err("it closed the connection without a word".to_owned()),
+            Ok(0) => return Err("it closed the connection without sending anything".to_owned()),
             Ok(n) if n >= GREETING.len() && seen.starts_with(GREETING) => return Ok(()),
             Ok(n) if n < GREETING.len() && GREETING.starts_with(&seen[..n]) => {
                 thread::sleep(LOOK);
             }
             Ok(n) => {
                 return Err(format!(
-                    "another protocol than SSH answers there: {:?}",
+                    "the server there does not speak SSH: {:?}",
                     String::from_utf8_lossy(&seen[..n])
                 ));
             }

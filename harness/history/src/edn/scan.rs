@@ -186,7 +186,7 @@ impl<'a> Scanner<'a> {
             b'0'..=b'9' | b'+' | b'-' => self.number(),
             b'\\' => self.character(),
             b'#' => self.dispatch(),
-            b']' | b')' | b'}' => self.wrong(format!("{:?} closes nothing", char::from(byte))),
+            b']' | b')' | b'}' => self.wrong(format!("{:?} has no matching opening bracket", char::from(byte))),
             b'^' | b'@' | b'`' | b'~' => {
                 self.wrong(format!("{:?} is Clojure, not EDN", char::from(byte)))
             }
@@ -304,7 +304,7 @@ impl<'a> Scanner<'a> {
                     b"##Inf" => Ok(Datum::Float(f64::INFINITY)),
                     b"##-Inf" => Ok(Datum::Float(f64::NEG_INFINITY)),
                     b"##NaN" => Ok(Datum::Float(f64::NAN)),
-                    _ => wrong(start, "after ## comes Inf, -Inf or NaN"),
+                    _ => wrong(start, "## must be followed by Inf, -Inf or NaN"),
                 }
             }
             _ => {
@@ -320,7 +320,7 @@ impl<'a> Scanner<'a> {
         let token = self.token()?;
         match token.get(1) {
             Some(b) if b.is_ascii_alphabetic() || *b == b':' => self.name(start + 1, &token[1..]),
-            _ => wrong(start, "# begins a set, a discard or a tag"),
+            _ => wrong(start, "# must begin a set, a discard or a tag"),
         }
     }
 
@@ -331,7 +331,7 @@ impl<'a> Scanner<'a> {
             b"true" => Datum::Bool(true),
             b"false" => Datum::Bool(false),
             token => match token.iter().position(u8::is_ascii_control) {
-                Some(at) => return wrong(start + at, "a control character outside of strings"),
+                Some(at) => return wrong(start + at, "a control character outside a string"),
                 None => Datum::Symbol(self.name(start, token)?),
             },
         })

@@ -259,7 +259,7 @@ impl<O: Operation> Builder<O> {
         match &op.caller {
             Caller::Process(n) => match u32::try_from(*n) {
                 Ok(n) => Ok(Some(Process(n))),
-                Err(_) => Err(op.wrong(format!("process {n} is not within 0 and {}", u32::MAX))),
+                Err(_) => Err(op.wrong(format!("process {n} is not between 0 and {}", u32::MAX))),
             },
             Caller::Other(name) if op.caller.is_client() => {
                 let known = self.named.iter().position(|known| known == name);

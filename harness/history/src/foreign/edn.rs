@@ -58,7 +58,7 @@ impl Ops {
                 Ok(step(taken, None))
             }
             (byte, _) => scanner.wrong(format!(
-                "an op is a map, but here is {:?}",
+                "an op must be a map, but this one begins with {:?}",
                 // A byte beyond ASCII is only a part of a character, so replace it.
                 char::from(byte.min(0x7f))
             )),

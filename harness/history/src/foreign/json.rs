@@ -50,7 +50,7 @@ impl Ops {
             (Some(byte), _) => Err(Trouble::Wrong {
                 at: begins,
                 reason: format!(
-                    "an op is an object, but here is {:?}",
+                    "an op must be an object, but this one begins with {:?}",
                     char::from((*byte).min(0x7f))
                 ),
             }),

@@ -230,7 +230,7 @@ impl Draft {
                     .and_then(|name| Kind::named(name.as_bytes()));
                 self.kind = Some(kind.ok_or_else(|| {
                     format!(
-                        "the type of an op is invoke, ok, fail or info, not {}",
+                        "the type of an op must be invoke, ok, fail or info, not {}",
                         short(&datum)
                     )
                 })?);
@@ -239,7 +239,7 @@ impl Draft {
                 let caller = Caller::of(&datum);
                 self.caller = Some(caller.ok_or_else(|| {
                     format!(
-                        "a process is a 64-bit integer or a name, not {}",
+                        "a process must be a 64-bit integer or a name, not {}",
                         short(&datum)
                     )
                 })?);
@@ -333,7 +333,7 @@ pub enum ForeignError {
     },
     /// The text has no known format.
     #[error(
-        "not a history in any format known here (EDN, JSON, Jepsen's log or history.txt, Plume's text, schism's journal): {0}"
+        "not a history in any supported format (EDN, JSON, Jepsen's log or history.txt, Plume's text, schism's journal): {0}"
     )]
     Unrecognized(String),
     /// The file itself cannot be read.

@@ -146,13 +146,13 @@ impl Ops {
             }
             text => {
                 if self.accesses.len() == LONGEST {
-                    return wrong(0, format!("a transaction of more than {LONGEST} accesses"));
+                    return wrong(0, format!("a transaction has more than {LONGEST} accesses"));
                 }
                 let (access, place) = access(text, &mut self.names)?;
                 if let Some(place) = place {
                     self.enter(place, ended)?;
                 } else if self.open.is_some() {
-                    return wrong(0, "the lines above say in which transaction they are");
+                    return wrong(0, "this line names no transaction, but the lines above do");
                 }
                 self.accesses.push(access);
             }
@@ -168,7 +168,7 @@ impl Ops {
         if self.open.is_none() && !self.accesses.is_empty() {
             return wrong(
                 0,
-                "the lines above do not say in which transaction they are",
+                "this line names a transaction, but the lines above do not",
             );
         }
         self.end_transaction(ended);
@@ -282,7 +282,7 @@ pub(super) fn access(
         let Some([key, value, session, number]) = numbers(&text[1..]) else {
             return wrong(
                 1,
-                "in parentheses are key, value, session and transaction: four integers",
+                "expected four integers in parentheses: key, value, session and transaction",
             );
         };
         let access = Access {
@@ -299,7 +299,7 @@ pub(super) fn access(
         _ => {
             return wrong(
                 0,
-                "a line is \"r KEY VALUE\", \"w KEY VALUE\", -----, ===== or \"r(KEY,VALUE,SESSION,TRANSACTION)\"",
+                "a line must be \"r KEY VALUE\", \"w KEY VALUE\", -----, ===== or \"r(KEY,VALUE,SESSION,TRANSACTION)\"",
             );
         }
     };
@@ -307,7 +307,7 @@ pub(super) fn access(
     let value = scanner.form()?;
     match scanner.blank()? {
         None => Ok((Access { reads, key, value }, None)),
-        Some(_) => wrong(scanner.at(), "an access has one key and one value"),
+        Some(_) => wrong(scanner.at(), "an access must have exactly one key and one value"),
     }
 }
 

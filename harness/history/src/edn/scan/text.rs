@@ -68,7 +68,7 @@ impl Scanner<'_> {
             b'u' => self.unicode(start)?,
             other => {
                 let shown = char::from(other);
-                return wrong(start, format!("a string has no escape \\{shown}"));
+                return wrong(start, format!("a string has the unknown escape \\{shown}"));
             }
         })
     }
