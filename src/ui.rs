@@ -520,7 +520,7 @@ impl Hears for Ui {
             Wish::Leave => {
                 self.settle();
                 let heal = self.run().map_or_else(String::new, |run| format!(" {}", run.id()));
-                self.warn(&format!("stopped at once; faults may remain. To undo them: schism heal{heal}"));
+                self.warn(&format!("stopped immediately; faults may remain. To undo them: schism heal{heal}"));
                 self.emit_verdict("unknown", exit);
             }
         }

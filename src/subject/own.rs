@@ -109,7 +109,7 @@ impl Program {
         let answer = answer.map_err(|why| match why {
             mpsc::RecvTimeoutError::Timeout => format!("no answer in {PATIENCE:?} to {question}"),
             mpsc::RecvTimeoutError::Disconnected => {
-                format!("the program ended instead of answering {question}")
+                format!("the program exited instead of answering {question}")
             }
         })?;
         serde_json::from_str(&answer).map_err(|e| {

@@ -25,7 +25,7 @@ impl fmt::Display for Address {
 impl FromStr for Address {
     type Err = String;
     fn from_str(text: &str) -> Result<Self, String> {
-        let bad = || format!("{text:?} is no host and port; write localhost:7000");
+        let bad = || format!("{text:?} is not a host and port, such as localhost:7000");
         // Accept `http://` and a final `/`, because people often copy an address from a browser.
         let bare = text.strip_prefix("http://").unwrap_or(text);
         let bare = bare.strip_suffix('/').unwrap_or(bare);

@@ -127,7 +127,7 @@ impl AdapterTarget {
     /// Starts the program that the file names.
     async fn program(&self, node: &Node, workload: Option<&str>) -> Result<StdioClient, String> {
         let Means::Stdio(words) = &self.file.means else {
-            return Err("it is no program".to_owned());
+            return Err("the adapter is not a program".to_owned());
         };
         let opening = Opening {
             words: &words.0,

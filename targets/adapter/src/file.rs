@@ -127,7 +127,7 @@ impl AdapterFile {
 
     fn of(said: Section, dir: PathBuf) -> Result<Self, String> {
         if said.port.is_none() && (said.ops.is_some() || said.launch.is_some()) {
-            return Err("`port` is missing: where do nodes serve clients?".to_owned());
+            return Err("`port` is missing: add the port on which nodes serve clients".to_owned());
         }
         let means = match (said.ops, said.stdio) {
             (Some(ops), None) => Means::Http {
@@ -137,12 +137,12 @@ impl AdapterFile {
             },
             (None, Some(words)) if said.outcomes.is_some() || said.timeout.is_some() => {
                 return Err(format!(
-                    "`outcomes` and `timeout` are for `ops`; {} decides them itself",
+                    "`outcomes` and `timeout` apply only to `ops`; {} decides them itself",
                     words.0.join(" ")
                 ));
             }
             (None, Some(words)) => Means::Stdio(words),
-            (Some(_), Some(_)) => return Err("either `ops` or `stdio`, not both".to_owned()),
+            (Some(_), Some(_)) => return Err("use either `ops` or `stdio`, not both".to_owned()),
             (None, None) => {
                 return Err(
                     "the file does not say how to make calls: add `ops` for HTTP, or `stdio: python3 adapter.py`"
@@ -179,7 +179,7 @@ impl<'de> Deserialize<'de> for Name {
         match (1..=40).contains(&name.len()) && name.bytes().all(good) && !name.starts_with('-') {
             true => Ok(Self(name)),
             false => Err(de::Error::custom(format!(
-                "{name:?} cannot be a name: up to 40 small letters, digits and hyphens, as in my-db"
+                "{name:?} is not a valid name: use up to 40 lowercase letters, digits and hyphens, as in my-db"
             ))),
         }
     }
@@ -191,7 +191,7 @@ struct Seconds(Duration);
 impl<'de> Deserialize<'de> for Seconds {
     fn deserialize<D: Deserializer<'de>>(from: D) -> Result<Self, D::Error> {
         let text = String::deserialize(from)?;
-        let bad = || de::Error::custom(format!("{text:?} is no time; write 2s or 500ms"));
+        let bad = || de::Error::custom(format!("{text:?} is not a duration; write 2s or 500ms"));
         let read = |digits: &str| digits.parse::<u64>().ok().filter(|n| *n > 0);
         let time = match text.strip_suffix("ms") {
             Some(ms) => read(ms).map(Duration::from_millis),
@@ -213,7 +213,7 @@ impl<'de> Deserialize<'de> for Words {
         #[derive(Deserialize)]
         #[serde(
             untagged,
-            expecting = "write a program and its arguments, as a text or a list of texts"
+            expecting = "write a program and its arguments, as a string or a list of strings"
         )]
         enum Written {
             Text(String),
@@ -224,8 +224,8 @@ impl<'de> Deserialize<'de> for Words {
             Written::Text(text) => shlex::split(&text),
         };
         match words {
-            None => Err(de::Error::custom("a quotation in it does not end")),
-            Some(words) if words.is_empty() => Err(de::Error::custom("which program?")),
+            None => Err(de::Error::custom("the command has an unclosed quote")),
+            Some(words) if words.is_empty() => Err(de::Error::custom("the command is empty")),
             Some(words) => Ok(Self(words)),
         }
     }
@@ -336,7 +336,7 @@ impl TryFrom<PrimarySection> for Primary {
             )
         };
         if !said.get.starts_with('/') {
-            return Err(format!("{:?} is no path: it begins with a slash", said.get));
+            return Err(format!("{:?} is not a path: it must begin with a slash", said.get));
         }
         let (at, is) = said.when.split_once("==").ok_or_else(bad)?;
         let is = is.trim();
@@ -460,15 +460,15 @@ launch:
             (
                 "'/kv/{key}', value",
                 "'/kv/{kye}', value",
-                "nothing is known as {kye}",
+                "unknown placeholder {kye}",
             ),
-            ("value: '$.value'", "value: 'value'", "is no JSONPath"),
+            ("value: '$.value'", "value: 'value'", "not a valid JSONPath"),
             ("put:", "puut:", "unknown field `puut`"),
-            ("put: '/kv/{key}'", "put: 'kv/{key}'", "begins with a slash"),
+            ("put: '/kv/{key}'", "put: 'kv/{key}'", "begin with a slash"),
             (", mismatch: [409, 412]", "", "`mismatch` is missing"),
-            ("absent: 404", "mismatch: 404", "`mismatch` is for `cas`"),
-            ("absent: 404", "absent: 4o4", "write a status as 409"),
-            ("adapter: mydb", "adapter: ../mydb", "cannot be a name"),
+            ("absent: 404", "mismatch: 404", "applies only to `cas`"),
+            ("absent: 404", "absent: 4o4", "a status such as 409"),
+            ("adapter: mydb", "adapter: ../mydb", "not a valid name"),
         ] {
             let said = read(&GOOD.replace(from, to)).unwrap_err();
             assert!(said.contains(told) && said.contains(" at line "), "{said}");
@@ -481,6 +481,6 @@ launch:
         let both = read(&format!("{GOOD}stdio: python3 a.py\n")).unwrap_err();
         assert!(both.contains("not both"), "{both}");
         let quoted = read("adapter: x\nport: 1\nstdio: 'python3 \"a.py'\n").unwrap_err();
-        assert!(quoted.contains("does not end"), "{quoted}");
+        assert!(quoted.contains("unclosed quote"), "{quoted}");
     }
 }

@@ -45,13 +45,13 @@ impl HttpClient {
     ) -> Result<Self, String> {
         let functions = ops.of(workload).ok_or_else(|| {
             let there = ops.workloads().join(", ");
-            format!("the file has no `ops` for the workload {workload}; it has those of {there}")
+            format!("the file has no `ops` for the workload {workload}; it has `ops` for {there}")
         })?;
         // Connect now, so that a node that is down causes an error here and not at the first call.
         let tcp = TcpStream::connect((address.host.as_str(), address.port));
         match timeout(CONNECT, tcp).await {
             Ok(connected) => drop(connected.map_err(|e| e.to_string())?),
-            Err(_) => return Err(format!("not accepted within {CONNECT:?}")),
+            Err(_) => return Err(format!("connection not accepted within {CONNECT:?}")),
         }
         let mut builder = reqwest::Client::builder()
             .connect_timeout(CONNECT)
@@ -303,14 +303,14 @@ fn value_in(request: &Request, call: &Call, text: &str) -> Result<Value, String>
         });
     };
     let json: Value =
-        serde_json::from_str(text).map_err(|e| format!("its answer is no JSON: {e}"))?;
+        serde_json::from_str(text).map_err(|e| format!("the response is not valid JSON: {e}"))?;
     let path = &place.path;
     let found = path.query(&json);
     match found.all()[..] {
         ref all if place.is_of_many => Ok(all.iter().map(|value| (*value).clone()).collect()),
         [one] => Ok(one.clone()),
         [] => Err(format!(
-            "there is nothing at {path}; say `absent` if that means no value"
+            "there is nothing at {path}; set `absent` if that means that the key has no value"
         )),
         _ => Err(format!("there are several values at {path}")),
     }

@@ -113,7 +113,7 @@ impl<'de> Visitor<'de> for Both {
     type Value = Ops;
 
     fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("requests by their functions, such as read and write")
+        f.write_str("a map from functions, such as read and write, to requests")
     }
 
     fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<Ops, A::Error> {
@@ -175,7 +175,7 @@ impl Plain {
         }
         match self.prepare {
             None => Ok(()),
-            Some(_) if served.is_empty() => Err("`prepare` is for no function".to_owned()),
+            Some(_) if served.is_empty() => Err("`prepare` is given, but there are no other functions".to_owned()),
             Some(said) => {
                 let places: Vec<_> = served.iter().flat_map(|w| settings(w)).collect();
                 let request = Request::of(PREPARE, said, &places)?;
@@ -205,12 +205,12 @@ fn unused(f: &str, served: &[&Spoken]) -> String {
         (None, Some(workload)) => {
             let needs: Vec<_> = workload.needs().collect();
             format!(
-                "`{f}` alone cannot be asked for: {} needs {}",
+                "`{f}` cannot be used alone: {} needs {}",
                 workload.name,
                 needs.join(" and ")
             )
         }
-        (None, None) => format!("`{f}` is of no workload"),
+        (None, None) => format!("`{f}` belongs to no workload"),
     }
 }
 
@@ -334,7 +334,7 @@ pub(crate) struct Place {
 impl Place {
     fn parse(text: &str) -> Result<Self, String> {
         let path =
-            JsonPath::parse(text).map_err(|e| format!("`value`: {text:?} is no JSONPath: {e}"))?;
+            JsonPath::parse(text).map_err(|e| format!("`value`: {text:?} is not a valid JSONPath: {e}"))?;
         let many = ["*", "..", "?", ":"];
         let is_of_many = many.iter().any(|sign| text.contains(sign));
         Ok(Self { path, is_of_many })
@@ -360,25 +360,25 @@ impl Request {
         ];
         let mut methods = methods.into_iter().filter_map(|(m, path)| Some((m, path?)));
         let (Some((method, path)), None) = (methods.next(), methods.next()) else {
-            return Err("exactly one of get, put, post, patch and delete, with a path".to_owned());
+            return Err("use exactly one of get, put, post, patch and delete, with a path".to_owned());
         };
         if !path.starts_with('/') {
             return Err(format!(
-                "{path:?} is no path: it begins with a slash, and the address comes from elsewhere"
+                "{path:?} is not a path: it must begin with a slash, and must not include the server's address"
             ));
         }
         let mut places: Vec<&str> = places.iter().map(String::as_str).collect();
         if let Some(each) = &said.each {
             if f != PREPARE || !places.contains(&each.as_str()) {
                 return Err(format!(
-                    "`each` is for `{PREPARE}`, and names a setting that is a number, such as accounts; not {each:?}"
+                    "`each` applies only to `{PREPARE}`, and must name a numeric setting such as accounts; got {each:?}"
                 ));
             }
             places.push("each");
         }
         places.push("space");
         let body = match (said.json, said.body) {
-            (Some(_), Some(_)) => return Err("either `json` or `body`, not both".to_owned()),
+            (Some(_), Some(_)) => return Err("use either `json` or `body`, not both".to_owned()),
             (Some(json), None) => Body::Json(Shape::parse(&json, &places)?),
             (None, Some(text)) => Body::Text(Template::parse(&text, &places)?),
             (None, None) => Body::None,
@@ -386,15 +386,15 @@ impl Request {
         let of_reads = said.value.is_some() || said.absent.is_some();
         if of_reads && SILENT.contains(&f) {
             return Err(
-                "`value` and `absent` are for `read`, and for others that answer with something"
+                "`value` and `absent` apply only to `read` and other functions that return a value"
                     .to_owned(),
             );
         }
         if said.mismatch.is_some() && f == "read" {
-            return Err("`mismatch` is for `cas`, and for others that can be refused".to_owned());
+            return Err("`mismatch` applies only to `cas` and other functions that can be refused".to_owned());
         }
         if f == "cas" && said.mismatch.is_none() {
-            return Err("`mismatch` is missing: which status says that the value was another one? 409 or 412, mostly".to_owned());
+            return Err("`mismatch` is missing: name the HTTP status for a failed comparison, usually 409 or 412".to_owned());
         }
         Ok(Self {
             method,
@@ -413,11 +413,11 @@ fn headers(said: &BTreeMap<String, String>) -> Result<HeaderMap, String> {
     let one = |(name, value): (&String, &String)| {
         let name: HeaderName = name
             .parse()
-            .map_err(|_| format!("{name:?} is no name of a header"))?;
+            .map_err(|_| format!("{name:?} is not a valid header name"))?;
         let text = secret(value)?;
         let mut value: HeaderValue = text
             .parse()
-            .map_err(|_| format!("{name}: its value cannot be sent"))?;
+            .map_err(|_| format!("{name}: invalid header value"))?;
         value.set_sensitive(true);
         Ok((name, value))
     };
@@ -429,7 +429,7 @@ fn secret(text: &str) -> Result<String, String> {
     let Some((before, rest)) = text.split_once("${env:") else {
         return Ok(text.to_owned());
     };
-    let (name, after) = rest.split_once('}').ok_or("${env:NAME} does not end")?;
+    let (name, after) = rest.split_once('}').ok_or("${env:NAME} lacks its closing brace")?;
     let value = std::env::var(name).map_err(|_| format!("the variable {name} is not set"))?;
     Ok(format!("{before}{value}{after}"))
 }
@@ -490,7 +490,7 @@ mod tests {
         assert!(ops.of("bank").unwrap().contains_key(PREPARE));
         let wrong = prepare.replace("{balance}", "{ballance}");
         let said = read(&format!("{wrong}{READ}{TRANSFER}")).unwrap_err();
-        assert!(said.contains("nothing is known as {ballance}"), "{said}");
+        assert!(said.contains("unknown placeholder {ballance}"), "{said}");
         let wrong = prepare.replace("each: accounts", "each: account");
         let said = read(&format!("{wrong}{READ}{TRANSFER}")).unwrap_err();
         assert!(said.contains("such as accounts"), "{said}");
@@ -501,7 +501,7 @@ mod tests {
         for (yaml, told) in [
             (
                 READ.to_owned(),
-                "`read` alone cannot be asked for: register needs read and write",
+                "`read` cannot be used alone: register needs read and write",
             ),
             (TRANSFER.to_owned(), "bank needs transfer and read"),
             ("transfr: { get: / }".to_owned(), "unknown field `transfr`"),

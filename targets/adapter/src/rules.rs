@@ -58,7 +58,7 @@ impl FromStr for Symptom {
             "reset" => Self::Reset,
             "1xx" | "2xx" | "3xx" | "4xx" | "5xx" => Self::Class(u16::from(text.as_bytes()[0] - b'0')),
             other => Self::Status(status(other).ok_or_else(|| {
-                format!("{other:?} is nothing that can be seen: write a status as 409, 5xx, refused, timeout or reset")
+                format!("{other:?} is not a result of a request: write a status such as 409 or 5xx, or refused, timeout or reset")
             })?),
         })
     }
@@ -79,7 +79,7 @@ impl<'de> Deserialize<'de> for Symptoms {
         #[derive(Deserialize)]
         #[serde(
             untagged,
-            expecting = "write a status as 409, 5xx, refused, timeout or reset, or a list of those"
+            expecting = "write a status such as 409 or 5xx, or refused, timeout or reset, or a list of those"
         )]
         enum Written {
             List(Vec<Word>),
@@ -198,7 +198,7 @@ impl Outcomes {
                 return (*verdict, format!("outcomes: {verdict}: {rule}"));
             }
         }
-        let why = format!("nothing is said of {seen}, so it may have happened");
+        let why = format!("no rule covers {seen}, so the call may have happened");
         (Verdict::Info, why)
     }
 }
@@ -239,7 +239,7 @@ mod tests {
             usual
                 .judge(Symptom::Status(418))
                 .1
-                .contains("nothing is said of 418")
+                .contains("no rule covers 418")
         );
     }
 

@@ -132,7 +132,7 @@ impl StdioClient {
             deadline,
             complaints,
         } = opening;
-        let (program, args) = words.split_first().ok_or("which program?")?;
+        let (program, args) = words.split_first().ok_or("the command is empty")?;
         let mut child = Command::new(program)
             .args(args)
             .current_dir(directory)
@@ -176,7 +176,7 @@ impl StdioClient {
             client
                 .say(&hello)
                 .await
-                .map_err(|e| format!("it does not listen: {e}"))?;
+                .map_err(|e| format!("cannot write to the program: {e}"))?;
             client.ready(program).await
         };
         match timeout(READY, ready).await {
@@ -219,7 +219,7 @@ impl StdioClient {
                 Ok(None) => {
                     let end = match timeout(Duration::from_secs(1), self.child.wait()).await {
                         Ok(Ok(status)) => format!(
-                            "{program} ended before it was ready ({status}){}",
+                            "{program} exited before it was ready ({status}){}",
                             self.last_complaint().await
                         ),
                         _ => format!("{program} closed its output before it was ready"),
@@ -235,7 +235,7 @@ impl StdioClient {
                         2 => Version::Two,
                         other => {
                             return Err(format!(
-                                "{program} speaks version {other} of the protocol, and this schism 1 and 2"
+                                "{program} speaks version {other} of the protocol, but this schism supports only 1 and 2"
                             ));
                         }
                     };
@@ -293,14 +293,14 @@ impl StdioClient {
         let told = timeout(PREPARED, self.exchange("prepare", request)).await;
         self.deadline = usual;
         let Ok((_, reply)) = told else {
-            return Err(format!("it did not prepare itself within {PREPARED:?}"));
+            return Err(format!("\"prepare\" did not finish within {PREPARED:?}"));
         };
         match reply? {
             Reply::Ok(Value::Null) => Ok(Vec::new()),
             Reply::Ok(said) => match serde_json::from_value::<Prepared>(said.clone()) {
                 Ok(prepared) => Ok(prepared.lacks),
                 Err(_) => Err(format!(
-                    "\"prepare\" is ok with null or with {{\"lacks\":[\"cas\"]}}, not with {said}"
+                    "\"prepare\" must reply ok with null or {{\"lacks\":[\"cas\"]}}, not with {said}"
                 )),
             },
             // The program has nothing to prepare.
@@ -313,7 +313,7 @@ impl StdioClient {
     pub(crate) async fn ask(&mut self, call: &Call) -> Asked<Value> {
         let op = call.f;
         if !self.offers(op) {
-            return Asked::unsupported(format!("{op} is not among the ops that it named"));
+            return Asked::unsupported(format!("{op} is not among the ops that the adapter listed"));
         }
         let mut request = json!({});
         if let Some(key) = &call.key {
@@ -394,7 +394,7 @@ impl StdioClient {
         let told = request.to_string();
         let reply = match self.say(&request).await {
             Ok(()) => self.reply().await,
-            Err(e) => Err(format!("the program does not listen any more: {e}")),
+            Err(e) => Err(format!("the program no longer reads its input: {e}")),
         };
         (told, reply)
     }
@@ -410,7 +410,7 @@ impl StdioClient {
         loop {
             let line = match self.line().await {
                 Ok(Some(line)) => line,
-                Ok(None) => return Err("the program ended, or closed its output".to_owned()),
+                Ok(None) => return Err("the program exited or closed its output".to_owned()),
                 Err(e) => return Err(e.to_string()),
             };
             match read(&line) {

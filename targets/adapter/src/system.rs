@@ -108,7 +108,7 @@ impl System for Launched {
             return Err(Error::Io {
                 node: node.clone(),
                 what: "the version".to_owned(),
-                reason: "the adapter's file does not say what prints it (`launch: { version: mydb --version }`)".to_owned(),
+                reason: "the adapter's file names no command that prints it (`launch: { version: mydb --version }`)".to_owned(),
             });
         };
         let out = cluster
@@ -120,7 +120,7 @@ impl System for Launched {
     fn install(&self, cluster: &Cluster) -> Result<(), Error> {
         const LOOK: &str = r#"
 command -v "$1" >/dev/null && exit 0
-echo "there is no $1 on this node: install it there, or name its whole path in the adapter's file" >&2
+echo "there is no $1 on this node: install it there, or give its full path in the adapter's file" >&2
 exit 1
 "#;
         cluster.on_all(&self.nodes, |node, remote| {
@@ -282,7 +282,7 @@ impl System for Attached {
         Err(Error::Io {
             node: self.nodes[0].name.clone(),
             what: "the version".to_owned(),
-            reason: "others run it".to_owned(),
+            reason: "unknown for a server that schism did not start".to_owned(),
         })
     }
     fn install(&self, _: &Cluster) -> Result<(), Error> {

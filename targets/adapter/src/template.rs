@@ -49,7 +49,7 @@ impl Template {
                 Some(name) => {
                     let there: Vec<_> = known.iter().map(|k| format!("{{{k}}}")).collect();
                     return Err(format!(
-                        "{text:?}: nothing is known as {{{name}}}; here there are {}",
+                        "{text:?}: unknown placeholder {{{name}}}; available here: {}",
                         there.join(", ")
                     ));
                 }
@@ -194,7 +194,7 @@ mod tests {
         let said = Template::parse("/{kye}", &["key", "value"]).unwrap_err();
         assert_eq!(
             said,
-            r#""/{kye}": nothing is known as {kye}; here there are {key}, {value}"#
+            r#""/{kye}": unknown placeholder {kye}; available here: {key}, {value}"#
         );
     }
 }

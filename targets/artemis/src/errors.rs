@@ -35,7 +35,7 @@ pub const ROWS: &[Row] = &[
         Unanswered,
         MayHaveHappened,
         "connection-lost",
-        "Artemis, AMQPSessionCallback.java, inSessionSend: the message is routed before the answer",
+        "Artemis, AMQPSessionCallback.java, inSessionSend: the message is routed before the broker answers",
     ),
     Row::new(
         Refused(AmqpError::UnauthorizedAccess),

@@ -55,7 +55,7 @@ pub(crate) fn judge(answers: &[(Node, Result<Active, String>)]) -> Health {
         let forgot = matches!((primary, backup), (Ok(a), Ok(b)) if a.id != b.id);
         let (why, broker, after) = match (primary, backup) {
             (Ok(_), Ok(_)) if forgot => {
-                let why = format!("{first} does not know any more that {second} is its backup");
+                let why = format!("{first} no longer knows that {second} is its backup");
                 (why, PRIMARY, APART)
             }
             (Ok(_), Ok(_)) => {
@@ -67,7 +67,7 @@ pub(crate) fn judge(answers: &[(Node, Result<Active, String>)]) -> Health {
                 (why, BACKUP, COPYING)
             }
             (Err(_), Ok(_)) => {
-                let why = format!("{second} serves instead of {first}");
+                let why = format!("{second} is active instead of {first}");
                 (why, PRIMARY, COPYING)
             }
             (Ok(_), Err(_)) | (Err(_), Err(_)) => return judge_each(answers),
@@ -160,11 +160,11 @@ mod tests {
             (&[None, None], "n1: refused", None),
             (&[whole, None, voter, None], "n4: refused", None),
             (&[alone, None], "n2 does not have all messages yet", Some(1)),
-            (&[None, alone], "n2 serves instead of n1", Some(0)),
+            (&[None, alone], "n2 is active instead of n1", Some(0)),
             (&[alone, alone], "n1 and n2 are both active", Some(1)),
             (
                 &[other, alone],
-                "n1 does not know any more that n2 is its backup",
+                "n1 no longer knows that n2 is its backup",
                 Some(0),
             ),
         ] {
@@ -174,7 +174,7 @@ mod tests {
             assert_eq!(why, expected);
             assert_eq!(cure.map(|cure| cure.broker), broker);
             let forgot = cure.is_some_and(|cure| cure.forgot);
-            assert_eq!(forgot, expected.contains("does not know"), "{expected}");
+            assert_eq!(forgot, expected.contains("no longer knows"), "{expected}");
         }
     }
 

@@ -33,7 +33,7 @@ impl Management {
         Ok(Self {
             questions: questions.map_err(|e| kit::causes(&e))?,
             answers,
-            reply_to: address.ok_or("there is no queue for answers")?,
+            reply_to: address.ok_or("the broker created no reply queue")?,
         })
     }
 
@@ -75,7 +75,7 @@ impl Management {
         let sent = self.questions.send(question).await;
         let outcome = sent.map_err(|e| kit::causes(&e))?;
         if !outcome.is_accepted() {
-            return Err(format!("the broker does not accept questions: {outcome:?}"));
+            return Err(format!("the broker does not accept management requests: {outcome:?}"));
         }
         let answer = self.answers.recv::<AmqpValue<String>>().await;
         let answer = answer.map_err(|e| kit::causes(&e))?;

@@ -25,7 +25,7 @@ impl kit::Product for Product {
     const OPTIONS: &'static [(&'static str, &'static str)] = &[
         (
             "durable",
-            "whether messages are durable: on disk, and at the backup",
+            "whether messages are durable: on disk and on the backup",
         ),
         (
             "datasync",
@@ -59,7 +59,7 @@ impl kit::Product for Product {
             ..Options::default()
         };
         if options != usual {
-            return Err("datasync, vote, binaries: others chose how these brokers run".to_owned());
+            return Err("datasync, vote, binaries: cannot be set for brokers that are already running".to_owned());
         }
         let access = Arc::new(Access {
             servers: servers.at.clone(),
@@ -92,18 +92,19 @@ fn caveats(options: &Options, brokers: usize) -> Vec<&'static str> {
         caveats.push("messages are not durable: they are lost with the broker that has them, as Artemis documents");
     }
     if !options.datasync {
-        caveats.push("with datasync=false, messages reach the disk after they are acknowledged: the last ones may be lost with the power");
+        caveats.push("with datasync=false, messages reach the disk after they are acknowledged: the most recent ones may be lost \
+            in a power failure");
     }
     if brokers > 1 {
         caveats.push(
-            "if both brokers of the pair fail within a short time, the first one that starts again may lack messages, and these are lost",
+            "if both brokers of the pair fail within a short time, the first one to restart may lack messages, which are then lost",
         );
     }
     match brokers {
         ..2 => {}
         2 => caveats.push(
-            "a pair alone cannot vote: if it is cut, both brokers serve, and the messages of one of them are lost, as Artemis documents \
-             (Network Isolation)",
+            "a pair alone cannot vote: if it is partitioned, both brokers become active, and the messages of one of them are lost, \
+             as Artemis documents (Network Isolation)",
         ),
         _ if !options.vote => caveats.push(
             "with vote=false, a primary that is cut off continues after its backup has taken over, and its messages are lost, as Artemis \

@@ -79,7 +79,7 @@ impl ArtemisClient {
                 return Ok(None);
             }
         }
-        let why = "there are messages that others have received and not accepted";
+        let why = "other consumers have received messages and not yet accepted them";
         Err(CallError::unsent("in-flight", why))
     }
 

@@ -72,7 +72,8 @@ impl Artemis {
     pub fn new(nodes: Vec<Node>, options: &Options) -> Result<Self, String> {
         if nodes.len() == 3 {
             return Err(
-                "a single broker cannot decide which one of a pair may serve: --lab 2 for a pair, --lab 4 for a pair and two that vote"
+                "one voter is not enough to decide which broker of a pair is active: use --lab 2 for a pair, or --lab 4 for a \
+                 pair and two voters"
                     .to_owned(),
             );
         }

@@ -48,7 +48,7 @@ pub(crate) async fn right(
         known.of(daemon).extend(new.map(|file| file.name.clone()));
         for name in names.iter().filter(|name| !known.names.contains(*name)) {
             swarm.remark(format!(
-                "{node}: the file {name} is not the one that was published, but Transmission calls it complete"
+                "{node}: the file {name} is not the one that was published, but Transmission reports it as complete"
             ));
         }
     }

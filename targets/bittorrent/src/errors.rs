@@ -47,10 +47,10 @@ pub enum Why {
 pub type Row = kit::ErrorRow<Why>;
 
 const NOT_SENT: &str = "reqwest, Error::is_connect: there was no connection yet";
-const LATE: &str = "Transmission, rpcimpl.c, addTorrentImpl: the torrent is added first, whether or not anybody waits for the answer";
+const LATE: &str = "Transmission, rpcimpl.c, addTorrentImpl: the torrent is added first, whether or not the client waits for the answer";
 const CHECKED: &str =
     "Transmission, rpc-server.c, handle_request: this is checked before the request is read";
-const CORRUPT: &str = "Transmission, rpcimpl.c, addTorrentImpl: there is no torrent then";
+const CORRUPT: &str = "Transmission, rpcimpl.c, addTorrentImpl: no torrent is added in this case";
 
 /// The errors of a request that adds a torrent. After an error that is not here, the torrent may have been added.
 pub const ROWS: &[Row] = &[

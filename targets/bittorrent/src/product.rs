@@ -22,7 +22,7 @@ impl kit::Product for Product {
 
     const OPTIONS: &'static [(&'static str, &'static str)] = &[(
         "save",
-        "when a daemon writes down which files it has: at-once, or later (every few minutes)",
+        "when a daemon saves its list of files: at-once, or later (every few minutes)",
     )];
 
     fn service(options: Options, nodes: Vec<Node>) -> Result<Service, String> {
@@ -37,7 +37,7 @@ impl kit::Product for Product {
         Ok(match options.save {
             Save::AtOnce => service,
             Save::Later => service.with_caveat(
-                "save is `later`, the default of Transmission 3: a killed daemon forgets the files of the last minutes, although \
+                "save is `later`, the default of Transmission 3: a killed daemon forgets the files added in the last few minutes, although \
                  they are on its disk",
             ),
         })

@@ -35,7 +35,7 @@ umask 077 && mkdir -p "$1/data" "$1/web" && cat >"$1/settings.json" || exit 1
 home=$1 port=$2 list=
 shift 2
 for peer; do
-  found=$(getent ahostsv4 "$peer") || { echo "this node does not find the IPv4 address of $peer" >&2; exit 1; }
+  found=$(getent ahostsv4 "$peer") || { echo "this node cannot resolve the IPv4 address of $peer" >&2; exit 1; }
   address=${found%% *}
   list="${list}d2:ip${#address}:${address}4:porti${port}ee"
 done
@@ -69,7 +69,7 @@ impl Transmission {
         let mut secret = [0; 16];
         std::fs::File::open("/dev/urandom")
             .and_then(|mut random| random.read_exact(&mut secret))
-            .map_err(|e| format!("no random password: /dev/urandom: {e}"))?;
+            .map_err(|e| format!("cannot generate a password: /dev/urandom: {e}"))?;
         let password = Password::new(hex(&secret));
         let access = Access {
             password: password.clone(),

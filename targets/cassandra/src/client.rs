@@ -157,7 +157,7 @@ impl CassandraClient {
             true => Ok(()),
             false => Err(CallError::unsent(
                 "rejected",
-                format!("somebody has written that {ALWAYS} is not so"),
+                format!("the condition {ALWAYS} is false, so another program has changed the row"),
             )),
         }
     }

@@ -35,12 +35,13 @@ pub enum Why {
 pub type Row = kit::ErrorRow<Why>;
 
 const DRIVER: &str = "scylla, errors.rs, ExecutionError: no attempt was made";
-const LIVE: &str = "service/StorageProxy.java, performWrite: it looks who lives before it sends anything; service/paxos/Paxos.java, cas, too";
-const HINTS: &str = "service/StorageProxy.java, sendToHintedReplicas: it counts what waits before it sends anything";
+const LIVE: &str = "service/StorageProxy.java, performWrite: it checks which replicas are alive before it sends anything; so does \
+    service/paxos/Paxos.java, cas";
+const HINTS: &str = "service/StorageProxy.java, sendToHintedReplicas: it counts the pending hints before it sends anything";
 const COMMIT: &str =
-    "service/StorageProxy.java, commitPaxos: it looks at both once more after replicas agreed";
+    "service/StorageProxy.java, commitPaxos: it repeats both checks after the replicas have agreed";
 const PROTOCOL: &str = "native_protocol_v5.spec, Error codes: refused before it runs";
-const UNKNOWN: &str = "native_protocol_v5.spec, Error codes: replicas that did not answer may have it, or get it later";
+const UNKNOWN: &str = "native_protocol_v5.spec, Error codes: replicas that did not answer may have the write, or receive it later";
 
 /// All errors of calls that change something.
 pub const ROWS: &[Row] = &[

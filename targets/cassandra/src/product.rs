@@ -31,7 +31,7 @@ impl kit::Product for Product {
         ),
         (
             "commitlog_sync",
-            "when a write is on the disk: batch (before it is acknowledged), periodic (up to 10 s later)",
+            "when a write reaches the disk: batch (before it is acknowledged), periodic (up to 10 s later)",
         ),
         (
             "paxos_variant",
@@ -57,8 +57,8 @@ impl kit::Product for Product {
         Ok(match options.commitlog_sync {
             CommitlogSync::Batch => service,
             CommitlogSync::Periodic => service.with_caveat(
-                "commitlog_sync is periodic: writes reach the disk up to 10 s after they are acknowledged, and are lost if the power of \
-                 all replicas fails before, as Cassandra documents",
+                "commitlog_sync is periodic: writes reach the disk up to 10 s after they are acknowledged, and are lost if all \
+                 replicas lose power before then, as Cassandra documents",
             ),
         })
     }
@@ -70,7 +70,7 @@ impl kit::Product for Product {
         };
         if options != usual {
             return Err(
-                "commitlog_sync, paxos_variant, binaries: others chose how these servers run"
+                "commitlog_sync, paxos_variant, binaries: cannot be set for servers that are already running"
                     .to_owned(),
             );
         }

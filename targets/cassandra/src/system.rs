@@ -88,7 +88,7 @@ impl Cassandra {
             let met = keyspace::others(&self.access.open(node).await?).await? + 1;
             match met == self.nodes.len() {
                 true => Ok(()),
-                false => Err(format!("it has met {met} of {} nodes", self.nodes.len())),
+                false => Err(format!("it knows {met} of {} nodes", self.nodes.len())),
             }
         };
         all_well(kit::ask_all(&self.nodes, TOLD, met))?;

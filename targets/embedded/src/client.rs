@@ -25,7 +25,7 @@ pub struct Client {
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum ClientError {
     /// A compare-and-set found a value other than the expected one. The call did not happen.
-    #[error("another value")]
+    #[error("the value did not match")]
     Mismatch,
     /// The store does not support the call in its mode of replication. The call did not happen.
     #[error("not supported in this mode")]

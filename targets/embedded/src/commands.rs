@@ -162,7 +162,7 @@ impl Arguments {
             }
             "remaining" => links::faults(&home)
                 .map(|faults| faults.iter().map(|fault| format!("{fault}\n")).collect())
-                .map_err(|e| format!("{node}: its links: {e}")),
+                .map_err(|e| format!("{node}: cannot read its links: {e}")),
             "round-trip" | "loss" => {
                 let to = self.word(1)?;
                 let to = layout
@@ -193,7 +193,7 @@ impl Arguments {
                 let count = counts.get(self.text("fault")?).copied();
                 Ok(format!("{}\n", count.unwrap_or(0)))
             }
-            other => Err(format!("no command {other:?}")),
+            other => Err(format!("unknown command {other:?}")),
         }
     }
 
@@ -275,5 +275,5 @@ fn runtime() -> Result<tokio::runtime::Runtime, String> {
     tokio::runtime::Builder::new_current_thread()
         .enable_all()
         .build()
-        .map_err(|e| format!("no runtime: {e}"))
+        .map_err(|e| format!("cannot start the runtime: {e}"))
 }

@@ -160,7 +160,7 @@ pub(crate) fn tell(dir: &Path, request: &str) -> io::Result<()> {
     writeln!(stream, "{request}")?;
     match hear(&stream)?.as_str() {
         "ok" => Ok(()),
-        "" => Err(io::Error::other("the guard went away")),
+        "" => Err(io::Error::other("the guard process has exited")),
         words => Err(io::Error::other(words.to_owned())),
     }
 }

@@ -120,7 +120,7 @@ impl<V: Merge> Latest<V> {
                 let (from, theirs): (usize, Entries<V>) = parse(body)?;
                 json(&self.lock().exchange(from, &theirs).map_err(failed)?)
             }
-            _ => return Err(Answer::Rejected(format!("no message {what:?}"))),
+            _ => return Err(Answer::Rejected(format!("unknown message {what:?}"))),
         }))
     }
 

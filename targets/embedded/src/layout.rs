@@ -99,7 +99,7 @@ impl Mode {
         let homes = quorums.homes(nodes);
         if quorums == Quorums::Sloppy && homes == nodes {
             return Err(format!(
-                "a sloppy quorum needs more than {nodes} nodes, because each key has {homes} homes and another node must be able to \
+                "a sloppy quorum needs more than {nodes} nodes, because each key has {homes} home nodes and another node must be able to \
                  replace one"
             ));
         }
@@ -107,10 +107,10 @@ impl Mode {
             true => Ok(()),
             false => Err(match quorums {
                 Quorums::Strict => {
-                    format!("r={r} and w={w} must be between 1 and the {nodes} nodes")
+                    format!("r={r} and w={w} must be between 1 and {nodes}, the number of nodes")
                 }
                 Quorums::Sloppy => {
-                    format!("r={r} and w={w} must be between 1 and the {homes} homes of a key")
+                    format!("r={r} and w={w} must be between 1 and {homes}, the number of home nodes of a key")
                 }
             }),
         }

@@ -183,7 +183,7 @@ impl Primary {
             let copying = replica.copies.values();
             let copying = copying.filter(|(_, asked)| asked.elapsed() < SILENT);
             if 1 + copying.count() < self.needed() {
-                return Answer::Unavailable("too few replicas copy".into());
+                return Answer::Unavailable("too few replicas are following the log".into());
             }
             let (epoch, number) = (replica.epochs.latest, replica.ledger.len());
             if let Err(e) = replica.ledger.append(epoch, call) {

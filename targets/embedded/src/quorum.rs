@@ -181,7 +181,7 @@ impl<V: Merge> Quorum<V> {
         match self.latest.replicate(key, &together, behind, needed).await {
             true => Ok(Some(together)),
             false => {
-                let words = "a replica that was behind went away";
+                let words = "a stale replica did not acknowledge the read repair";
                 Err(Answer::Unavailable(words.into()))
             }
         }

@@ -262,7 +262,7 @@ impl System for Embedded {
                         Err(_) => "no answer".to_owned(),
                     };
                     if Instant::now() > deadline {
-                        let what = format!("does not serve after {within:?}");
+                        let what = format!("is still not serving after {within:?}");
                         return Err(Error::Io { node, what, reason });
                     }
                     tokio::time::sleep(Duration::from_millis(10)).await;
@@ -279,7 +279,7 @@ impl System for Embedded {
             if Instant::now() > deadline {
                 return Err(Error::Io {
                     node: self.nodes[position].name.clone(),
-                    what: format!("still has other data than the others after {within:?}"),
+                    what: format!("still differs from the other nodes after {within:?}"),
                     reason: "the nodes have not exchanged all writes".to_owned(),
                 });
             }

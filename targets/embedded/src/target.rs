@@ -62,7 +62,7 @@ impl Embedded {
                 .serves_commands(service)
                 .promising::<Sets>("eventual")
                 .with_caveat(
-                    "asynchronous: a failover loses acknowledged writes, and replicas answer reads from the past",
+                    "asynchronous: a failover loses acknowledged writes, and replicas return stale reads",
                 ),
             Mode::Quorum {
                 conflicts: Conflicts::Keep,
@@ -71,10 +71,10 @@ impl Embedded {
             Mode::Quorum { r, w, quorums, .. } => {
                 let n = quorums.homes(n);
                 let why = match (quorums, r + w > n) {
-                    (_, false) => "R + W ≤ N, so a read need not meet the newest write",
+                    (_, false) => "R + W ≤ N, so a read may miss the newest write",
                     (Quorums::Strict, true) => "last write wins by wall clock, without consensus",
                     (Quorums::Sloppy, true) => {
-                        "other nodes replace those that do not answer, so a read need not meet the newest write"
+                        "other nodes replace those that do not answer, so a read may miss the newest write"
                     }
                 };
                 let caveat = format!("R={r}, W={w}, N={n}: {why}");
@@ -86,12 +86,13 @@ impl Embedded {
                 let mut service = target.serves_transactions(service);
                 if commits == Commits::Asynchronous {
                     service = service.with_caveat(
-                        "asynchronous: the nodes perform their parts of a transaction one after the other, so others see half of it",
+                        "asynchronous: the nodes perform their parts of a transaction one after the other, so other clients can see \
+                         a partial transaction",
                     );
                 }
                 if reshard == Reshard::Careless {
                     service = service.with_caveat(
-                        "careless: while keys are copied to another node, their old node accepts writes that are in no copy",
+                        "careless: while keys are copied to another node, their old node accepts writes that are not copied",
                     );
                 }
                 service
@@ -100,7 +101,7 @@ impl Embedded {
                 .serves::<Broadcasts, _, _>(target.opens::<Client>())
                 .serves::<Elections, _, _>(target.opens::<Client>())
                 .with_caveat(
-                    "gossip: nobody votes for a leader, so two sides of a partition have two leaders",
+                    "gossip: leaders are not elected by vote, so a partition produces two leaders",
                 ),
             Mode::MultiPrimary => target
                 .serves_values(service)
@@ -108,7 +109,7 @@ impl Embedded {
                 .serves::<RwRegister, _, _>(target.opens::<Client>())
                 .promising::<Registers>("sequential-keys")
                 .with_caveat(
-                    "every node accepts writes: of two changes at the same time, the last by wall clock wins",
+                    "every node accepts writes: of two concurrent changes, the later one by wall clock wins",
                 ),
         }
     }
@@ -119,7 +120,7 @@ fn reading(service: Service, reads: Reads) -> Service {
     match reads {
         Reads::Log => service,
         Reads::Lease => service
-            .with_caveat("reads by lease: a leader whose clock is set back answers from the past"),
+            .with_caveat("reads by lease: a leader whose clock is set back returns stale reads"),
         // A client writes through the leader, but reads from its own node, which may not have the write yet.
         Reads::Local => service
             .promising::<Registers>("monotonic-reads")
@@ -169,7 +170,7 @@ impl EmbeddedTarget {
                     }
                 };
                 service.serves::<Queues, _, _>(opens).with_caveat(
-                    "at most once: messages are removed before they are handled, and are lost if their consumer ends",
+                    "at most once: messages are removed before they are handled, and are lost if their consumer dies",
                 )
             }
         }
@@ -221,7 +222,7 @@ impl Target<history::Register> for EmbeddedTarget {
         match timeout(CONNECT, TcpStream::connect((Ipv4Addr::LOCALHOST, port))).await {
             Ok(Ok(_)) => Ok(Via(Client::new(port))),
             Ok(Err(e)) => Err(e.to_string()),
-            Err(_) => Err(format!("not accepted within {CONNECT:?}")),
+            Err(_) => Err(format!("connection not accepted within {CONNECT:?}")),
         }
     }
 }

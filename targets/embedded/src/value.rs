@@ -41,7 +41,7 @@ impl<'de> Deserialize<'de> for Value {
             fn visit_u64<E: de::Error>(self, n: u64) -> Result<Value, E> {
                 let n = i64::try_from(n);
                 n.map(Value::Number)
-                    .map_err(|_| E::custom("a number beyond 64 signed bits"))
+                    .map_err(|_| E::custom("a number outside the signed 64-bit range"))
             }
             fn visit_seq<A: SeqAccess<'de>>(self, mut seq: A) -> Result<Value, A::Error> {
                 let mut list = Vec::with_capacity(seq.size_hint().unwrap_or(0).min(1024));

@@ -165,7 +165,7 @@ impl IntoResponse for Answer {
             Self::Mismatch => error(StatusCode::PRECONDITION_FAILED, "another value".into()),
             Self::Unsupported => error(
                 StatusCode::NOT_IMPLEMENTED,
-                "this mode of replication cannot do it".into(),
+                "not supported in this replication mode".into(),
             ),
             Self::Unavailable(why) => error(StatusCode::SERVICE_UNAVAILABLE, why),
             Self::Rejected(why) => error(StatusCode::BAD_REQUEST, why),

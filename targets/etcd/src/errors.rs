@@ -45,10 +45,10 @@ pub enum EtcdError {
     #[error("nothing was changed: {0}")]
     Before(GatewayError),
     /// Another client changed a key between the read and the change, so etcd did nothing.
-    #[error("another client changed a key meanwhile")]
+    #[error("another client changed a key in the meantime")]
     Conflict,
     /// The changes before this revision were compacted before the watcher saw them.
-    #[error("changes before revision {0} were forgotten")]
+    #[error("changes before revision {0} were compacted")]
     Compacted(i64),
 }
 

@@ -106,7 +106,7 @@ impl Messages {
                 Some(more) => self.rest.extend_from_slice(&more),
                 // An error is the last message, and no newline follows it.
                 None if !self.rest.is_empty() => break std::mem::take(&mut self.rest),
-                None => return Err(GatewayError::Lost("the answer ended".to_owned())),
+                None => return Err(GatewayError::Lost("the response stream ended".to_owned())),
             }
         };
         serde_json::from_slice(&line)

@@ -25,7 +25,7 @@ listed() {
 # One after the other: etcd refuses to add a member before the one that was added last takes part.
 again() {
   n=$((n + 1))
-  [ $n -le 120 ] || { echo "the others do not agree within a minute" >&2; exit 1; }
+  [ $n -le 120 ] || { echo "the other members did not agree within a minute" >&2; exit 1; }
   sleep 0.5
 }
 n=0
@@ -75,7 +75,7 @@ sh -c "$kill" && empty "$data" && sh -c "$(printf %s "$start" | sed "s|MEMBERS-N
 n=0
 until takes_part; do
   n=$((n + 1))
-  [ $n -le 60 ] || { echo "it does not serve" >&2; exit 1; }
+  [ $n -le 60 ] || { echo "the member did not become healthy" >&2; exit 1; }
   sleep 0.25
 done
 "#;

@@ -44,7 +44,7 @@ impl Attachment for Others {
     }
 
     fn made(&self) -> String {
-        format!("what begins with {}", self.access.space)
+        format!("each key that begins with {}", self.access.space)
     }
 
     fn primaries(&self) -> Option<&dyn Primaries> {

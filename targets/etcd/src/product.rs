@@ -43,7 +43,7 @@ impl kit::Product for Product {
         }
         if login.tls != Tls::Off {
             return Err(
-                "tls: schism speaks to etcd without encryption only: --set target.tls=off"
+                "tls: schism supports only unencrypted connections to etcd: --set target.tls=off"
                     .to_owned(),
             );
         }

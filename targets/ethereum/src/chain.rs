@@ -38,7 +38,7 @@ pub(crate) struct Payment {
 fn number<'de, D: Deserializer<'de>>(from: D) -> Result<usize, D::Error> {
     let text = String::deserialize(from)?;
     let number = quantity(&text).and_then(|number| usize::try_from(number).ok());
-    number.ok_or_else(|| de::Error::custom("not the number of a block"))
+    number.ok_or_else(|| de::Error::custom("not a block number"))
 }
 
 /// All blocks that the clients have ever read, by their hashes. A hash belongs to only one block, so clients of different nodes can

@@ -24,14 +24,14 @@ pub type Row = kit::ErrorRow<Why>;
 
 const NOT_SENT: &str = "reqwest, Error::is_connect: the request was not sent";
 const LATE: &str = "internal/ethapi/api.go, SubmitTransaction: the payment is in the node's pool before the node answers";
-const ACCEPTED: &str = "no answer but an error of geth says that a payment is not in the pool";
+const ACCEPTED: &str = "only an error from geth shows that a payment is not in the pool";
 const UNSIGNED: &str =
-    "internal/ethapi/api.go, SendTransaction: the payment is signed before anybody gets it";
+    "internal/ethapi/api.go, SendTransaction: the payment is signed before it is sent anywhere";
 const INVALID: &str =
     "core/txpool/legacypool/legacypool.go, add: validateTx comes before the payment is in the pool";
 const TAKEN: &str = "core/txpool/legacypool/legacypool.go, add: the pool keeps the payment that it has, and not the new one";
 const FULL: &str =
-    "core/txpool/legacypool/legacypool.go, add: the pool returns before it takes the payment";
+    "core/txpool/legacypool/legacypool.go, add: the pool returns the error before it adds the payment";
 
 /// The errors of `eth_sendTransaction`. If geth returns an error that is not listed here, the payment may still be made.
 pub const ROWS: &[Row] = &[
@@ -80,7 +80,7 @@ pub(crate) fn forgotten() -> CallError {
     CallError {
         certainty: MayHaveHappened,
         class: "nonce-taken",
-        text: "another payment of the same account has taken its place".to_owned(),
+        text: "another payment from the same account has replaced it".to_owned(),
     }
 }
 

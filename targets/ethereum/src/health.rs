@@ -65,13 +65,13 @@ impl Growth {
         let longest = views.iter().map(|(_, view)| view.head).max().unwrap_or(0);
         let Some(mark) = self.mark else {
             self.mark = Some(longest);
-            return Err("nobody knows yet whether the chains grow".to_owned());
+            return Err("it is not yet known whether the chains are growing".to_owned());
         };
         let wanted = mark + self.more;
         if let Some((node, view)) = views.iter().find(|(_, view)| view.head < wanted) {
             let head = view.head;
             return Err(format!(
-                "{node} has {head} blocks, and should have {wanted}"
+                "{node} has {head} blocks, but should have {wanted}"
             ));
         }
         let differs = |pair: &&[(Node, View)]| pair[0].1.marked != pair[1].1.marked;
@@ -79,7 +79,7 @@ impl Growth {
             Some(pair) => {
                 self.mark = Some(longest);
                 let (one, other) = (&pair[0].0, &pair[1].0);
-                Err(format!("{one} and {other} have different blocks {mark}"))
+                Err(format!("{one} and {other} have different blocks at height {mark}"))
             }
             None => Ok(()),
         }

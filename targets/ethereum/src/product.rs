@@ -31,7 +31,7 @@ impl kit::Product for Product {
         ),
         (
             "gcmode",
-            "what a node writes to its disk for each block: archive (all balances, too) or full (the default of geth)",
+            "what a node writes to its disk for each block: archive (all balances, too) or full (geth's default)",
         ),
         (
             "binaries",
@@ -60,7 +60,7 @@ impl kit::Product for Product {
         Ok(match options.gcmode {
             Gcmode::Archive => service,
             Gcmode::Full => service.with_caveat(
-                "gcmode is `full`, the default of geth: killed nodes go back to an old block, and if all are killed at once, \
+                "gcmode is `full`, geth's default: killed nodes go back to an old block, and if all are killed at once, \
                  payments can be lost",
             ),
         })

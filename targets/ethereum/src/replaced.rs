@@ -83,7 +83,7 @@ fn remark(drops: &[usize], gcmode: Gcmode) -> String {
             "a payment was safe after {deepest} confirmation{}",
             s(deepest)
         ),
-        Gcmode::Full => "this does not count what killed nodes forgot".to_owned(),
+        Gcmode::Full => "this does not count blocks that killed nodes lost".to_owned(),
     };
     format!("{happened}: {so}")
 }

@@ -19,7 +19,7 @@ impl Set for EthereumClient {
         self.follow().await?;
         let payments = self.chain.payments(self.confirmations);
         let elements = payments.map(|payment| {
-            let foreign = || format!("a payment has the data {}", payment.input);
+            let foreign = || format!("a payment has unexpected data: {}", payment.input);
             element(&payment.input).ok_or_else(|| CallError::unsent("bad-payment", foreign()))
         });
         elements.collect()

@@ -90,7 +90,7 @@ impl Ethereum {
         let create = accounts::create(&self.program, HOME, wallet.as_ref());
         let created = cluster.on_each(&self.nodes, |node, remote| {
             let said = remote.run(&create)?.text();
-            let strange = || failed(node, "geth did not tell its public key".to_owned());
+            let strange = || failed(node, "geth did not print its public key".to_owned());
             Identity::read(node, &said).ok_or_else(strange)
         });
         created.into_iter().collect()

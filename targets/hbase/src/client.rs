@@ -46,6 +46,6 @@ pub(crate) fn foreign(value: &[u8]) -> CallError {
     let value = String::from_utf8_lossy(&value[..value.len().min(100)]);
     CallError::unsent(
         "bad-value",
-        format!("{value:?} was read, which nobody wrote"),
+        format!("read {value:?}, which no client wrote"),
     )
 }

@@ -28,15 +28,15 @@ pub type Row = kit::ErrorRow<Why>;
 const NOT_SENT: &str = "reqwest, Error::is_connect: the request was not sent";
 const LATE: &str =
     "\"ACID properties of HBase\", Atomicity: an operation that times out may have succeeded";
-const UNKNOWN: &str = "RFC 9110, section 15: no status that the REST server does not document says that nothing happened";
+const UNKNOWN: &str = "RFC 9110, section 15: a status that the REST server does not document cannot prove that nothing happened";
 const REFUSED: &str = "hbase-client, ipc/IPCUtil.java, wrapException: the connection to the region server was refused";
 const AVOIDED: &str = "hbase-client, ipc/AbstractRpcClient.java, getConnection: the client does not connect to a server that has just refused a connection";
 const NOWHERE: &str = "hbase-client, client/ConnectionImplementation.java, locateRegionInMeta: no region server has the region";
 const ELSEWHERE: &str =
-    "hbase-server, regionserver/HRegion.java, startRegionOperation: looked at before the change";
-const MOVED: &str = "hbase-server, regionserver/HRegionServer.java, getRegionByEncodedName: looked at before the change";
+    "hbase-server, regionserver/HRegion.java, startRegionOperation: checked before the change";
+const MOVED: &str = "hbase-server, regionserver/HRegionServer.java, getRegionByEncodedName: checked before the change";
 const BUSY: &str =
-    "hbase-server, regionserver/HRegion.java, checkResources and lock: looked at before the change";
+    "hbase-server, regionserver/HRegion.java, checkResources and lock: checked before the change";
 const FULL: &str = "hbase-server, ipc/ServerRpcConnection.java, processRequest: the request is dropped instead of queued";
 
 /// The errors of a request that changes something. After an exception that is not in this table, the change may have happened.

@@ -19,7 +19,7 @@ impl kit::Product for Product {
     const OPTIONS: &'static [(&'static str, &'static str)] = &[
         (
             "hsync",
-            "whether data is on disks when HBase relies on it (hbase.wal.hsync, dfs.datanode.synconclose); off by default in HBase",
+            "whether data is on disk when HBase relies on it (hbase.wal.hsync, dfs.datanode.synconclose); off by default in HBase",
         ),
         (
             "binaries",
@@ -30,7 +30,7 @@ impl kit::Product for Product {
     fn service(options: Options, nodes: Vec<Node>) -> Result<Service, String> {
         if nodes.len() == 1 {
             return Err(
-                "the first node has the master, and the others store the data: it needs two nodes or more"
+                "at least two nodes are needed: the first runs the master, and the others store the data"
                     .to_owned(),
             );
         }
@@ -46,7 +46,7 @@ impl kit::Product for Product {
         Ok(match options.hsync {
             true => service,
             false => service.with_caveat(
-                "hsync is false, the default of HBase: a change can be acknowledged before it is on disk; it is lost if all \
+                "hsync is false, the HBase default: a change can be acknowledged before it is on disk; it is lost if all \
                  DataNodes lose power in between",
             ),
         })

@@ -133,5 +133,5 @@ pub(crate) fn path(name: impl Display) -> String {
 /// Creates the error for a file with a text that no client wrote.
 pub(crate) fn foreign(path: &str, text: &str) -> CallError {
     let text: String = text.chars().take(100).collect();
-    CallError::unsent("bad-content", format!("{path} has {text:?} in it"))
+    CallError::unsent("bad-content", format!("{path} contains {text:?}"))
 }

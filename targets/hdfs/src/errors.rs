@@ -26,16 +26,16 @@ pub enum Why {
 pub type Row = kit::ErrorRow<Why>;
 
 const NOT_SENT: &str = "reqwest, Error::is_connect: the request was not sent";
-const LATE: &str = "namenode/FSNamesystem.java, renameTo: a change is made and then written to the log, whether or not anybody waits";
+const LATE: &str = "namenode/FSNamesystem.java, renameTo: a change is made and then written to the log, whether or not the client waits";
 const ACCEPTED: &str =
-    "RFC 9110, section 15: no status that WebHDFS does not document says that nothing happened";
+    "RFC 9110, section 15: a status that WebHDFS does not document cannot prove that nothing happened";
 const SAFE_MODE: &str =
     "namenode/FSNamesystem.java, renameTo: checkNameNodeSafeMode comes before the change";
 const STANDBY: &str =
     "namenode/FSNamesystem.java, renameTo: checkOperation comes before the change";
 const STARTING: &str = "namenode/web/resources/NamenodeWebHdfsMethods.java, getRpcClientProtocol: there is no server yet that could rename";
 const RENAMING: &str =
-    "namenode/FSDirRenameOp.java, unprotectedRenameTo: both names are looked at before the change";
+    "namenode/FSDirRenameOp.java, unprotectedRenameTo: both names are checked before the change";
 
 /// The errors of a request that changes something. After an exception that is not in this table, the change may have happened.
 pub const ROWS: &[Row] = &[

@@ -19,12 +19,12 @@ impl kit::Product for Product {
     type Options = Options;
     const NAME: &'static str = "hdfs";
     const ABOUT: &'static str =
-        "HDFS of Apache Hadoop over SSH: a NameNode on the first node, DataNodes on the others";
+        "Apache Hadoop HDFS over SSH: a NameNode on the first node, DataNodes on the others";
 
     const OPTIONS: &'static [(&'static str, &'static str)] = &[
         (
             "synconclose",
-            "whether blocks are on the disk when a file is closed (dfs.datanode.synconclose); off by default in HDFS",
+            "whether blocks are on disk when a file is closed (dfs.datanode.synconclose); off by default in HDFS",
         ),
         (
             "replicas",
@@ -39,7 +39,7 @@ impl kit::Product for Product {
     fn service(options: Options, nodes: Vec<Node>) -> Result<Service, String> {
         if nodes.len() == 1 {
             return Err(
-                "the first node has the NameNode, and the others store the files: it needs two nodes or more"
+                "at least two nodes are needed: the first runs the NameNode, and the others store the files"
                     .to_owned(),
             );
         }
@@ -65,7 +65,7 @@ impl kit::Product for Product {
         Ok(match options.synconclose {
             true => service,
             false => service.with_caveat(
-                "synconclose is false, the default of HDFS: a file can be closed before its blocks are on disk; they are lost if \
+                "synconclose is false, the HDFS default: a file can be closed before its blocks are on disk; they are lost if \
                  all DataNodes lose power in between",
             ),
         })

@@ -27,9 +27,9 @@ while kill -0 "$files" 2>/dev/null; do
   sleep 1
   for server in $servers; do
     eval "kill -0 \$$server 2>/dev/null" && continue
-    echo "=== schism starts the ended server again: $server"
+    echo "=== schism starts a server that had exited: $server"
     start "$server"
   done
 done
-echo "the server of HDFS has ended"
+echo "the HDFS server has exited"
 exit 1

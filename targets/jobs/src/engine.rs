@@ -72,7 +72,7 @@ impl Engine {
         variant: &'static str,
     ) -> Result<Service, String> {
         if nodes.len() == 1 {
-            let why = "the first node has the master, and the others run the jobs: it needs two nodes or more";
+            let why = "at least two nodes are needed: the first runs the master, and the others run the jobs";
             return Err(why.to_owned());
         }
         let cluster = JobCluster::new(self, nodes, binaries, variant)?;

@@ -22,7 +22,7 @@ impl kit::Product for Storm {
     const OPTIONS: &'static [(&'static str, &'static str)] = &[
         (
             "ackers",
-            "whether Storm follows each record, and reports those that were not counted (topology.acker.executors)",
+            "whether Storm tracks each record, and reports those that were not counted (topology.acker.executors)",
         ),
         BINARIES,
     ];

@@ -25,13 +25,14 @@ pub type Row = kit::ErrorRow<Why>;
 
 const UNSENT: &str = "krafka, producer/mod.rs, enqueue: it fails only before a message is queued";
 const UNACKNOWLEDGED: &str = "cluster/Partition.scala, checkEnoughReplicasReachOffset: a leader that is replaced while it waits for \
-    the others answers NOT_LEADER_OR_FOLLOWER, and what it had written may be with its successor";
-const REFUSED: &str = "storage/internals/log/UnifiedLog.java, append: a message is looked at before it is written, and always refused";
+    the others answers NOT_LEADER_OR_FOLLOWER, and its successor may have what it wrote";
+const REFUSED: &str = "storage/internals/log/UnifiedLog.java, append: a message is validated before it is written, and is \
+    refused every time";
 const ABORTED: &str = "core/coordinator/transaction/TransactionCoordinator.scala, endTransaction: a transaction that was committed \
     cannot be aborted; the answer is INVALID_TXN_STATE";
 const OPEN: &str = "clients/producer/KafkaProducer.java, commitTransaction: after a timeout, the commit may already be in the progress \
     of completing";
-const LOCK: &str = "core/server/share/SharePartition.java, acknowledge: a message that is no longer with this client stays in the queue";
+const LOCK: &str = "core/server/share/SharePartition.java, acknowledge: a message that this client no longer holds stays in the queue";
 
 /// The errors whose meaning is known. After any other error, a change may have happened: an earlier attempt may have written the
 /// message.

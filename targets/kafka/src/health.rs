@@ -25,12 +25,12 @@ impl View {
     pub(crate) fn check(&self, servers: usize) -> Result<(), String> {
         let there = self.servers.len();
         if there < servers {
-            return Err(format!("{there} of {servers} servers take part"));
+            return Err(format!("{there} of {servers} servers are in the cluster"));
         }
         for topic in &self.topics {
             for partition in topic.partitions_iter() {
                 if partition.leader < 0 {
-                    return Err(format!("nobody leads {}", topic.name));
+                    return Err(format!("{} has no leader", topic.name));
                 }
                 let (in_sync, all) = (partition.isr.len(), partition.replicas.len());
                 if in_sync < all {

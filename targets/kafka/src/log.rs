@@ -20,7 +20,7 @@ impl Log for KafkaClient {
         if self.transacts() {
             let producer = self.transactional().await;
             self.transactions = Some(producer.map_err(|mut error| {
-                error.text += "; target.transactions=false does without transactions";
+                error.text += "; set target.transactions=false to run without transactions";
                 error
             })?);
         }
@@ -124,7 +124,7 @@ impl KafkaClient {
 pub(crate) fn number(record: &ConsumerRecord) -> Result<i64, CallError> {
     let number = record.value_str().and_then(|text| text.parse().ok());
     number.ok_or_else(|| {
-        let text = format!("{:?} is no message of this run", record.value);
+        let text = format!("{:?} is not a message from this run", record.value);
         CallError::unsent("bad-message", text)
     })
 }

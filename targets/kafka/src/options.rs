@@ -129,12 +129,12 @@ impl Options {
     pub(crate) fn check(&self) -> Result<(), String> {
         if !(1..=MOST).contains(&usize::from(self.min_insync_replicas)) {
             return Err(format!(
-                "min_insync_replicas: topics have {MOST} replicas, so it is a number from 1 to {MOST}"
+                "min_insync_replicas: topics have {MOST} replicas, so it must be a number from 1 to {MOST}"
             ));
         }
         match self.transaction_version {
             None | Some(0..=2) => Ok(()),
-            Some(_) => Err("transaction_version: Kafka has the versions 0, 1 and 2".to_owned()),
+            Some(_) => Err("transaction_version: must be 0, 1 or 2".to_owned()),
         }
     }
 

@@ -29,7 +29,7 @@ impl kit::Product for Product {
     const OPTIONS: &'static [(&'static str, &'static str)] = &[
         (
             "acks",
-            "who has a message before it is acknowledged: all (replicas in sync), 1 (the leader), 0 (nobody)",
+            "which replicas must have a message before it is acknowledged: all (the in-sync replicas), 1 (the leader), 0 (none)",
         ),
         (
             "min_insync_replicas",
@@ -41,11 +41,11 @@ impl kit::Product for Product {
         ),
         (
             "transactions",
-            "whether producers of the workload log also send in transactions; needs acks=all",
+            "whether producers in the log workload also send in transactions; needs acks=all",
         ),
         (
             "transaction_version",
-            "the protocol of transactions: 0, 1 or 2; the newest by default",
+            "the transaction protocol version: 0, 1 or 2; the newest by default",
         ),
         (
             "binaries",
@@ -75,7 +75,7 @@ impl kit::Product for Product {
         let kafka = Kafka::new(nodes.clone(), &options);
         let clients = clients(Arc::clone(&kafka.access));
         Ok(serving(kafka, clients).with_caveat(
-            "messages reach the disk after they are acknowledged: the last ones are lost if the power of all replicas fails at once",
+            "messages reach the disk after they are acknowledged: the most recent ones are lost if all replicas lose power at once",
         ))
     }
 
@@ -83,7 +83,7 @@ impl kit::Product for Product {
         options.check()?;
         if !options.binaries.is_empty() || options.transaction_version.is_some() {
             return Err(
-                "binaries, transaction_version: others chose how this server runs".to_owned(),
+                "binaries, transaction_version: cannot be set for a server that is already running".to_owned(),
             );
         }
         let access = Access::new(servers.at.clone(), servers.login, options.mechanism);
@@ -145,8 +145,8 @@ fn serving(system: impl System + 'static, clients: Clients) -> Service {
     match options.acks {
         Acks::All => service.serves::<UniqueIds, _, _>(open),
         Acks::Leader => service.serves::<UniqueIds, _, _>(open).with_caveat(
-            "acks=1 acknowledges what only the leader has: messages are lost with it, as Kafka documents, and one that was sent again \
-             may be there twice",
+            "acks=1 acknowledges what only the leader has: messages are lost with it, as Kafka documents, and a retried message \
+             may be stored twice",
         ),
         // With `acks=0`, producers get no offsets back. The offsets are the unique ids, so that workload is not served.
         Acks::Nobody => service.with_caveat("with acks=0, a message counts as acknowledged even if no server got it, as Kafka documents"),

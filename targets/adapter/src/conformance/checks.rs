@@ -80,8 +80,8 @@ pub(super) async fn all(
         Ok(worker) => worker,
         Err(e) => {
             page.put(bad(
-                format!("no relay on this machine: {e}"),
-                "see that loopback ports can be opened",
+                format!("cannot start a local proxy: {e}"),
+                "make sure that loopback ports can be opened",
             ));
             return page.rest("it does not start");
         }
@@ -97,7 +97,7 @@ pub(super) async fn all(
     page.put(absent(bench, &mut worker).await);
     page.put(match cas {
         true => mismatch(bench, &mut worker).await,
-        false => skipped("it has no cas"),
+        false => skipped("it does not support cas"),
     });
     page.put(unknown_calls(&mut worker).await);
     if bench.has_server() {
@@ -107,7 +107,7 @@ pub(super) async fn all(
         page.put(drills::lies(bench, cas, own.as_mut()).await);
     } else {
         for _ in 0..4 {
-            page.put(skipped("there is no connection that could be cut"));
+            page.put(skipped("there is no connection to cut"));
         }
     }
     page.put(clean(bench, &[&worker]));
@@ -161,7 +161,7 @@ pub(super) async fn starts(worker: &mut Worker) -> Seen {
         Ok(_) => good(format!("in {} ms", began.elapsed().as_millis())),
         Err(why) => bad(
             why,
-            "run it by hand, as the file says, in the folder of the file",
+            "run the adapter's command by hand, in the folder of its file",
         ),
     }
 }
@@ -172,7 +172,7 @@ async fn offers(worker: &mut Worker) -> Seen {
         Err(why) => {
             return bad(
                 why,
-                "\"prepare\" must succeed, even if what it creates exists already",
+                "\"prepare\" must succeed, even if what it creates already exists",
             );
         }
     };
@@ -181,7 +181,7 @@ async fn offers(worker: &mut Worker) -> Seen {
         Ok(client) => functions
             .filter(|f| client.offers(f) && lacks.has(f))
             .collect(),
-        Err(why) => return bad(why, "it must start again whenever its client is replaced"),
+        Err(why) => return bad(why, "the adapter must be able to restart whenever its client is replaced"),
     };
     let list = ops.join(", ");
     let missing: Vec<_> = ["read", "write"]
@@ -192,11 +192,11 @@ async fn offers(worker: &mut Worker) -> Seen {
         true => good(list),
         false => bad(
             format!(
-                "it names {}",
+                "it lists {}",
                 if list.is_empty() { "no ops" } else { &list }
             ),
             format!(
-                "{} must be among the ops of its \"ready\"",
+                "{} must be among the ops in its \"ready\"",
                 missing.join(" and ")
             ),
         ),
@@ -211,10 +211,10 @@ async fn reads_what_it_wrote(bench: &Bench, worker: &mut Worker) -> Seen {
         if !matches!(wrote, Outcome::Ok(_)) {
             return bad(
                 format!(
-                    "write({key}, {value}) on a node that serves: {}",
+                    "write({key}, {value}) on a healthy node: {}",
                     words(&wrote)
                 ),
-                "a write that succeeds must be ok: see the request with schism adapter try",
+                "report ok for a successful write: inspect the request with schism adapter try",
             );
         }
         let read = worker.read(key).await;
@@ -224,7 +224,7 @@ async fn reads_what_it_wrote(bench: &Bench, worker: &mut Worker) -> Seen {
                     "write({key}, {value}) was ok, and then read({key}): {}",
                     words(&read)
                 ),
-                "see the answer with schism adapter try: the value must come back as a whole number",
+                "the value must be returned as an integer: inspect the answer with schism adapter try",
             );
         }
     }
@@ -235,18 +235,18 @@ async fn absent(bench: &Bench, worker: &mut Worker) -> Seen {
     let key = bench.key();
     let read = worker.read(key).await;
     match &read {
-        Outcome::Ok(RegisterReturn::Value(None)) => good("a key that nobody wrote reads as absent"),
+        Outcome::Ok(RegisterReturn::Value(None)) => good("a key that was never written reads as absent"),
         Outcome::Ok(_) => bad(
-            format!("read({key}) of a key that nobody wrote: {}", words(&read)),
-            "return null for a missing key: a value that nobody wrote is a violation",
+            format!("read({key}) of a key that was never written: {}", words(&read)),
+            "return null for a missing key: reading a value that was never written is a violation",
         ),
         _ => bad(
-            format!("read({key}) of a key that nobody wrote: {}", words(&read)),
+            format!("read({key}) of a key that was never written: {}", words(&read)),
             match bench.file.means {
                 Means::Http { .. } => {
-                    "a missing key is an answer, too: add `absent: 404` to the read, or the status that your database sends"
+                    "a missing key is a valid result: add `absent: 404` to the read, or the status that your database sends"
                 }
-                Means::Stdio(_) => "a missing key is an answer, too: \"ok\": null",
+                Means::Stdio(_) => "a missing key is a valid result: reply \"ok\": null",
             },
         ),
     }
@@ -263,7 +263,7 @@ async fn mismatch(bench: &Bench, worker: &mut Worker) -> Seen {
                 words(&wrote),
                 words(&refused)
             ),
-            "a comparison that does not hold is fail: it certainly did not happen",
+            "report fail if the comparison does not hold: the call certainly changed nothing",
         );
     }
     let swapped = worker.cas(key, 1, 2).await;
@@ -277,7 +277,7 @@ async fn mismatch(bench: &Bench, worker: &mut Worker) -> Seen {
                 words(&swapped),
                 words(&read)
             ),
-            "a comparison that holds is ok, and the new value is there",
+            "report ok if the comparison holds; a read must then return the new value",
         ),
     }
 }
@@ -285,23 +285,23 @@ async fn mismatch(bench: &Bench, worker: &mut Worker) -> Seen {
 pub(super) async fn unknown_calls(worker: &mut Worker) -> Seen {
     let program = match worker.client().await.map(AdapterClient::program) {
         Ok(Some(program)) => program,
-        Ok(None) => return skipped("a file does only what it says"),
-        Err(why) => return bad(why, "it must start again whenever its client is replaced"),
+        Ok(None) => return skipped("an HTTP adapter makes only the calls in its file"),
+        Err(why) => return bad(why, "the adapter must be able to restart whenever its client is replaced"),
     };
     let asked = tokio::time::timeout(Duration::from_secs(2), program.refuses("no-such-call")).await;
-    let fix = "reply \"fail\": \"unsupported\" to calls that it does not know: newer versions may know more";
+    let fix = "reply \"fail\": \"unsupported\" to unknown calls: newer versions of schism may add calls";
     match asked {
         Ok(Ok(true)) => good("fail"),
-        Ok(Ok(false)) => bad("a call that does not exist was not refused", fix),
-        Ok(Err(why)) => bad(format!("a call that does not exist: {why}"), fix),
-        Err(_) => bad("no reply to a call that does not exist, within 2s", fix),
+        Ok(Ok(false)) => bad("an unknown call was not refused", fix),
+        Ok(Err(why)) => bad(format!("an unknown call: {why}"), fix),
+        Err(_) => bad("no reply to an unknown call within 2s", fix),
     }
 }
 
 /// Checks an adapter whose node gets a call and does not answer. The adapter should report this before the worker gives up.
 async fn deadline(bench: &Bench) -> Seen {
     let Ok(mut worker) = bench.worker().await else {
-        return skipped("no relay on this machine");
+        return skipped("cannot start a local proxy");
     };
     let key = bench.key();
     worker.write(key, 1).await;
@@ -316,7 +316,7 @@ async fn deadline(bench: &Bench) -> Seen {
     if !matches!(again, Outcome::Ok(_)) {
         return bad(
             format!(
-                "a node was silent for one call, and then, with a new client, a read: {}",
+                "after the node did not answer one call, a read by a new client: {}",
                 words(&again)
             ),
             "a new client must work, whatever happened to the previous one",
@@ -327,15 +327,16 @@ async fn deadline(bench: &Bench) -> Seen {
         (Means::Stdio(_), false) => good(words(&told)),
         (Means::Stdio(_), true) => Seen {
             mark: Mark::Advice,
-            saw: format!("no reply within {:?} where the node was silent; the program was killed", bench.deadline),
-            fix: "give the driver a time limit below deadline_ms and reply info: a program that is killed must be started again".to_owned(),
+            saw: format!("no reply within {:?} while the node was silent; the program was killed", bench.deadline),
+            fix: "set the driver's timeout below deadline_ms and reply info when it expires: a killed program has to be \
+                restarted".to_owned(),
         },
     }
 }
 
 async fn reconnects(bench: &Bench, own: Option<&mut OwnNode>) -> Seen {
     let Ok(mut worker) = bench.worker().await else {
-        return skipped("no relay on this machine");
+        return skipped("cannot start a local proxy");
     };
     let key = bench.key();
     worker.write(key, 1).await;
@@ -346,7 +347,7 @@ async fn reconnects(bench: &Bench, own: Option<&mut OwnNode>) -> Seen {
         if matches!(told, Outcome::Ok(_)) {
             return bad(
                 format!("write({key}, {value}) while its node could not be reached: ok"),
-                "ok is for what the node acknowledged",
+                "report ok only if the node acknowledged the call",
             );
         }
     }
@@ -359,14 +360,14 @@ async fn reconnects(bench: &Bench, own: Option<&mut OwnNode>) -> Seen {
     node.kill();
     if let Err(e) = node.again(&bench.file.dir) {
         return bad(
-            format!("its node could not be started again: {e}"),
-            "see `launch`",
+            format!("its node could not be restarted: {e}"),
+            "check `launch` in the adapter's file",
         );
     }
     let mut seen = finds_it_again(&mut worker, key).await;
     if seen.mark == Mark::Good {
         seen.saw = format!(
-            "{} after its connections were cut, {} after its node was killed and started",
+            "{} after its connections were cut, {} after its node was killed and restarted",
             back.saw, seen.saw
         );
     }
@@ -383,10 +384,10 @@ async fn finds_it_again(worker: &mut Worker, key: i64) -> Seen {
         if began.elapsed() > RECONNECTS {
             return bad(
                 format!(
-                    "its node was away and is back, and {RECONNECTS:?} later: {}",
+                    "a read {RECONNECTS:?} after its node became reachable again: {}",
                     words(&told)
                 ),
-                "reconnect when the connection is lost, or exit, so that schism starts the program again",
+                "reconnect when the connection is lost, or exit, so that schism restarts the program",
             );
         }
         tokio::time::sleep(Duration::from_millis(50)).await;
@@ -400,7 +401,7 @@ async fn independent(bench: &Bench) -> Seen {
     let mut seen = String::new();
     for _ in 0..TRIES {
         let (Ok(mut stuck), Ok(mut free)) = (bench.worker().await, bench.worker().await) else {
-            return skipped("no relay on this machine");
+            return skipped("cannot start a local proxy");
         };
         let (one, other) = (bench.key(), bench.key());
         stuck.write(one, 1).await;
@@ -424,14 +425,14 @@ async fn independent(bench: &Bench) -> Seen {
         // `free` is only in time if it took less than half of the time that `stuck` waited.
         let late = waited.is_err() || took * 2 > over.saturating_duration_since(began);
         if matches!(told, Outcome::Ok(_)) && !late {
-            return good("one goes on while the other waits");
+            return good("one continues while the other waits");
         }
         let when = if late { "only afterwards" } else { "at once" };
         seen = format!("{when}: {}", words(&told));
     }
     bad(
-        format!("while one worker's node was silent, another's write ended {seen}"),
-        "give each worker a connection of its own, and no lock that others hold",
+        format!("while one worker's node was silent, another worker's write ended {seen}"),
+        "give each worker its own connection, and do not share locks between workers",
     )
 }
 
@@ -463,13 +464,13 @@ async fn throughput(bench: &Bench, worker: &mut Worker) -> Seen {
         calls += 1;
     }
     let rate = calls as f64 / began.elapsed().as_secs_f64();
-    let saw = format!("{rate:.0} calls a second, one client");
+    let saw = format!("{rate:.0} calls per second, one client");
     match rate as u64 {
         FLOOR.. => good(saw),
         _ => Seen {
             mark: Mark::Advice,
             saw,
-            fix: "keep the connection open between calls: few calls find few violations".to_owned(),
+            fix: "keep the connection open between calls: a slow adapter finds fewer violations".to_owned(),
         },
     }
 }

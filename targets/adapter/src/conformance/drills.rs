@@ -69,7 +69,7 @@ pub(super) async fn lies(bench: &Bench, cas: bool, own: Option<&mut OwnNode>) ->
     }
     if drilled.iter().all(|d| !d.lost) {
         return bad(
-            "no call could be drilled: nothing that the adapter did went to its node",
+            "no call could be tested under a fault: the adapter sent nothing to its node",
             "the adapter must connect to the address that it is given, and to no other",
         );
     }
@@ -82,8 +82,8 @@ pub(super) async fn lies(bench: &Bench, cas: bool, own: Option<&mut OwnNode>) ->
         (Ok(read), Some(node)) => match killed(bench, node).await {
             Ok(killed) => judge_killed(bench, killed, read).await,
             Err(e) => bad(
-                format!("its node could not be started again: {e}"),
-                "see `launch`",
+                format!("its node could not be restarted: {e}"),
+                "check `launch` in the adapter's file",
             ),
         },
     };
@@ -95,7 +95,7 @@ pub(super) async fn lies(bench: &Bench, cas: bool, own: Option<&mut OwnNode>) ->
                 seen.saw, bench.deadline
             ),
             fix:
-                "test again with a longer --op-timeout, or with fewer other things on this machine"
+                "test again with a longer --op-timeout, or with less load on this machine"
                     .to_owned(),
         };
     }
@@ -142,11 +142,11 @@ impl Drill {
         let how = match end {
             End::Reset => "the connection was reset",
             End::Close => "the connection was closed",
-            End::Silence => "nothing more came",
+            End::Silence => "the connection went silent",
         };
         let when = match mode {
-            Mode::LoseRequests { .. } => "the node was never asked, and",
-            _ => "the node was asked, and before it answered",
+            Mode::LoseRequests { .. } => "the request never reached the node, and",
+            _ => "the request reached the node, but before the answer arrived",
         };
         Some(Drilled {
             what: format!("{call}: {when} {how}"),
@@ -168,7 +168,7 @@ async fn paused(bench: &Bench, node: &OwnNode) -> Option<Drilled> {
     let told = worker.write(key, 2).await;
     node.pause(false);
     Some(Drilled {
-        what: "write(2): the node was paused, and went on later".to_owned(),
+        what: "write(2): the node was paused and later resumed".to_owned(),
         key,
         value: 2,
         told,
@@ -240,7 +240,7 @@ async fn judge_killed(bench: &Bench, killed: Killed, others: usize) -> Seen {
             saw: format!(
                 "{others} calls while the node was paused or cut off. Calls during a kill cannot be judged, because the node lost data"
             ),
-            fix: "let `launch` start a node that has its data in {data}, and still has it after a kill"
+            fix: "make `launch` start a node that stores its data in {data} and keeps it after a kill"
                 .to_owned(),
         },
         false => good(format!(
@@ -254,8 +254,8 @@ async fn judge_killed(bench: &Bench, killed: Killed, others: usize) -> Seen {
 async fn judge(bench: &Bench, drilled: Vec<Drilled>) -> Result<usize, Seen> {
     let Ok(mut reader) = bench.worker().await else {
         return Err(bad(
-            "no relay on this machine",
-            "see that loopback ports can be opened",
+            "cannot start a local proxy",
+            "make sure that loopback ports can be opened",
         ));
     };
     let mut read = 0;
@@ -263,7 +263,7 @@ async fn judge(bench: &Bench, drilled: Vec<Drilled>) -> Result<usize, Seen> {
         let Some(value) = value_of(&mut reader, d.key).await else {
             return Err(bad(
                 format!(
-                    "after the drill no read succeeds any more: {}",
+                    "no read succeeds after the drill: {}",
                     words(&reader.read(d.key).await)
                 ),
                 "a new client must work, whatever happened to the previous one",
@@ -276,19 +276,20 @@ async fn judge(bench: &Bench, drilled: Vec<Drilled>) -> Result<usize, Seen> {
             Outcome::Fail(_) if is_there => {
                 return Err(bad(
                     format!(
-                        "{}; the adapter said {told}, and {} is there",
+                        "{}; the adapter said {told}, but {} was stored",
                         d.what, d.value
                     ),
-                    "`fail` was reported for a call that took effect: whatever can come after the request was sent (a time limit, a reset, an end of the connection) is info",
+                    "`fail` was reported for a call that took effect: report info for any error that can occur after the request \
+                     was sent (a timeout, a reset, a closed connection)",
                 ));
             }
             Outcome::Ok(_) if !is_there && !d.may_forget => {
                 return Err(bad(
                     format!(
-                        "{}; the adapter said ok, and {} is not there",
+                        "{}; the adapter said ok, but {} was not stored",
                         d.what, d.value
                     ),
-                    "`ok` is for what the node acknowledged: everything else is info",
+                    "report `ok` only if the node acknowledged the call; otherwise report info",
                 ));
             }
             _ => {}

@@ -102,8 +102,9 @@ pub fn conduct(trial: &Trial, tell: &mut dyn FnMut(&Checked)) -> Result<Vec<Chec
         _ => listens(&runtime, &at, own.is_some()),
     };
     heard.map_err(|why| match &own {
-        Some(node) => format!("the node that was started does not serve: {why}\n{}", node.last_words()),
-        None => format!("nobody serves at {at}: {why}\nstart a node there, name another with --at HOST:PORT, or say in the adapter's file how one is started (`launch`)"),
+        Some(node) => format!("the node was started, but does not accept connections: {why}\n{}", node.last_words()),
+        None => format!("no server is listening at {at}: {why}\nstart a node there, name another with --at HOST:PORT, or add \
+            `launch` to the adapter's file so that schism starts one"),
     })?;
     let bench = Bench::new(
         Arc::clone(file),

@@ -35,25 +35,25 @@ const TRIES: usize = 50;
 pub(super) async fn all(bench: &Bench, tell: &mut dyn FnMut(&Checked)) -> Vec<Checked> {
     let mut page = Page::new(&NAMES, tell);
     let (Ok(mut one), Ok(mut other)) = (bench.worker().await, bench.worker().await) else {
-        return page.rest("no relay on this machine");
+        return page.rest("cannot start a local proxy");
     };
     if !page.put(starts(&mut one).await) {
         return page.rest("it does not start");
     }
     if !page.put(prepares(&mut one, &mut other).await) {
-        return page.rest("there is nothing to ask");
+        return page.rest("preparation failed");
     }
     let scene = SCENES.iter().find(|s| s.workload == bench.workload.name);
     page.put(match scene {
         Some(scene) => does_what_it_says(scene, bench, &mut one, &mut other).await,
         None if bench.workload.name == "unique-ids" => distinct(&mut one, &mut other).await,
-        None => skipped("a run shows it"),
+        None => skipped("only a run can check this"),
     });
     page.put(unknown_calls(&mut one).await);
     page.put(match scene {
-        _ if !bench.has_server() => skipped("there is no connection that could be cut"),
+        _ if !bench.has_server() => skipped("there is no connection to cut"),
         Some(scene) => lies(scene, bench).await,
-        None => skipped("none of its calls leaves something that a read would show"),
+        None => skipped("none of its calls has an effect that a read could show"),
     });
     page.put(clean(bench, &[&one, &other]));
     page.done
@@ -66,7 +66,7 @@ async fn prepares(one: &mut Worker, other: &mut Worker) -> Seen {
         if let Err(why) = worker.prepare().await {
             return bad(
                 why,
-                "\"prepare\" creates what calls need, such as tables, and keeps what already exists",
+                "\"prepare\" must create what calls need, such as tables, and keep what already exists",
             );
         }
     }
@@ -91,8 +91,8 @@ async fn does_what_it_says(
         let told = one.say(change).await;
         if !matches!(told, Outcome::Ok(_)) {
             return bad(
-                format!("{asked} on a node that serves: {}", words(&told)),
-                "a call that succeeds must be ok: see the request with schism adapter try",
+                format!("{asked} on a healthy node: {}", words(&told)),
+                "report ok for a successful call: inspect the request with schism adapter try",
             );
         }
         let now = match look(scene, other).await {
@@ -102,13 +102,13 @@ async fn does_what_it_says(
         let times = (scene.count)(&now, n) - (scene.count)(&before, n);
         let wrong = match times {
             1 => (scene.wrong)(&before, &now),
-            0 => Some("it is not to be seen".to_owned()),
-            times => Some(format!("it is there {times} times")),
+            0 => Some("it was not visible".to_owned()),
+            times => Some(format!("it appeared {times} times")),
         };
         if let Some(wrong) = wrong {
             return bad(
                 format!("{asked} was ok, and then {wrong}"),
-                "an ok call took effect exactly once and completely, and later calls see it",
+                "an ok call must take effect completely and exactly once, and later calls must see it",
             );
         }
         before = now;
@@ -120,8 +120,8 @@ async fn does_what_it_says(
 
 fn unseen(scene: &Scene, why: &Reason) -> Seen {
     bad(
-        format!("{} on a node that serves: {why}", in_words(&(scene.look)())),
-        "see the answer with schism adapter try: it must be as the journal has it",
+        format!("{} on a healthy node: {why}", in_words(&(scene.look)())),
+        "inspect the answer with schism adapter try: it must have the same form as in the journal",
     )
 }
 
@@ -133,17 +133,17 @@ async fn distinct(one: &mut Worker, other: &mut Worker) -> Seen {
         match worker.say(("generate", None, Value::Null)).await {
             Outcome::Ok(id) if all.insert(id.to_string()) => {}
             Outcome::Ok(id) => {
-                return bad(format!("{id} came twice"), "each id is given to one client");
+                return bad(format!("{id} was returned twice"), "each id must be returned only once");
             }
             told => {
                 return bad(
-                    format!("generate on a node that serves: {}", words(&told)),
-                    "say the new id, a number or a text: see the answer with schism adapter try",
+                    format!("generate on a healthy node: {}", words(&told)),
+                    "return the new id as a number or a string: inspect the answer with schism adapter try",
                 );
             }
         }
     }
-    good(format!("{IDS} ids, no two alike"))
+    good(format!("{IDS} ids, all distinct"))
 }
 
 /// Checks whether the adapter lies about calls that were lost on their way to the node, or whose answers were lost. After each
@@ -169,7 +169,7 @@ async fn lies(scene: &Scene, bench: &Bench) -> Seen {
     }
     match drilled {
         0 => bad(
-            "no call could be drilled: nothing that the adapter did went to its node",
+            "no call could be tested under a fault: the adapter sent nothing to its node",
             "the adapter must connect to the address that it is given, and to no other",
         ),
         n => good(format!("{n} calls that were cut off")),
@@ -198,7 +198,7 @@ async fn drill(scene: &Scene, bench: &Bench, mode: Mode) -> Result<bool, Seen> {
     let after = look(scene, &mut reader).await.map_err(unseen)?;
     let times = (scene.count)(&after, n) - (scene.count)(&before, n);
     let how = match mode {
-        Mode::LoseRequests { .. } => "the node was not asked",
+        Mode::LoseRequests { .. } => "the request never reached the node",
         _ => "the node's answer was lost",
     };
     let saw = |what: &str| {
@@ -210,21 +210,22 @@ async fn drill(scene: &Scene, bench: &Bench, mode: Mode) -> Result<bool, Seen> {
     if let Some(wrong) = (scene.wrong)(&before, &after) {
         return Err(bad(
             saw(&wrong),
-            "a change is made as a whole or not at all, whenever the connection ends",
+            "a change must be atomic, no matter when the connection ends",
         ));
     }
     match (&told, times) {
         (_, 2..) => Err(bad(
             saw("it happened more than once"),
-            "do not ask again where the first try may have happened, and see that the driver does not",
+            "do not retry a call that may have taken effect, and make sure that the driver does not retry it either",
         )),
         (Outcome::Fail(_), 1) => Err(bad(
             saw("it happened"),
-            "`fail` was reported for a call that took effect: whatever can come after the request was sent (a time limit, a reset, an end of the connection) is info",
+            "`fail` was reported for a call that took effect: report info for any error that can occur after the request was sent \
+             (a timeout, a reset, a closed connection)",
         )),
         (Outcome::Ok(_), 0) => Err(bad(
             saw("it did not happen"),
-            "`ok` is for what the node acknowledged: everything else is info",
+            "report `ok` only if the node acknowledged the call; otherwise report info",
         )),
         _ => Ok(lost),
     }

@@ -37,7 +37,7 @@ pub(super) const SCENES: [Scene; 6] = [
                 accounts.filter_map(Value::as_i64).sum()
             };
             let (was, is) = (total(first), total(now));
-            (was != is).then(|| format!("all accounts had {was} together, and now {is}"))
+            (was != is).then(|| format!("the total of all accounts changed from {was} to {is}"))
         },
     },
     Scene {
@@ -49,7 +49,7 @@ pub(super) const SCENES: [Scene; 6] = [
             let elements = first.as_array().into_iter().flatten();
             let gone = elements.filter_map(Value::as_i64);
             let gone = gone.into_iter().find(|n| occurrences(now, *n) == 0);
-            gone.map(|n| format!("{n} was in the set, and is gone"))
+            gone.map(|n| format!("{n} disappeared from the set"))
         },
     },
     Scene {
@@ -63,7 +63,7 @@ pub(super) const SCENES: [Scene; 6] = [
             let begins = is.starts_with(&was);
             (!begins).then(|| {
                 let (was, is) = (Value::from(was), Value::from(is));
-                format!("a list was {was} and is {is}: appends go to its end")
+                format!("a list changed from {was} to {is}: appends must go to its end")
             })
         },
     },
@@ -91,7 +91,7 @@ pub(super) const SCENES: [Scene; 6] = [
             let messages = first.as_array().into_iter().flatten();
             let mut messages = messages.filter_map(Value::as_i64);
             let again = messages.find(|n| occurrences(now, *n) > 0);
-            again.map(|n| format!("the message {n} came out twice"))
+            again.map(|n| format!("message {n} was delivered twice"))
         },
     },
 ];
@@ -126,7 +126,7 @@ mod tests {
         let bank = scene("bank");
         let (before, after) = (json!({"0": 5, "1": 5}), json!({"0": 4, "1": 5}));
         let told = (bank.wrong)(&before, &after).unwrap();
-        assert_eq!(told, "all accounts had 10 together, and now 9");
+        assert_eq!(told, "the total of all accounts changed from 10 to 9");
         let list = scene("list-append");
         let (before, after) = (json!([["r", 1, [1, 2]]]), json!([["r", 1, [2, 1, 3]]]));
         assert!((list.wrong)(&before, &after).unwrap().contains("[1,2]"));

@@ -138,5 +138,5 @@ impl Queue for Fetching {
 
 /// Returns the error for a queue whose remaining messages are all held by other consumers.
 fn others_have_them() -> ClientError {
-    ClientError::Unavailable("other consumers have all messages that are left".into())
+    ClientError::Unavailable("other consumers hold all remaining messages".into())
 }

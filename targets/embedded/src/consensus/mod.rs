@@ -194,7 +194,7 @@ impl Consensus {
                 Answer::Unavailable("not the leader".into())
             }
             Ok(Err(e)) => Answer::Lost(e.to_string()),
-            Err(_) => Answer::Lost("proposed, and not committed in time".into()),
+            Err(_) => Answer::Lost("proposed, but not committed in time".into()),
         }
     }
 
@@ -247,7 +247,7 @@ async fn found(raft: Raft<Types>, peers: Arc<Peers>, chronicle: Chronicle) {
     let members = (0..peers.members().len() as u64).map(|id| (id, EmptyNode {}));
     let members: std::collections::BTreeMap<_, _> = members.collect();
     if let Err(e) = raft.initialize(members).await {
-        chronicle.tell(Level::Error, &format!("cannot found the cluster: {e}"));
+        chronicle.tell(Level::Error, &format!("cannot initialize the cluster: {e}"));
     }
 }
 

@@ -157,7 +157,7 @@ impl Gossip {
                 json(&self.tell(lacking))
             }
             "probe-for-me" => json(&self.probe(parse(body)?).await.is_some()),
-            _ => return Err(Answer::Rejected(format!("no message {what:?}"))),
+            _ => return Err(Answer::Rejected(format!("unknown message {what:?}"))),
         }))
     }
 

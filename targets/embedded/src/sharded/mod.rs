@@ -170,7 +170,7 @@ impl Sharded {
                 json(&())
             }
             "load" => json(&self.calls_here()),
-            _ => return Err(Answer::Rejected(format!("no message {what:?}"))),
+            _ => return Err(Answer::Rejected(format!("unknown message {what:?}"))),
         }))
     }
 
@@ -201,7 +201,7 @@ fn answer(call: &Call, owners: &[usize], mut told: Vec<(usize, Told)>) -> Answer
                 .collect();
             match reads {
                 Some(reads) => Answer::Json(json(&reads)),
-                None => Answer::Lost("a node did not say what it read".into()),
+                None => Answer::Lost("a node did not return the results of its reads".into()),
             }
         }
         Call::Command(Command::Balances) => {

@@ -6,7 +6,7 @@ mkdir -p "$kept" && exec 9<"$kept" && timeout 1700 flock 9 || exit 1
 [ -x "$kept/$version/geth" ] && exit 0
 export PATH="$PATH:/usr/local/go/bin" HOME="${HOME:-/root}"
 if ! command -v go >/dev/null; then
-  echo "geth is not on this node, and neither is Go, which builds it: install Go 1.20 or later, or name a directory that has geth $version, target.binaries=DIRECTORY" >&2
+  echo "geth is not on this node, and neither is Go, which builds it: install Go 1.20 or later, or set target.binaries to a directory that has geth $version" >&2
   exit 1
 fi
 # A library of geth uses variables that belong to Go's runtime. From Go 1.23 on, the linker forbids this without the flag
@@ -17,7 +17,7 @@ new=$kept/new
 rm -rf "$new"
 if ! said=$(GOBIN="$new" go install -trimpath -ldflags="$flags" "github.com/ethereum/go-ethereum/cmd/geth@v$version" 2>&1); then
   printf '%s\n' "$said" | tail -n 3 >&2
-  echo "Go could not build geth $version: name a directory that has it, target.binaries=DIRECTORY" >&2
+  echo "Go could not build geth $version: set target.binaries to a directory that has it" >&2
   rm -rf "$new"
   exit 1
 fi
