@@ -111,15 +111,27 @@ fn judge_adds(
         let Some([value, time]) = before.checked_sub(1).map(|i| largest[i]) else {
             continue;
         };
-        let (what, was, is, first) = if row.value <= value.0 {
-            ("value", value.0, row.value, value.1)
+        let (flaw, what, was, is, first) = if row.value <= value.0 {
+            (
+                "a value that is not larger",
+                "value",
+                value.0,
+                row.value,
+                value.1,
+            )
         } else if row.time < time.0 {
-            ("timestamp", time.0, row.time, time.1)
+            (
+                "an earlier timestamp",
+                "timestamp",
+                time.0,
+                row.time,
+                time.1,
+            )
         } else {
             continue;
         };
         findings.add("timestamp-backwards", &[first, *at], || Told {
-            title: format!("a later row with an earlier {what}{}", on_key(key)),
+            title: format!("a later row with {flaw}{}", on_key(key)),
             explanation: format!(
                 "{} inserted a row with the {what} {was}. {} later {} began to insert another, which got {is}.",
                 capital(&words.place(first)),

@@ -240,9 +240,9 @@ fn a_value_that_nobody_wrote_may_have_been_there_first_but_not_after_it_was_repl
         ("session-past-missed", &finding.witness)
     );
     assert!(past.explanation.ends_with(
-        "T2 ought to see T1: process 0 called T1 first. But T1 wrote 2 to key :x, and T2 read 3 of key :x, which is \
-         older. Overall, this history violates strong session read atomic and every stronger level; no violation was \
-         found of strong session read committed or serializable."
+        "T2 ought to see T1: process 0 called T1 first. But T1 wrote 2 to key :x, and T2 read 3 from key :x, which is \
+         older. Overall, this history violates strong session read atomic and every stronger level; no violation of \
+         strong session read committed or serializable was found."
     ));
     let witness: Vec<u32> = finding.witness.iter().map(|i| i.0).collect();
     assert_eq!(
@@ -252,8 +252,8 @@ fn a_value_that_nobody_wrote_may_have_been_there_first_but_not_after_it_was_repl
     assert_eq!(
         finding.explanation,
         "T1 is write :x=2, by process 0, from 0:00.000 to 0:00.000. T2 is read :x \u{2192} 3, by process 0, from \
-         0:00.000 to 0:00.000. T1 came before T2: process 0 called T1 first. T2 came before T1: T2 read 3 of key :x, \
-         which nobody wrote and so was there first, and T1 wrote 2. So each of them would have to come before itself."
+         0:00.000 to 0:00.000. T1 came before T2: process 0 called T1 first. T2 came before T1: T2 read 3 from key :x, \
+         which nobody wrote and so must be the initial value, and T1 wrote 2. So each of them would have to come before itself."
     );
     // If the register has no initial value, no call can have written 3, and every level excludes a read of it.
     let [finding] = &found(Start::Absent, Level::ReadUncommitted)[..] else {
@@ -273,18 +273,18 @@ fn of_two_values_that_nobody_wrote_only_one_was_there_first() {
         ("7", None),
         (
             "8",
-            Some("T1 read 8 of key x, T2 read 7, and no transaction ever wrote either"),
+            Some("T1 read 8 from key x, T2 read 7, and no transaction ever wrote either"),
         ),
         (
             "null",
-            Some("T1 read 7 of key x, T2 read nothing, and no transaction ever wrote either"),
+            Some("T1 read 7 from key x, T2 read nothing, and no transaction ever wrote either"),
         ),
     ] {
         let (imported, start) = transactions(text.replace("SEEN", seen).as_bytes());
         let checker = Isolation::expecting(Level::ReadUncommitted).starting(start);
         match (checker.check(&imported.history, Budget::default()), told) {
             (Verdict::Pass(evidence), None) => {
-                let assumed = "assumed: registers may hold anything at first: one value each, written before the record begins";
+                let assumed = "assumed: registers may start with any value: one value each, written before the record begins";
                 assert!(evidence.notes.iter().any(|note| note == assumed));
             }
             (Verdict::Fail(findings), Some(told)) => {

@@ -92,7 +92,10 @@ pub fn preflight(
         match case.strikes_machine() {
             true => case.refuse(
                 "it would affect the whole machine that hosts the containers",
-                format!("use {}, or nodes that are not containers", words(IN_CONTAINERS)),
+                format!(
+                    "use {}, or nodes that are not containers",
+                    words(IN_CONTAINERS)
+                ),
             ),
             false => track.fault.fault().check(&mut case),
         }
@@ -275,7 +278,10 @@ impl Case<'_> {
     pub fn administration(&mut self) {
         let Some(administration) = self.system.administration() else {
             self.refuse(
-                format!("schism does not know how to administer {}", self.system.name()),
+                format!(
+                    "schism does not know how to administer {}",
+                    self.system.name()
+                ),
                 "use a target that has administration commands",
             );
             return;
@@ -352,7 +358,7 @@ impl Case<'_> {
             if let Err(error) = answer {
                 self.refuse(
                     error.to_string(),
-                    "log in as root, or let the login use sudo",
+                    "log in as root, or give the user passwordless sudo",
                 );
             }
         }

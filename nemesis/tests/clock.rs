@@ -381,21 +381,21 @@ fn what_cannot_work_is_refused_with_the_reason() {
             "clock:",
             &blind,
             true,
-            Some("it is not known which processes are its own"),
+            Some("schism does not know which processes belong to it"),
         ),
         ("clock:", &STRUCK, false, Some("process 7 cannot be traced")),
-        ("clock: { by: 5ms..1s }", &STRUCK, true, Some("`by` begins")),
+        ("clock: { by: 5ms..1s }", &STRUCK, true, Some("`by` starts")),
         (
             "clock: { period: 1ms..5s }",
             &STRUCK,
             true,
-            Some("1ms to 2s"),
+            Some("between 1ms and 2s"),
         ),
         (
             "clock: { drift: 5 }",
             &STRUCK,
             true,
-            Some("10000 to 500000 ppm"),
+            Some("between 10000 and 500000 ppm"),
         ),
     ] {
         let said = refused(fault, system, traceable);
@@ -424,11 +424,11 @@ fn a_library_is_used_where_live_processes_cannot_be_reached_and_where_it_is_aske
             &STRUCK,
             false,
             false,
-            Err("process 7 cannot be traced; nor with libfaketime: n1"),
+            Err("process 7 cannot be traced; libfaketime does not work either: n1"),
         ),
         (forced, &STRUCK, true, false, Err("is not installed")),
-        (forced, &IN_GO, true, true, Err("as those in Go do")),
-        ("clock:", &IN_GO, false, true, Err("as those in Go do")),
+        (forced, &IN_GO, true, true, Err("as Go programs do")),
+        ("clock:", &IN_GO, false, true, Err("as Go programs do")),
         ("clock:", &IN_GO, true, true, Ok(BTreeMap::new())),
         (forced, &TOLD, true, true, Err("leave `with` out")),
         (
@@ -443,7 +443,7 @@ fn a_library_is_used_where_live_processes_cannot_be_reached_and_where_it_is_aske
             &STRUCK,
             true,
             true,
-            Err("can jump, and nothing else"),
+            Err("can only jump"),
         ),
     ] {
         let said = prepared(fault, system, traceable, library).map(|found| found.faketime);

@@ -215,7 +215,7 @@ fn without_a_leader_the_fault_is_skipped_and_with_two_one_is_drawn() {
     };
     assert_eq!(
         why.to_string(),
-        "skipped: no node says that it leads, within 300ms"
+        "skipped: no node claims to be the leader, within 300ms"
     );
     b.toy.leads("n4 n2");
     assert!(verified(&b.injector.carry_out(&inject(1, "kill@leader"))));
@@ -223,7 +223,7 @@ fn without_a_leader_the_fault_is_skipped_and_with_two_one_is_drawn() {
     assert!(
         planned
             .detail
-            .starts_with("n2, n4 all say that they lead; "),
+            .starts_with("n2, n4 all claim to be the leader; "),
         "{}",
         planned.detail
     );
@@ -452,7 +452,11 @@ fn a_fault_whose_undo_cannot_be_secured_is_not_applied() {
     let Outcome::Fail(why) = outcome else {
         panic!("{outcome:?}")
     };
-    assert!(why.to_string().contains("is not ours"), "{why}");
+    assert!(
+        why.to_string()
+            .contains("is not a directory owned by this user"),
+        "{why}"
+    );
     assert_eq!(b.toy.state("n1"), "running");
     assert!(b.injector.outstanding().is_empty());
     assert!(

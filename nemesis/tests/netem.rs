@@ -103,7 +103,7 @@ exec /usr/sbin/tc "$@"
     let before = qdiscs();
     let refused = world.exec(2, &with_shim(&action.apply));
     assert!(
-        refused.complaint().contains("could not be put back"),
+        refused.complaint().contains("could not be restored"),
         "{refused:?}"
     );
     assert_eq!(qdiscs(), before);

@@ -67,24 +67,21 @@ fn refusals(faults: &str) -> Vec<String> {
 #[test]
 fn what_makes_no_sense_is_refused_with_what_to_write_instead() {
     for (fault, word) in [
-        ("packets: { loss: 120 }", "loss is a share in percent"),
-        (
-            "packets: { delay: 3s }",
-            "held back for a second, not longer",
-        ),
+        ("packets: { loss: 120 }", "loss must be a percentage"),
+        ("packets: { delay: 3s }", "delayed by at most one second"),
         (
             "packets: { delay: 9ms, distribution: pareto }",
-            "say `jitter`, too",
+            "set `jitter` as well",
         ),
         (
             "packets: { loss: 1, undetected: true }",
-            "say `corrupt`, too",
+            "set `corrupt` as well",
         ),
         ("packets: { at: n7 }", "there is no node"),
         ("packets:", "its nodes share the network of this machine"),
         (
             "wan: { regions: [us-east, atlantis] }",
-            "not known how far atlantis is from us-east",
+            "between atlantis and us-east is unknown",
         ),
         ("wan: { regions: [us-east] }", "name at least two regions"),
         (

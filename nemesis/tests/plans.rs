@@ -240,7 +240,7 @@ fn impossible_shapes_are_skipped_with_a_reason() {
     let why = |size, spec: FaultSpec| setting(size).plan(&spec, 1).unwrap_err().0;
     assert_eq!(
         why(1, partition(Shape::One, false)),
-        "one node alone cannot be partitioned"
+        "a single node cannot be partitioned"
     );
     assert_eq!(
         why(2, partition(Shape::Minority, false)),

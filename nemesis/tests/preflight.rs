@@ -87,7 +87,7 @@ fn nodes_must_have_a_packet_filter_that_lets_us_in() {
     let forbidden = |_: &Node| prints("none Operation not permitted\n");
     assert_eq!(
         refused_on(&two, control, forbidden)[0],
-        "partition: n1: its packet filter refuses us: Operation not permitted; instead: give it CAP_NET_ADMIN and a kernel with nftables or iptables"
+        "partition: n1: its packet filter rejects schism's commands: Operation not permitted; instead: give it CAP_NET_ADMIN and a kernel with nftables or iptables"
     );
     let no_sudo = |node: &Node| {
         Err(Error::Sudo {
@@ -97,7 +97,7 @@ fn nodes_must_have_a_packet_filter_that_lets_us_in() {
     };
     assert_eq!(
         refused_on(&two, control, no_sudo)[1],
-        "partition: n2: no root: sudo wants a password; instead: log in as root, or let the login use sudo"
+        "partition: n2: no root: sudo wants a password; instead: log in as root, or give the user passwordless sudo"
     );
 }
 
@@ -106,7 +106,7 @@ fn addresses_must_tell_nodes_apart_from_each_other_and_from_us() {
     let works = |_: &Node| prints("nftables\n");
     assert_eq!(
         refused_on(&["127.0.0.1", "127.0.0.1"], "10.0.0.9", works)[0],
-        "partition: n1: 127.0.0.1 is no address that other nodes could be cut off from; instead: give the node's address in the network that it shares with the others"
+        "partition: n1: 127.0.0.1 is not an address that other nodes can be cut off from; instead: give the node's address in the network that it shares with the others"
     );
     assert_eq!(
         refused_on(&["10.0.0.1", "10.0.0.1"], "10.0.0.9", works),
@@ -117,7 +117,7 @@ fn addresses_must_tell_nodes_apart_from_each_other_and_from_us() {
     assert_eq!(
         refused_on(&["10.0.0.1", "10.0.0.2"], "10.0.0.2", works),
         [
-            "partition: n2: schism runs on it: cutting it off from the others would cut our own SSH; instead: run schism on a machine that is not a node"
+            "partition: n2: schism runs on it: cutting it off from the others would cut schism's own SSH connections; instead: run schism on a machine that is not a node"
         ]
     );
 }

@@ -442,25 +442,25 @@ fn what_cannot_be_arranged_is_refused_with_what_to_write() {
         ),
         (
             "{ mix: even, script: [] }",
-            "mix and script exclude each other: say one of mix, sequence and script",
+            "mix and script cannot be combined: use only one of mix, sequence and script",
         ),
         ("{ every: 5s }", "`every` belongs to mix"),
         ("{ repeat: true }", "`repeat` belongs to sequence"),
         (
             "{ quiet: { for: 5s } }",
-            "quiet: `for` and `every` belong together: { for: 20s, every: 60s }",
+            "quiet: set both `for` and `every`: { for: 20s, every: 60s }",
         ),
         (
             "{ quiet: { for: 5s, every: 5s } }",
-            "quiet: 5s of every 5s leave no time for faults",
+            "quiet: 5s of every 5s leaves no time for faults",
         ),
         (
             "{ quiet: { first: 5s }, script: [{ at: 1s, inject: kill, for: 1s }] }",
-            "a script says exactly when, so `quiet` has no place beside it",
+            "a script has exact times, so it cannot be combined with `quiet`",
         ),
         (
             "{ script: [{ at: 61s, inject: kill }] }",
-            "line 1 of the script: 1m1s is not within the run, which takes 1m",
+            "line 1 of the script: 1m1s is not within the run, which lasts 1m",
         ),
         (
             "{ script: [{ at: 1s, heal: kill }] }",
@@ -468,35 +468,35 @@ fn what_cannot_be_arranged_is_refused_with_what_to_write() {
         ),
         (
             "{ script: [{ inject: kill }] }",
-            "line 1 of the script: it says `at` with `inject` or `heal`, or `on` with `inject`",
+            "line 1 of the script: a line needs `at` with `inject` or `heal`, or `on` with `inject`",
         ),
         (
             "{ script: [{ on: leader-change, inject: kill }] }",
-            "line 1 of the script: it says not for how long: `for: 5s`",
+            "line 1 of the script: the duration is missing: add `for: 5s`",
         ),
         (
             "{ script: [{ on: full moon, inject: kill }] }",
-            "script[0]: \"full moon\" is nothing to wait for: write leader-change, 1000 ops (calls that ended) or 1000 ok (calls that succeeded) at line 1 column 12",
+            "script[0]: \"full moon\" is not an event to wait for: write leader-change, 1000 ops (calls that ended) or 1000 ok (calls that succeeded) at line 1 column 12",
         ),
         (
             "{ script: [{ at: 1s, inject: { kill: { every: 5s } } }] }",
-            "script[0]: kill: `every` and `for` are said beside `inject`, not in it at line 1 column 12",
+            "script[0]: kill: `every` and `for` go next to `inject`, not inside it at line 1 column 12",
         ),
         (
             "{ script: [{ at: 1s, inject: [kill, pause] }] }",
-            "script[0]: one fault a line: kill@leader, or { kill: { at: leader } } at line 1 column 12",
+            "script[0]: write one fault per line: kill@leader, or { kill: { at: leader } } at line 1 column 12",
         ),
         (
             "{ sequence: [{ inject: kill }] }",
-            "line 1 of the sequence: it says not for how long: `for: 5s`",
+            "line 1 of the sequence: the duration is missing: add `for: 5s`",
         ),
         (
             "{ sequence: [{ rest: 5s }] }",
-            "line 1 of the sequence: there is nothing to inject in it",
+            "line 1 of the sequence: the sequence has no fault to inject",
         ),
         (
             "{ sequence: [{ at: 5s, inject: kill, for: 1s }] }",
-            "line 1 of the sequence: it may say `inject` and `for`, or `rest`",
+            "line 1 of the sequence: a line may only have `inject` and `for`, or `rest`",
         ),
         (
             "sometimes",

@@ -94,9 +94,12 @@ fn each_mistake_says_what_to_write() {
     for (mistake, said) in [
         (
             "partiton",
-            "unknown fault \"partiton\", did you mean partition?: there are ",
+            "unknown fault \"partiton\", did you mean partition?: the faults are ",
         ),
-        ("earthquake", "unknown fault \"earthquake\": there are "),
+        (
+            "earthquake",
+            "unknown fault \"earthquake\": the faults are ",
+        ),
     ] {
         let all = word(mistake);
         let all = all.strip_prefix(said).expect(&all);
@@ -112,14 +115,14 @@ fn each_mistake_says_what_to_write() {
     );
     assert_eq!(
         word("kill@"),
-        "kill@ names no place: write kill@leader or kill@n1+n2"
+        "kill@ names no node: write kill@leader or kill@n1+n2"
     );
 
     let said = |text: &str| yaml(text).unwrap_err();
     assert!(said("kill: { every: 90 }").contains("90 has no unit: write 90s, 90ms or 90m"));
     assert!(said("kill: { evry: 9s }").contains("unknown field `evry`"));
     assert!(said("kill: { clients: true }").contains("unknown field `clients`"));
-    assert!(said("kill: { every: 5s, for: 9s }").contains("leaves no time between two of them"));
+    assert!(said("kill: { every: 5s, for: 9s }").contains("leaves no time between two faults"));
     assert!(said("kil: {}").contains("did you mean kill?"));
     assert!(said("kill: { at: 3 }").contains("expected a word such as minority or leader"));
     assert!(said("kill: { evry: 9s }").contains("expected one of `every`, `for`, `at`"));

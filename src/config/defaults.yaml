@@ -11,8 +11,8 @@ target:
   quorums: strict        # strict (all nodes are replicas), or sloppy (three are, and others may stand in for them) (embedded store in quorum mode)
   delivery: exactly-once # the delivery guarantee of queues: exactly-once, at-least-once or at-most-once (embedded store in consensus mode)
   reads: log             # how a leader confirms that a read is current: log, lease, or local (no check) (embedded store in consensus mode)
-  commits: asynchronous  # when a write commits: asynchronous (at once), or synchronous (once other nodes have agreed) (embedded store in primary and sharded mode)
-  sharding: hash         # how keys are divided among the nodes: hash, or range (neighbouring keys stay together) (embedded store in sharded mode)
+  commits: asynchronous  # when a write is committed: asynchronous (immediately), or synchronous (once other nodes have agreed) (embedded store in primary and sharded mode)
+  sharding: hash         # how keys are divided among the nodes: hash, or range (adjacent keys stay together) (embedded store in sharded mode)
   reshard: never         # whether keys move from busy nodes to others: never, careful, or careless, which loses writes (embedded store in sharded mode)
   at: []                 # addresses of nodes that are already running, such as [localhost:7000]
 

@@ -363,7 +363,8 @@ impl Config {
         if self.cluster.engine_host.is_some() && !has_engine {
             return bad(
                 "cluster.engine_host",
-                "specify the containers on this host with `docker`, `podman` or `compose`".to_owned(),
+                "specify the containers on this host with `docker`, `podman` or `compose`"
+                    .to_owned(),
             );
         }
         let nodes = match self.cluster.lab {
@@ -503,7 +504,7 @@ mod tests {
         layers.add_file(&file).unwrap();
         let said = Config::of(&layers).unwrap_err().to_string();
         assert!(
-            said.ends_with("x.yaml: schedule: line 1 of the script: 1m30s is not within the run, which takes 1m"),
+            said.ends_with("x.yaml: schedule: line 1 of the script: 1m30s is not within the run, which lasts 1m"),
             "{said}"
         );
     }

@@ -221,6 +221,6 @@ mod tests {
     #[test]
     fn one_port_of_several_is_not_guessed() {
         let two = r#"{ "80/tcp": [{ "HostIp": "", "HostPort": "80" }], "81/tcp": [{ "HostIp": "", "HostPort": "81" }] }"#;
-        assert!(door(two).unwrap_err().contains("80, 81, and not 2379"));
+        assert!(door(two).unwrap_err().contains("80, 81, but not 2379"));
     }
 }

@@ -333,7 +333,7 @@ fn runs_of_several_machines_merge_into_the_index_that_one_would_have_made() {
     shell
         .schism(&["--runs", "all", "merge", "all"])
         .code(2)
-        .says("name other folders");
+        .says("cannot also be a source");
     shell
         .schism(&["--runs", "all", "merge", "nowhere"])
         .code(2)

@@ -222,12 +222,13 @@ fn where_there_is_no_node_it_says_what_to_do_and_ends_with_4() {
         .port();
     let at = format!("127.0.0.1:{port}");
     let said = shell.schism(&["adapter", "test", "redis.yaml", "--at", &at]);
-    said.code(4).says(&format!("nobody serves at {at}"));
+    said.code(4)
+        .says(&format!("no server is listening at {at}"));
     for (wrong, told) in [
         (&["adapter", "test", "no.yaml"][..], "cannot read no.yaml"),
         (
             &["adapter", "test", "redis.yaml", "--at", "6379"],
-            "write localhost:7000",
+            "such as localhost:7000",
         ),
         (
             &["adapter", "try", "redis.yaml", "reed", "key=1"],

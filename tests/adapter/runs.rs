@@ -138,11 +138,11 @@ fn what_new_makes_runs_as_it_is() {
     shell
         .schism(&["new", "Toy Two", "--stdio", "python3 x.py"])
         .code(2)
-        .says("small letters");
+        .says("lowercase letters");
     shell
         .schism(&["new", "toy-two", "--stdio", "'unfinished"])
         .code(2)
-        .says("does not end");
+        .says("unclosed quote");
     assert!(!shell.path().join("toy-two").exists());
     shell
         .schism(&["new", "toy-two", "--stdio", "python3 x.py"])
@@ -226,7 +226,7 @@ fn nodes_that_others_run_are_asked_and_nothing_else() {
     shell
         .schism(&["run", "redis.yaml", "--at", "localhost"])
         .code(2)
-        .says("write localhost:7000");
+        .says("such as localhost:7000");
     shell
         .schism(&["run", "embedded", "--at", &redis.at])
         .code(2)

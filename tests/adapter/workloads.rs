@@ -64,7 +64,7 @@ const LIES: [Lie; 6] = [
     (
         "bank",
         &[("balance = balance - ?1", "balance = balance - 2 * ?1")],
-        "all accounts had 800 together",
+        "the total of all accounts changed from 800 to",
     ),
     (
         "set-full",
@@ -72,7 +72,7 @@ const LIES: [Lie; 6] = [
             "sql(\"INSERT INTO members VALUES (?, ?)\", key or 0, element)",
             "pass",
         )],
-        "it is not to be seen",
+        "it was not visible",
     ),
     (
         "list-append",
@@ -80,12 +80,12 @@ const LIES: [Lie; 6] = [
             "ORDER BY place\", step[1]",
             "ORDER BY place DESC\", step[1]",
         )],
-        "appends go to its end",
+        "appends must go to its end",
     ),
     (
         "unique-ids",
         &[(".lastrowid", ".lastrowid // 2")],
-        "came twice",
+        "was returned twice",
     ),
     (
         "queue",
@@ -93,12 +93,12 @@ const LIES: [Lie; 6] = [
             "return list(iter(lambda: dequeue(sql, key, value), None))",
             "return 2 * list(iter(lambda: dequeue(sql, key, value), None))",
         )],
-        "it is there 2 times",
+        "it appeared 2 times",
     ),
     (
         "counter",
         &[("coalesce(sum(amount), 0)", "2 * coalesce(sum(amount), 0)")],
-        "it is there 2 times",
+        "it appeared 2 times",
     ),
 ];
 

@@ -298,7 +298,7 @@ fn a_suite_ends_with_the_worst_of_its_cases() {
     // again.
     run(&shell, &["gone", "refused", "--retry-errors", "2"])
         .code(4)
-        .says("broke 2 times and was repeated");
+        .says("broke 2 times and was retried");
     let record = suite(&shell, "runs");
     conforms(&shell, "suite", [&record]);
     let reruns: Vec<usize> = record["cases"]

@@ -42,7 +42,7 @@ const CONFIGURATIONS: &[Row] = &[
         b"version: 1\n# gr\xfcn\n",
         &["config", "show"],
         2,
-        "line 2 is not in UTF-8",
+        "line 2 is not valid UTF-8",
     ),
     (
         "comments.yaml",
@@ -371,7 +371,7 @@ fn a_program_of_ones_own_says_what_is_right() {
     );
     check("./broken.py")
         .code(4)
-        .says("the program ended instead of answering");
+        .says("the program exited instead of answering");
     shell.write("odd.py", "print(1)\n");
     check("./odd.py").code(4).says("an object with `states`");
     check("./none.py").code(2).says("No such file");

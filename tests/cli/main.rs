@@ -114,7 +114,7 @@ fn a_torn_last_line_is_dropped_and_mentioned() {
     let shell = Shell::new();
     let torn = format!("{}{}", good(), r#"{"index":6,"time":70"#);
     shell.write("h.jsonl", &torn);
-    shell.schism(&["check", "h.jsonl"]).code(0).says("torn");
+    shell.schism(&["check", "h.jsonl"]).code(0).says("cut off");
 }
 
 #[test]

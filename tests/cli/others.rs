@@ -213,7 +213,7 @@ const ROWS: &[Row] = &[
          {:process 0, :type :ok, :f :read, :value 1}",
         &[],
         0,
-        "whose last one had an unknown end",
+        "whose previous call had an unknown outcome",
     ),
     (
         "logs from their start",

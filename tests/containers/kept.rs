@@ -55,7 +55,7 @@ pub(crate) fn a_container_that_its_policy_started_again_is_told(members: &Member
         let ended = run.join().expect("it ends");
         ended
             .code(0)
-            .says("etcd on n3 had ended by itself")
+            .says("etcd on n3 had exited on its own")
             .says("restart policy");
     });
 }

@@ -95,24 +95,24 @@ fn what_the_cluster_or_the_pods_do_not_allow_is_refused_before_the_run() {
     Pods::new()
         .run(&["--faults", "partition"])
         .code(2)
-        .says("the container etcd of etcd-0 has no tools for this")
+        .says("the container etcd of etcd-0 lacks the tools for this fault")
         .says("executable file not found in $PATH")
         .says("--debug-image");
     Pods::new()
         .with("forbidden", "patch pods --subresource=ephemeralcontainers")
         .run(&cut)
         .code(2)
-        .says("kubectl may not add containers to pods in the namespace default of the context lab");
+        .says("kubectl is not allowed to add containers to pods in the namespace default of the context lab");
     Pods::new()
         .with("forbidden", "create pods --subresource=exec")
         .run(&cut)
         .code(2)
-        .says("kubectl may not run commands in pods");
+        .says("kubectl is not allowed to run commands in pods");
     Pods::new()
         .with("forbidden", "delete pods")
         .run(&["--faults", "kill"])
         .code(2)
-        .says("kill: kubectl may not delete pods");
+        .says("kill: kubectl is not allowed to delete pods");
     Pods::new()
         .run(&[&["--faults", "pause"], &image[..]].concat())
         .code(2)
@@ -152,7 +152,7 @@ fn the_doctor_checks_the_pods_and_their_faults() {
     let pods = pods.with("forbidden", "delete pods");
     pods.schism(&["doctor", "pods.yaml"])
         .code(4)
-        .says("kubectl may not delete pods");
+        .says("kubectl is not allowed to delete pods");
 }
 
 /// Tests that the file `written/listed`, which was not recorded from a cluster, has the same facts as the recorded answer in

@@ -14,7 +14,7 @@ fn a_host_needs_containers_and_goes_when_flags_name_other_nodes() {
     shell
         .schism(&["run", "alone.yaml"])
         .code(2)
-        .says("name the containers of this host");
+        .says("specify the containers on this host");
     // `--lab` overrides the host in the file. The number of nodes is checked after the host, so this error shows that the host
     // was dropped.
     shell

@@ -161,12 +161,12 @@ pub(crate) fn what_cannot_be_a_node_is_refused(members: &Members) {
     members.does("docker", &["kill", "bare"]);
     refused(
         &["--docker", "bare"],
-        "it does not run (exited); start it first",
+        "it is not running (exited); start it first",
     );
     let compose = ["--compose", "docker-compose.yml"];
     refused(
         &[&compose[..], &["--faults", "cpu"]].concat(),
-        "it would strike the whole machine",
+        "it would affect the whole machine",
     );
     members.does("docker-compose", &["-p", "second", "create", "n1"]);
     refused(&compose, "has containers in several projects");

@@ -12,9 +12,9 @@ static ALONE: Mutex<()> = Mutex::new(());
 fn each_idea_is_shown_by_calls_of_a_run() {
     let _alone = ALONE.lock().unwrap_or_else(PoisonError::into_inner);
     for (topic, shown) in [
-        ("two-generals", "the write has happened"),
+        ("two-generals", "but the write happened"),
         ("split-brain", "both acknowledged a write of key"),
-        ("clock-skew", "because its stamp is the later one"),
+        ("clock-skew", "because it has the later timestamp"),
         ("quorum", "did not have it yet"),
     ] {
         let shell = Shell::new();

@@ -61,7 +61,7 @@ fn a_daemon_goes_through_its_life_under_busybox() {
     let log = fs::read_to_string(&daemon.log).expect("written");
     assert_eq!(log.matches("schism starts").count(), 1, "{log}");
     let fenced = daemon.while_gone("echo \"$1\"", ["fenced"]);
-    run(&tools, &fenced).code(1).says("it runs");
+    run(&tools, &fenced).code(1).says("it is running");
     for (command, state) in [
         (daemon.pause(), "paused"),
         (daemon.resume(), "running"),

@@ -58,7 +58,7 @@ fn hosts_that_cannot_be_trusted_entered_or_used_are_refused_by_name() {
     let said = shell
         .schism(&["run", "etcd", "--node", "10.77.0.1"])
         .code(2);
-    said.says(&format!("this is n1 of lab {0}: use --lab {0}", lab.name));
+    said.says(&format!("this is n1 of lab {0}; use --lab {0}", lab.name));
     let within = ["lab", "run", "--name", &lab.name, "getent", "hosts", "n2"];
     shell.schism(&within).code(0).says("10.77.0.2");
     assert_eq!(lab.ssh("n1", &["hostname; echo again"]), "n1\nagain\n");

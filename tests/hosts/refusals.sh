@@ -20,9 +20,9 @@ pretend() { on_db2 "file=\$(command -v $1); rm \$file; printf '#!/bin/sh\necho $
 ends 0 'n3: etcd.*partition: possible' "$dynamic" doctor etcd
 ends 0 PASS "$dynamic" run etcd --faults kill --time 15s --rate 30/s --progress none
 ends 2 'linked dynamically.*use the static schism' "$dynamic" run etcd --faults clock
-ends 2 'how it loses its power is not known' "$static" run etcd --faults power
+ends 2 'schism does not know how to cut its power' "$static" run etcd --faults power
 pretend uname riscv64
-ends 4 'n2 cannot run this program: its processor is riscv64' "$static" doctor etcd --faults clock
+ends 4 'n2 cannot run schism: its processor is riscv64' "$static" doctor etcd --faults clock
 pretend etcd 'etcd Version: 3.3.25'
 ends 4 'etcd 3.3.25 is too old' "$static" run etcd --faults kill
 on_db2 'rm "$(command -v flock)" "$(command -v nohup)"'

@@ -59,7 +59,7 @@ fn a_node_that_forgets_after_a_cut_is_explained() {
     // The message may be wrapped after any word, so compare it without line ends.
     let words: Vec<&str> = ended.err.split_whitespace().collect();
     assert!(
-        words.join(" ").contains("told it before the cut"),
+        words.join(" ").contains("told it before the partition"),
         "{words:?}"
     );
 }

@@ -51,7 +51,7 @@ fn a_crate_of_others_adds_a_database_and_a_workload() {
     };
     run(&["list", "workloads"])
         .code(0)
-        .says("who draws a number later gets a larger one");
+        .says("whoever draws a number later gets a larger one");
     let args = ["run", "dispenser", "--lab", "1", "--workload", "tickets"];
     let kills = ["--faults", "kill", "--time", "8s"];
     let mut args = [&args[..], &kills].concat();

@@ -34,7 +34,7 @@ fn an_ensemble_passes_under_faults_if_its_servers_catch_up_and_is_caught_if_they
     run(&[&stale[..], &soon].concat())
         .code(1)
         .says("stale")
-        .says("documents as possibly stale");
+        .says("may be stale, as ZooKeeper documents");
     root::assert_nothing_left(shell.path());
 }
 

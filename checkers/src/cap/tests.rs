@@ -110,7 +110,7 @@ fn a_minority_that_goes_on_reading_gave_up_consistency_for_reads() {
     );
     assert_eq!(
         card.partitions[0].sentence,
-        "The minority {n1}: all of 2 reads were answered (stale read on key x); no writes were tried. For reads it \
+        "The minority {n1}: all 2 reads were answered (stale read on key x); no writes were tried. For reads it \
          gave up consistency. The majority {n2 n3}: the only read was answered; the only write was answered. It gave \
          up neither consistency nor availability, as far as observed."
     );

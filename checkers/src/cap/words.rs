@@ -32,7 +32,7 @@ fn side(side: &Side) -> String {
         Role::Majority => "the majority",
         Role::Overlapping => "the side",
         Role::Targets => "the affected nodes",
-        Role::Others => "the other nodes,",
+        Role::Others => "the other nodes",
     };
     format!("{role} {{{}}}", side.nodes.join(" "))
 }
@@ -184,7 +184,7 @@ pub(super) fn card(partitions: &[Partition], unproven: u64) -> String {
             Role::Targets => "the affected nodes",
             Role::Others => "the other nodes",
         };
-        let tell = |of: Use| choice(chosen[&(role, of)]).unwrap_or("was not tried");
+        let tell = |of: Use| choice(chosen[&(role, of)]).unwrap_or("received no calls");
         let (reads, writes) = (tell(Use::Read), tell(Use::Write));
         said.push(match reads == writes {
             true => format!("{who} {reads}"),

@@ -30,7 +30,7 @@ fn a_lost_message_is_told_whole() {
         code: "lost-write".to_owned(),
         title: "lost message in log 1".to_owned(),
         property: "log".to_owned(),
-        explanation: "n1 acknowledged send 7 to log 1 to process 0 at 0:00.000. n2 acknowledged assign 1 from the start to process 1 at 0:00.000. n2 acknowledged poll to process 1 at 0:00.000. So process 1 went from the start to offset 4 and did not get 7 at offset 3, and nobody else did.".to_owned(),
+        explanation: "n1 acknowledged send 7 to log 1 to process 0 at 0:00.000. n2 acknowledged assign 1 from the start to process 1 at 0:00.000. n2 acknowledged poll to process 1 at 0:00.000. So process 1 went from the start to offset 4 and did not get 7 at offset 3, and neither did anyone else.".to_owned(),
         key: Some(Key::Int(1)),
         witness: vec![Index(1), Index(2), Index(8)],
         from: Nanos(15),

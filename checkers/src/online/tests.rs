@@ -183,7 +183,7 @@ fn chains_of_compare_and_sets() {
             p0: |--cas x [1,2] info--|
             p1: |--cas x [2,1] info--|
             p2:                       |--read x -> 2--|",
-            "key x returned 2, which only a circle of compare-and-sets could have written",
+            "key x returned 2, which only a cycle of compare-and-sets could have written",
             vec![0, 1],
         ),
         (

@@ -88,8 +88,8 @@ impl Looks {
         if telling == 0 {
             return Verdict::Unknown(Cause {
                 code: doubt.to_owned(),
-                text: "no read saw some of its keys written and others not yet".to_owned(),
-                remedy: "read the keys of a group while they are written".to_owned(),
+                text: "no read saw a mix of written and unwritten keys".to_owned(),
+                remedy: "read the keys of a group while they are being written".to_owned(),
             });
         }
         let mut notes = Vec::new();

@@ -307,7 +307,7 @@ fn bad_requests_are_refused_with_what_is_wrong() {
     complains(json!({"gravity": {}}), "gravity");
     assert!(
         complaint(&place.try_start("../x", 60, &json!({"cpu": {"threads": 1}})))
-            .contains("no name")
+            .contains("not a valid fault name")
     );
     assert!(complaint(&pressure(&["stop"])).contains("usage"));
 }

@@ -292,6 +292,6 @@ fn bad_requests_are_refused_with_what_is_wrong() {
         json!({"paths": ["/dev/null"]}),
         "neither a file nor a directory",
     );
-    assert!(complaint(&spoil("apply", "{")).contains("unusable"));
+    assert!(complaint(&spoil("apply", "{")).contains("the request is invalid"));
     assert!(complaint(&spoil("melt", "x")).contains("usage"));
 }

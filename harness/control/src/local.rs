@@ -220,7 +220,7 @@ mod tests {
     fn more_output_than_the_limit_is_an_error_and_not_cut_short() {
         let much = Command::script("head -c 17000000 /dev/zero", [""; 0]);
         let error = here().exec(&much).unwrap_err();
-        assert!(error.to_string().contains("more than 16 MiB"), "{error}");
+        assert!(error.to_string().contains("exceeds 16 MiB"), "{error}");
     }
 
     #[test]

@@ -101,7 +101,7 @@ fn what_must_not_meet_it_waits_until_it_is_gone() {
     let d = sleeper(dir.path(), &["sleep", "60"]);
     let fence = d.while_gone("echo \"$1\"", ["fenced"]);
     assert_eq!(run(&d.start()).0, 0);
-    assert_eq!(run(&fence), (1, String::new(), "it runs".to_owned()));
+    assert_eq!(run(&fence), (1, String::new(), "it is running".to_owned()));
     assert_eq!(run(&d.kill()).0, 0);
     assert_eq!(run(&fence).1, "fenced");
 }

@@ -100,14 +100,14 @@ fn what_is_not_edn_is_refused_at_its_byte() {
         (b"[1 2", 4, "the text ends inside of a vector"),
         (b" \"ab", 4, "the text ends inside of a string"),
         (b"{:a 1 :b}", 8, "the last key of this map has no value"),
-        (b"[1 )", 3, "')' closes nothing"),
+        (b"[1 )", 3, "')' has no matching opening bracket"),
         (b"[:]", 1, "a keyword needs a name"),
         (b"[017]", 1, "a number with a leading zero"),
         (b" 12ab", 1, "not a number"),
-        (b"\"a\\q\"", 2, "a string has no escape \\q"),
+        (b"\"a\\q\"", 2, "a string has the unknown escape \\q"),
         (b"[\"\xff\"]", 2, "not UTF-8"),
         (b"\\frog", 0, "no such character"),
-        (b"#<Object 1>", 0, "# begins a set, a discard or a tag"),
+        (b"#<Object 1>", 0, "# must begin a set, a discard or a tag"),
         (b"^{:a 1} []", 0, "'^' is Clojure, not EDN"),
     ];
     for (text, at, reason) in cases {
@@ -251,9 +251,12 @@ fn plume_says_of_each_access_where_it_is_and_awdit_draws_lines() {
         ),
         (
             "w(1,2,0,0)\nw 1 3\n",
-            "the lines above say in which transaction",
+            "names no transaction, but the lines above do",
         ),
-        ("w 1 3\nw(1,2,0,0)\n", "the lines above do not say"),
+        (
+            "w 1 3\nw(1,2,0,0)\n",
+            "names a transaction, but the lines above do not",
+        ),
         ("w(1,2,0)\n", "four integers"),
         ("w(1,2,0,0,0)\n", "four integers"),
     ] {
@@ -355,7 +358,7 @@ fn what_is_no_register_is_refused_with_its_place() {
         ),
         (
             "{:type :invoke, :process 1, :f :write, :value :a}",
-            "line 2, column 1: a register holds 64-bit integers here, not :a",
+            "line 2, column 1: a register value must be a 64-bit integer, not :a",
         ),
         (
             "{:type :invoke, :process 1, :f :write, :value [3 1]}",
@@ -363,14 +366,17 @@ fn what_is_no_register_is_refused_with_its_place() {
         ),
         (
             "{:type :invoke, :process 5000000000, :f :read}",
-            "line 2, column 1: process 5000000000 is not within 0 and 4294967295",
+            "line 2, column 1: process 5000000000 is not between 0 and 4294967295",
         ),
         (
             "{:type :done, :process 1}",
-            "line 2, column 8: the type of an op is invoke, ok, fail or info, not :done",
+            "line 2, column 8: the type of an op must be invoke, ok, fail or info, not :done",
         ),
         ("{:process 1}", "line 2, column 1: this op has no type"),
-        ("7", "line 2, column 1: an op is a map, but here is '7'"),
+        (
+            "7",
+            "line 2, column 1: an op must be a map, but this one begins with '7'",
+        ),
     ] {
         let error = registers(&format!("{call}{second}")).expect_err("refused");
         assert_eq!(error.to_string(), reason);
@@ -498,12 +504,12 @@ fn transactions_are_read_as_the_journal_reads_them() {
         (
             "[:r 4 [1 2]]",
             "[:r 5 [1 2]]",
-            "line 5, column 9: step 2 of the transaction came back as another",
+            "line 5, column 9: step 2 of the transaction differs between the call and its completion",
         ),
         (
             "[:append 3 1] [:r 4 [1 2]]",
             "[:append 3 1]",
-            "line 5, column 9: the transaction had 4 steps, and 3 came back",
+            "line 5, column 9: the transaction has 4 steps, but its completion has 3",
         ),
         (
             ":f :txn, :value [[",

@@ -162,7 +162,7 @@ fn bad_lines_are_named_with_their_number_and_what_is_wrong() {
         (r#"{"index":1}"#, "line 2, column 11: missing field `time`"),
         (
             r#"{"index":1,"time":1,"process":1,"type":"begin"}"#,
-            "line 2: no event has the type \"begin\"; it is invoke, ok, fail or info",
+            "line 2: unknown event type \"begin\"; expected invoke, ok, fail or info",
         ),
         (
             r#"{"index":1,"time":1,"process":1,"type":"ok"}"#,

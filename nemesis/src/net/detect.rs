@@ -72,7 +72,7 @@ pub fn detect(cluster: &Cluster, probe_port: u16) -> Result<PacketFilter, Vec<No
                     .to_string()
                     .trim_start_matches(&format!("{node}: "))
                     .to_owned(),
-                instead: "log in as root, or let the login use sudo".into(),
+                instead: "log in as root, or give the user passwordless sudo".into(),
             }),
             Ok(output) => match output.text().as_str() {
                 "nftables" => {

@@ -37,7 +37,7 @@ fn a_hundred_thousand_calls_make_a_small_page() {
         "{}",
         report.calls.data.len()
     );
-    assert!(page.contains("calls are drawn: a selection for each outcome"));
+    assert!(page.contains("calls are drawn: a sample of each outcome"));
     page_elements(&page);
 }
 

@@ -60,7 +60,7 @@ fn the_card_has_the_whole_proof() {
 
   Could the test be wrong?
      ✓ every call of the proof ended, and its outcome is known
-     ✓ one monotonic clock, outside of the tested nodes, orders all calls
+     ✓ one monotonic clock, outside the tested nodes, orders all calls
      ✓ calls of the proof that do not overlap are at least 132 ms apart
 
   Reproduce

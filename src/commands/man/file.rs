@@ -33,7 +33,7 @@ const WITHOUT_DEFAULT: [(&str, &str); 21] = [
     ),
     (
         "cluster.docker",
-        "list of Docker containers that are the nodes, by name",
+        "list of the names of the Docker containers to use as nodes",
     ),
     ("cluster.podman", "the same for Podman"),
     (
@@ -46,7 +46,7 @@ const WITHOUT_DEFAULT: [(&str, &str); 21] = [
     ),
     (
         "cluster.pods",
-        "Kubernetes pods that are the nodes, as NAMESPACE/SELECTOR",
+        "Kubernetes pods to use as nodes, as NAMESPACE/SELECTOR",
     ),
     (
         "cluster.debug_image",

@@ -176,7 +176,7 @@ impl StdioClient {
             client
                 .say(&hello)
                 .await
-                .map_err(|e| format!("cannot write to the program: {e}"))?;
+                .map_err(|e| format!("the program does not accept input: {e}"))?;
             client.ready(program).await
         };
         match timeout(READY, ready).await {
@@ -313,7 +313,9 @@ impl StdioClient {
     pub(crate) async fn ask(&mut self, call: &Call) -> Asked<Value> {
         let op = call.f;
         if !self.offers(op) {
-            return Asked::unsupported(format!("{op} is not among the ops that the adapter listed"));
+            return Asked::unsupported(format!(
+                "{op} is not among the ops that the adapter listed"
+            ));
         }
         let mut request = json!({});
         if let Some(key) = &call.key {

@@ -75,7 +75,7 @@ sh -c "$kill" && empty "$data" && sh -c "$(printf %s "$start" | sed "s|MEMBERS-N
 n=0
 until takes_part; do
   n=$((n + 1))
-  [ $n -le 60 ] || { echo "the member did not become healthy" >&2; exit 1; }
+  [ $n -le 60 ] || { echo "the member is not serving requests" >&2; exit 1; }
   sleep 0.25
 done
 "#;

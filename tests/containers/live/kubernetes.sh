@@ -17,7 +17,7 @@ kubectl create -f "$examples/role.yaml"
 kubectl config set-credentials schism --token="$(kubectl create token schism)"
 kubectl config set-context lab --user=schism
 
-expect 2 'has no tools for this' run etcd --pods default/app=etcd
+expect 2 'lacks the tools for this fault' run etcd --pods default/app=etcd
 verdicts "${nodes[@]}"
 cuts 0 || fail "cuts are left: $(tables)"
 grep -q 'kill by deleting the pod etcd-' runs/latest/faults.jsonl || fail "the run does not say how it killed the node"
@@ -26,5 +26,5 @@ struck terminate crash-loop kill partition
 orphaned "${nodes[@]}"
 
 kubectl --user=lab patch role schism -p '{ "rules": [{ "apiGroups": [""], "resources": ["pods"], "verbs": ["get", "list"] }] }'
-expect 2 'kubectl may not delete pods' run etcd "${nodes[@]}"
+expect 2 'kubectl is not allowed to delete pods' run etcd "${nodes[@]}"
 echo "Kubernetes: all checks passed"

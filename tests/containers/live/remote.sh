@@ -38,5 +38,5 @@ cuts 0 || fail "cuts are left: $(tables)"
 orphaned "${nodes[@]}"
 
 there sudo docker run -d --name hidden --network shop_default -p 127.0.0.1:42379:2379 lab/etcd
-expect 2 'does not publish the port 2379 to other machines' run etcd "${host[@]}" --docker hidden
+expect 2 'does not publish port 2379 to other machines' run etcd "${host[@]}" --docker hidden
 echo "An engine over SSH: all checks passed"

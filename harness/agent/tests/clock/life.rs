@@ -231,7 +231,7 @@ fn what_makes_no_sense_is_refused_with_the_reason() {
         ),
         (
             &["apply", "--name", "x", "--pid", "1", "--period", "5"],
-            "belong together",
+            "must be used together",
         ),
         (
             &[
@@ -248,7 +248,7 @@ fn what_makes_no_sense_is_refused_with_the_reason() {
             "--period",
         ),
         (&["apply", "--name"], "needs a value"),
-        (&["set"], "no command"),
+        (&["set"], "unknown command"),
     ] {
         let words = clock(args).unwrap_err();
         assert!(words.contains(reason), "{args:?}: {words}");

@@ -41,7 +41,7 @@ fn a_process_that_is_not_the_containers_is_never_touched() {
     let said = run(&own, within);
     assert_eq!((said.status, said.text().as_str()), (127, ""));
     assert!(
-        said.complaint().contains("does not run on this machine"),
+        said.complaint().contains("is not running on this machine"),
         "{said:?}"
     );
 }

@@ -102,7 +102,7 @@ fn more_output_than_the_limit_is_an_error_and_is_not_tried_again() {
         [sshd.path("runs").display().to_string()],
     );
     let error = ssh.exec(&script.idempotent()).unwrap_err();
-    assert!(error.to_string().contains("more than 16 MiB"), "{error}");
+    assert!(error.to_string().contains("exceeds 16 MiB"), "{error}");
     assert_eq!(sshd.text("runs"), "run\n");
     assert!(ssh.exec(&Command::new(["true"])).unwrap().success());
 }

@@ -127,6 +127,6 @@ fn a_pinned_host_is_accepted_by_its_key_alone() {
     ] {
         let pinned = sshd.endpoint_of(&whoami(), HostKeys::Pinned(other));
         let why = complaint(Ssh::connect(pinned));
-        assert!(why.contains("shows another host key"), "{why}");
+        assert!(why.contains("shows a different host key"), "{why}");
     }
 }

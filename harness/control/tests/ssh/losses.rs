@@ -105,7 +105,7 @@ fn something_else_than_ssh_is_named_with_its_words_made_harmless() {
     let error = refused(sshd.endpoint().port(port));
     server.join().unwrap();
     assert!(
-        error.contains(r"another protocol than SSH answers there"),
+        error.contains(r"the server there does not speak SSH"),
         "{error}"
     );
     assert!(error.contains(r"220 mail\u{1b}[2J"), "{error}");
@@ -130,8 +130,8 @@ fn silent(words: &'static [u8]) -> (u16, mpsc::Sender<()>) {
 fn patience_ends_with_a_server_that_says_nothing() {
     let Some(sshd) = Sshd::start() else { return };
     for (words, complaint) in [
-        (&b""[..], "says nothing in time"),
-        (b"SS", "says nothing in time"),
+        (&b""[..], "sent no SSH banner in time"),
+        (b"SS", "sent no SSH banner in time"),
         (b"SSH-2.0-x\r\n", "the SSH handshake failed"),
     ] {
         let (port, _end) = silent(words);

@@ -73,7 +73,7 @@ fn requests_that_cannot_be_met_are_refused_with_the_reason() {
     let refusal = |result: Result<(), LabError>| result.unwrap_err().to_string();
     assert_eq!(
         refusal(lab.boot("n1")),
-        "n1: is up already: crash it before booting it"
+        "n1: is already up: crash it before booting it"
     );
     assert!(refusal(lab.crash("n3")).starts_with("no node n3 in lab "));
     // The disk is broken: the error names the node and quotes its log.
@@ -174,7 +174,7 @@ fn on_an_overlay_the_disk_is_replaced_by_memory_and_the_user_is_told() {
     assert!(copy.wait().unwrap().success());
     let said = run(&lab, "n1", "inner up /run/inner 2 disk /var/inner");
     assert!(
-        said.contains("nodes keep their data in memory: /var is on an overlay itself"),
+        said.contains("nodes keep their data in memory: /var is itself on an overlay filesystem"),
         "{said}"
     );
     assert_eq!(run(&lab, "n1", "inner ssh /run/inner n2 hostname"), "n2");

@@ -218,6 +218,9 @@ fn the_control_network_is_an_island() {
     );
     // A test has several threads, and moving only one of them into another network must be refused.
     let refused = lab.enter_network().unwrap_err().to_string();
-    assert!(refused.contains("threads already"), "{refused}");
+    assert!(
+        refused.contains("threads, and the others would stay outside"),
+        "{refused}"
+    );
     assert_eq!(fs::read_link("/proc/self/ns/net").unwrap(), own);
 }

@@ -384,7 +384,7 @@ fn a_sink_that_fails_ends_the_run_with_its_reason() {
             .unwrap_err();
         assert_eq!(
             error.to_string(),
-            "the run was stopped because a record of it cannot be kept: cannot write history.jsonl: no storage space"
+            "the run was stopped because it could not be recorded: cannot write history.jsonl: no storage space"
         );
         assert!(
             !rig.seen.events().is_empty(),
@@ -447,7 +447,7 @@ fn impossible_set_ups_are_refused() {
         assert!(make(&[], 1).unwrap().starts_with("there are no nodes"));
         let most = Workers::MAX;
         for workers in [0, most + 1] {
-            let expected = format!("{workers} workers: there must be from 1 to {most}");
+            let expected = format!("{workers} workers: the number must be between 1 and {most}");
             assert_eq!(make(&nodes, workers), Some(expected));
         }
         assert_eq!(make(&nodes, most), None);

@@ -267,7 +267,7 @@ fn judge<W: Workload>(troubles: &[Trouble], calls: Ask<W>, last: Vec<CallOf<W>>)
         // A drain whose answer was lost may have taken any number of messages. The checker then reaches no verdict, and the test
         // accepts this. A message that came out twice would still be reported.
         let text = verdict["because"]["text"].as_str().unwrap_or_default();
-        let is_excused = text.contains("messages came out; 0 did not");
+        let is_excused = text.contains("messages were delivered; 0 were not");
         let passes = verdict["verdict"] == "pass" || is_excused;
         assert!(passes, "{promise}: {verdict:#}");
     }

@@ -105,7 +105,7 @@ fn a_watcher_is_told_of_changes_that_were_forgotten() {
                 }
             }
         });
-        let expected = format!("changes before revision {revision} were forgotten");
+        let expected = format!("changes before revision {revision} were compacted");
         assert_eq!(told.await.unwrap(), expected);
         let rest = Record {
             offset: last,
