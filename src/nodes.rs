@@ -170,7 +170,9 @@ impl FromStr for PodsSpec {
             .ok_or_else(|| bad("there is no slash"))?;
         let plain = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '-';
         if namespace.is_empty() || namespace.starts_with('-') || !namespace.chars().all(plain) {
-            return Err(bad("a namespace may contain only lowercase letters, digits and '-'"));
+            return Err(bad(
+                "a namespace may contain only lowercase letters, digits and '-'",
+            ));
         }
         if selector.trim().is_empty() || selector.contains(char::is_control) {
             return Err(bad("the selector is missing or invalid"));

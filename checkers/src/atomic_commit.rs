@@ -149,7 +149,10 @@ fn judge_value(
         (Some(made), _) if ended.is_none_or(|end| words.span(made).invoked < end) => {}
         (Some(made), _) => findings.add("future-read", &[at, made], || Told {
             title: format!("value from the future{}", on_key(key)),
-            explanation: format!("{saw} It was not written until later, by {}.", words.place(made)),
+            explanation: format!(
+                "{saw} It was not written until later, by {}.",
+                words.place(made)
+            ),
             key: key.cloned(),
             confidence: CERTAIN,
             minimal: true,

@@ -183,7 +183,11 @@ fn judge_source(
             });
         }
         (Some(later), _) | (None, Some(later)) => findings.add("future-read", &[at, later], || {
-            let text = format!("{} It was not written until later, by {}.", saw(), words.place(later));
+            let text = format!(
+                "{} It was not written until later, by {}.",
+                saw(),
+                words.place(later)
+            );
             told("row from the future", text, CERTAIN)
         }),
         (None, None) => findings.add("phantom-value", &[at], || {

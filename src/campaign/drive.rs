@@ -207,8 +207,7 @@ impl Drive<'_> {
             && self.manner.loudness != Loudness::Quiet
         {
             let name = self.suite.cases[number].name();
-            self.terminal
-                .say(&format!("── {name} broke; retrying\n"));
+            self.terminal.say(&format!("── {name} broke; retrying\n"));
         }
         self.store.write_suite(&self.suite.suite, self.suite)?;
         Ok(())

@@ -53,7 +53,9 @@ pub(crate) fn doctor(args: &DoctorArgs, terminal: &Terminal) -> Result<Exit, Fai
             true if config.cluster.has_containers() => {
                 match containers::answers(&config, reach::usual_port(entry, &config)?) {
                     Ok(engine) => page.good(engine, "answers, and its containers can be nodes"),
-                    Err(failure) => page.bad("the containers cannot be used as nodes", &failure.message),
+                    Err(failure) => {
+                        page.bad("the containers cannot be used as nodes", &failure.message)
+                    }
                 }
             }
             true if config.is_attached() => page.good(

@@ -66,7 +66,9 @@ pub(super) fn inspect(
         return Err(Failure::usage(said.complaint()));
     }
     let found = serde_json::from_slice(&said.stdout);
-    found.map_err(|e| Failure::infrastructure(format!("cannot parse the container engine's output: {e}")))
+    found.map_err(|e| {
+        Failure::infrastructure(format!("cannot parse the container engine's output: {e}"))
+    })
 }
 
 /// Returns the command for Docker Compose with this file. Compose may be a plugin of Docker or a program of its own.

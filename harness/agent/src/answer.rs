@@ -31,8 +31,7 @@ impl fmt::Display for Failure {
 /// Parses a request, which is JSON in one argument.
 pub(crate) fn request<T: DeserializeOwned>(word: &OsString) -> Result<T, Failure> {
     let text = word.to_string_lossy();
-    serde_json::from_str(&text)
-        .map_err(|error| Failure(format!("the request is invalid: {error}")))
+    serde_json::from_str(&text).map_err(|error| Failure(format!("the request is invalid: {error}")))
 }
 
 /// Prints the result of a helper, and returns its exit code.

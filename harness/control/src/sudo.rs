@@ -47,7 +47,11 @@ pub(crate) fn admitted(stderr: &mut Vec<u8>, node: &str, user: &str) -> Result<(
         return Ok(());
     }
     let said = String::from_utf8_lossy(stderr);
-    let line = said.trim().lines().last().unwrap_or("sudo printed no message");
+    let line = said
+        .trim()
+        .lines()
+        .last()
+        .unwrap_or("sudo printed no message");
     Err(Error::Sudo {
         node: node.to_owned(),
         reason: format!(

@@ -433,7 +433,8 @@ impl<'de> Deserialize<'de> for KeyText {
                 Ok(KeyText(Key::Int(n)))
             }
             fn visit_u64<E: de::Error>(self, n: u64) -> Result<KeyText, E> {
-                let n = i64::try_from(n).map_err(|_| E::custom("a key does not fit in a signed 64-bit integer"))?;
+                let n = i64::try_from(n)
+                    .map_err(|_| E::custom("a key does not fit in a signed 64-bit integer"))?;
                 Ok(KeyText(Key::Int(n)))
             }
             fn visit_str<E: de::Error>(self, s: &str) -> Result<KeyText, E> {
@@ -459,7 +460,8 @@ impl<'de> Deserialize<'de> for Value {
                 Ok(Value::Int(n))
             }
             fn visit_u64<E: de::Error>(self, n: u64) -> Result<Value, E> {
-                let n = i64::try_from(n).map_err(|_| E::custom("a value does not fit in a signed 64-bit integer"))?;
+                let n = i64::try_from(n)
+                    .map_err(|_| E::custom("a value does not fit in a signed 64-bit integer"))?;
                 Ok(Value::Int(n))
             }
             fn visit_seq<A: SeqAccess<'de>>(self, mut seq: A) -> Result<Value, A::Error> {
@@ -520,14 +522,20 @@ mod tests {
             ("[[\"w\",true,1]]", "a key: a string or a 64-bit integer"),
             ("[[\"r\"]]", "invalid length 1"),
             ("[[\"r\",1,null,2]]", "invalid length 4"),
-            ("[[\"w\",1,9223372036854775808]]", "does not fit in a signed"),
+            (
+                "[[\"w\",1,9223372036854775808]]",
+                "does not fit in a signed",
+            ),
         ] {
             let error = call(json).expect_err(json);
             assert!(error.contains(message), "{json}: {error}");
         }
         let asked = call("[[\"w\",1,1]]").expect("a transaction");
         for (json, message) in [
-            ("[]", "the transaction has 1 steps, but its completion has 0"),
+            (
+                "[]",
+                "the transaction has 1 steps, but its completion has 0",
+            ),
             (
                 "[[\"w\",1,2]]",
                 "step 1 of the transaction differs between the call and its completion",

@@ -121,7 +121,10 @@ impl LabConfig {
         // of this directory must be short.
         if self.dir.as_os_str().len() > 90 {
             return Err(LabError::Config {
-                reason: format!("dir {}: the path must be at most 90 bytes long", self.dir.display()),
+                reason: format!(
+                    "dir {}: the path must be at most 90 bytes long",
+                    self.dir.display()
+                ),
             });
         }
         let refuse = |reason: String| Err(LabError::Config { reason });

@@ -73,7 +73,8 @@ pub(crate) fn assemble(
     std::env::set_current_dir(&root).map_err(LabError::io("entering", &root))?;
     // `pivot_root(".", ".")` leaves the old root mounted on top of the new one (see pivot_root(2)), so unmount it afterwards.
     pivot_root(".", ".").map_err(LabError::io("changing the root to", &root))?;
-    unmount(".", UnmountFlags::DETACH).map_err(LabError::io("unmounting the old root from", &root))?;
+    unmount(".", UnmountFlags::DETACH)
+        .map_err(LabError::io("unmounting the old root from", &root))?;
     std::env::set_current_dir("/").map_err(LabError::io("entering", "/"))?;
 
     // Write files only after changing the root: before that, a symbolic link could have led to a file of the host.

@@ -137,7 +137,10 @@ pub(super) const DESIGNS: &[Design] = &[
         cut: "partition@minority",
         expects: [
             (false, "Each node answers from its own copy."),
-            (true, "Every node answers alone, even if it can reach no other node."),
+            (
+                true,
+                "Every node answers alone, even if it can reach no other node.",
+            ),
             (true, "Every node answers alone."),
             (
                 true,
@@ -159,7 +162,10 @@ pub(super) const DESIGNS: &[Design] = &[
                 false,
                 "A read may ask a node that has not heard of the last write.",
             ),
-            (true, "Every node answers alone, even if it can reach no other node."),
+            (
+                true,
+                "Every node answers alone, even if it can reach no other node.",
+            ),
             (true, "Every node answers alone."),
             (
                 true,

@@ -126,7 +126,8 @@ fn play(
             _ => Exit::Unknown,
         };
         if exit == Exit::Unknown && !longer {
-            terminal.say("  That run was too short to show the effect. Retrying with a longer run:\n");
+            terminal
+                .say("  That run was too short to show the effect. Retrying with a longer run:\n");
             continue;
         }
         let report = played.done.dir.path().join(PAGE);

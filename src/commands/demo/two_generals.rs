@@ -39,10 +39,7 @@ pub(super) const LESSON: Lesson = Lesson {
             "schism show RUN/op/CALL",
             "the last of these calls, and what happened around it",
         ),
-        (
-            "schism explain timeout",
-            "how schism treats a lost answer",
-        ),
+        ("schism explain timeout", "how schism treats a lost answer"),
     ],
 };
 

@@ -72,7 +72,8 @@ impl Wish<'_> {
                 "the first process of a container cannot be stopped from inside the pod {}",
                 alone.name()
             );
-            let instead = "set `shareProcessNamespace: true` in the pod template, or use partition and kill";
+            let instead =
+                "set `shareProcessNamespace: true` in the pod template, or use partition and kill";
             refuse(&[Kind::Pause], vec![(why, instead.to_owned())]);
         }
         let mut tools = None;
@@ -97,7 +98,10 @@ impl Wish<'_> {
         let mut reasons = Vec::new();
         if !self.kubectl.may("delete", None)? {
             reasons.push((
-                format!("kubectl is not allowed to delete pods in {}", self.kubectl.place),
+                format!(
+                    "kubectl is not allowed to delete pods in {}",
+                    self.kubectl.place
+                ),
                 "ask for a role that allows it, or use partition".to_owned(),
             ));
         }
@@ -171,7 +175,8 @@ impl Wish<'_> {
                     "kubectl is not allowed to add containers to pods in {}",
                     self.kubectl.place
                 ),
-                "ask for a role that allows `patch pods/ephemeralcontainers`, or use kill".to_owned(),
+                "ask for a role that allows `patch pods/ephemeralcontainers`, or use kill"
+                    .to_owned(),
             )));
         }
         Ok(Ok(Tools::Added(image.to_owned())))

@@ -336,7 +336,10 @@ impl TryFrom<PrimarySection> for Primary {
             )
         };
         if !said.get.starts_with('/') {
-            return Err(format!("{:?} is not a path: it must begin with a slash", said.get));
+            return Err(format!(
+                "{:?} is not a path: it must begin with a slash",
+                said.get
+            ));
         }
         let (at, is) = said.when.split_once("==").ok_or_else(bad)?;
         let is = is.trim();

@@ -175,7 +175,9 @@ impl Plain {
         }
         match self.prepare {
             None => Ok(()),
-            Some(_) if served.is_empty() => Err("`prepare` is given, but there are no other functions".to_owned()),
+            Some(_) if served.is_empty() => {
+                Err("`prepare` is given, but there are no other functions".to_owned())
+            }
             Some(said) => {
                 let places: Vec<_> = served.iter().flat_map(|w| settings(w)).collect();
                 let request = Request::of(PREPARE, said, &places)?;
@@ -333,8 +335,8 @@ pub(crate) struct Place {
 
 impl Place {
     fn parse(text: &str) -> Result<Self, String> {
-        let path =
-            JsonPath::parse(text).map_err(|e| format!("`value`: {text:?} is not a valid JSONPath: {e}"))?;
+        let path = JsonPath::parse(text)
+            .map_err(|e| format!("`value`: {text:?} is not a valid JSONPath: {e}"))?;
         let many = ["*", "..", "?", ":"];
         let is_of_many = many.iter().any(|sign| text.contains(sign));
         Ok(Self { path, is_of_many })
@@ -360,7 +362,9 @@ impl Request {
         ];
         let mut methods = methods.into_iter().filter_map(|(m, path)| Some((m, path?)));
         let (Some((method, path)), None) = (methods.next(), methods.next()) else {
-            return Err("use exactly one of get, put, post, patch and delete, with a path".to_owned());
+            return Err(
+                "use exactly one of get, put, post, patch and delete, with a path".to_owned(),
+            );
         };
         if !path.starts_with('/') {
             return Err(format!(
@@ -391,7 +395,10 @@ impl Request {
             );
         }
         if said.mismatch.is_some() && f == "read" {
-            return Err("`mismatch` applies only to `cas` and other functions that can be refused".to_owned());
+            return Err(
+                "`mismatch` applies only to `cas` and other functions that can be refused"
+                    .to_owned(),
+            );
         }
         if f == "cas" && said.mismatch.is_none() {
             return Err("`mismatch` is missing: name the HTTP status for a failed comparison, usually 409 or 412".to_owned());
@@ -429,7 +436,9 @@ fn secret(text: &str) -> Result<String, String> {
     let Some((before, rest)) = text.split_once("${env:") else {
         return Ok(text.to_owned());
     };
-    let (name, after) = rest.split_once('}').ok_or("${env:NAME} lacks its closing brace")?;
+    let (name, after) = rest
+        .split_once('}')
+        .ok_or("${env:NAME} lacks its closing brace")?;
     let value = std::env::var(name).map_err(|_| format!("the variable {name} is not set"))?;
     Ok(format!("{before}{value}{after}"))
 }

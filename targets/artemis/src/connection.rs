@@ -55,7 +55,10 @@ impl Access {
     /// Opens a connection to this broker.
     pub(crate) async fn open(&self, server: &Server) -> Result<Link, String> {
         if self.login.tls != Tls::Off {
-            return Err("schism supports only unencrypted connections to Artemis: set target.tls=off".to_owned());
+            return Err(
+                "schism supports only unencrypted connections to Artemis: set target.tls=off"
+                    .to_owned(),
+            );
         }
         kit::within(CONNECT, self.connect(server)).await
     }

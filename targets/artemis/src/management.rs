@@ -75,7 +75,9 @@ impl Management {
         let sent = self.questions.send(question).await;
         let outcome = sent.map_err(|e| kit::causes(&e))?;
         if !outcome.is_accepted() {
-            return Err(format!("the broker does not accept management requests: {outcome:?}"));
+            return Err(format!(
+                "the broker does not accept management requests: {outcome:?}"
+            ));
         }
         let answer = self.answers.recv::<AmqpValue<String>>().await;
         let answer = answer.map_err(|e| kit::causes(&e))?;

@@ -59,7 +59,10 @@ impl kit::Product for Product {
             ..Options::default()
         };
         if options != usual {
-            return Err("datasync, vote, binaries: cannot be set for brokers that are already running".to_owned());
+            return Err(
+                "datasync, vote, binaries: cannot be set for brokers that are already running"
+                    .to_owned(),
+            );
         }
         let access = Arc::new(Access {
             servers: servers.at.clone(),

@@ -110,7 +110,9 @@ impl Mode {
                     format!("r={r} and w={w} must be between 1 and {nodes}, the number of nodes")
                 }
                 Quorums::Sloppy => {
-                    format!("r={r} and w={w} must be between 1 and {homes}, the number of home nodes of a key")
+                    format!(
+                        "r={r} and w={w} must be between 1 and {homes}, the number of home nodes of a key"
+                    )
                 }
             }),
         }

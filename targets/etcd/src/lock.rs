@@ -38,7 +38,8 @@ impl Lock for EtcdClient {
             return Ok(None);
         }
         let taken = decided.reads.first().and_then(|found| found.first());
-        let taken = taken.ok_or_else(|| GatewayError::strange(&"a key that was just created is missing"));
+        let taken =
+            taken.ok_or_else(|| GatewayError::strange(&"a key that was just created is missing"));
         let token = taken?.created;
         self.leases.insert(lock.clone(), lease);
         Ok(Some(token))

@@ -83,7 +83,9 @@ impl EtcdClient {
         let reads: Vec<Value> = reads.collect();
         let answers = self.decide(&[], &reads, &[]).await?.reads;
         if answers.len() != keys.len() {
-            return Err(GatewayError::strange(&"a transaction did not return all of its reads"));
+            return Err(GatewayError::strange(
+                &"a transaction did not return all of its reads",
+            ));
         }
         let (mut state, mut conditions) = (State::new(), Vec::new());
         for ((key, path), found) in keys.iter().zip(&paths).zip(answers) {

@@ -30,8 +30,7 @@ const UNSIGNED: &str =
 const INVALID: &str =
     "core/txpool/legacypool/legacypool.go, add: validateTx comes before the payment is in the pool";
 const TAKEN: &str = "core/txpool/legacypool/legacypool.go, add: the pool keeps the payment that it has, and not the new one";
-const FULL: &str =
-    "core/txpool/legacypool/legacypool.go, add: the pool returns the error before it adds the payment";
+const FULL: &str = "core/txpool/legacypool/legacypool.go, add: the pool returns the error before it adds the payment";
 
 /// The errors of `eth_sendTransaction`. If geth returns an error that is not listed here, the payment may still be made.
 pub const ROWS: &[Row] = &[

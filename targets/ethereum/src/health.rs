@@ -79,7 +79,9 @@ impl Growth {
             Some(pair) => {
                 self.mark = Some(longest);
                 let (one, other) = (&pair[0].0, &pair[1].0);
-                Err(format!("{one} and {other} have different blocks at height {mark}"))
+                Err(format!(
+                    "{one} and {other} have different blocks at height {mark}"
+                ))
             }
             None => Ok(()),
         }

@@ -27,8 +27,7 @@ pub type Row = kit::ErrorRow<Why>;
 
 const NOT_SENT: &str = "reqwest, Error::is_connect: the request was not sent";
 const LATE: &str = "namenode/FSNamesystem.java, renameTo: a change is made and then written to the log, whether or not the client waits";
-const ACCEPTED: &str =
-    "RFC 9110, section 15: a status that WebHDFS does not document cannot prove that nothing happened";
+const ACCEPTED: &str = "RFC 9110, section 15: a status that WebHDFS does not document cannot prove that nothing happened";
 const SAFE_MODE: &str =
     "namenode/FSNamesystem.java, renameTo: checkNameNodeSafeMode comes before the change";
 const STANDBY: &str =

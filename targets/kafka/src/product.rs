@@ -83,7 +83,8 @@ impl kit::Product for Product {
         options.check()?;
         if !options.binaries.is_empty() || options.transaction_version.is_some() {
             return Err(
-                "binaries, transaction_version: cannot be set for a server that is already running".to_owned(),
+                "binaries, transaction_version: cannot be set for a server that is already running"
+                    .to_owned(),
             );
         }
         let access = Access::new(servers.at.clone(), servers.login, options.mechanism);

@@ -108,7 +108,10 @@ impl<A: Attachment> System for Attached<A> {
     fn stop(&self, _: &Cluster) -> Result<(), Error> {
         let removal = self.attachment.remove(self.first());
         block_on(within(REMOVAL, removal)).map_err(|reason| {
-            self.error(format!("could not remove {}", self.attachment.made()), reason)
+            self.error(
+                format!("could not remove {}", self.attachment.made()),
+                reason,
+            )
         })
     }
 

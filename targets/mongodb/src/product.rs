@@ -34,7 +34,10 @@ impl kit::Product for Product {
             "read_preference",
             "the node that answers reads: primary, or nearest (the client's own node)",
         ),
-        ("binaries", "the directory on the nodes that contains mongod"),
+        (
+            "binaries",
+            "the directory on the nodes that contains mongod",
+        ),
     ];
 
     const ATTACHES: bool = true;
@@ -45,7 +48,10 @@ impl kit::Product for Product {
             && !nodes.is_empty()
             && wanted as usize > nodes.len()
         {
-            return Err(format!("write_concern: cannot exceed the number of nodes ({})", nodes.len()));
+            return Err(format!(
+                "write_concern: cannot exceed the number of nodes ({})",
+                nodes.len()
+            ));
         }
         let mongodb = Mongodb::new(nodes, &options);
         let access = Arc::clone(&mongodb.access);

@@ -66,7 +66,10 @@ fn well(status: &Document, size: usize) -> Result<(), String> {
         return Err(format!("the replica set has {} primaries", leads.len()));
     };
     if members.len() != size {
-        return Err(format!("{} of {size} nodes have joined the replica set", members.len()));
+        return Err(format!(
+            "{} of {size} nodes have joined the replica set",
+            members.len()
+        ));
     }
     for other in others {
         let name = other.get_str("name").unwrap_or("?");

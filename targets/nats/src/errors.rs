@@ -37,10 +37,8 @@ const UNHEARD: &str = "server/client.go, processInboundClientMsg: 503 is returne
 const UNANSWERED: &str = "the request may still be in transit, or may have been carried out";
 const BEFORE: &str = "server/jetstream_cluster.go, processClusteredInboundMsg, and server/stream.go, processJetStreamMsg: \
     checked before a message is stored";
-const REQUEST: &str =
-    "server/jetstream_api.go: an API request is refused before anything is done";
-const APPLIED: &str =
-    "server/stream.go, processJetStreamMsg: one replica reports this after the message was committed";
+const REQUEST: &str = "server/jetstream_api.go: an API request is refused before anything is done";
+const APPLIED: &str = "server/stream.go, processJetStreamMsg: one replica reports this after the message was committed";
 
 /// The errors whose meaning is known. After any other error, a change may have happened.
 pub const ROWS: &[Row] = &[

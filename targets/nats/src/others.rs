@@ -41,7 +41,10 @@ impl Attachment for Others {
     }
 
     fn made(&self) -> String {
-        format!("the streams whose names begin with {0}_ or KV_{0}_", self.space)
+        format!(
+            "the streams whose names begin with {0}_ or KV_{0}_",
+            self.space
+        )
     }
 }
 

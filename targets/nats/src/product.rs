@@ -53,7 +53,10 @@ impl kit::Product for Product {
 
     fn attached(options: Options, servers: Servers) -> Result<Service, String> {
         if !options.sync_interval.is_empty() || !options.binaries.is_empty() {
-            return Err("sync_interval, binaries: cannot be set for a server that is already running".to_owned());
+            return Err(
+                "sync_interval, binaries: cannot be set for a server that is already running"
+                    .to_owned(),
+            );
         }
         // The environment variables below are the same ones that NATS's own client reads.
         let said = |name| std::env::var(name).ok().filter(|text| !text.is_empty());

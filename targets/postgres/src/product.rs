@@ -87,7 +87,9 @@ impl kit::Product for Product {
 
     fn attached(options: Options, servers: Servers) -> Result<Service, String> {
         if !options.binaries.is_empty() || !options.upgrade.is_empty() {
-            return Err("binaries, upgrade: cannot be set for a server that is already running".to_owned());
+            return Err(
+                "binaries, upgrade: cannot be set for a server that is already running".to_owned(),
+            );
         }
         // Read the environment variables that all clients of PostgreSQL read.
         let said = |name| std::env::var(name).ok().filter(|text| !text.is_empty());

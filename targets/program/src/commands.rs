@@ -141,7 +141,8 @@ fn on_cluster(dir: &Path, command: &str, rest: &[&str]) -> Result<String, String
 
 /// Sends a command to the router of this directory, and returns its answer.
 pub(crate) fn tell(dir: &Path, command: &str) -> Result<Value, String> {
-    let mut line = Line::open(dir).map_err(|e| format!("the connection to the router failed: {e}"))?;
+    let mut line =
+        Line::open(dir).map_err(|e| format!("the connection to the router failed: {e}"))?;
     line.ask(command, ANSWER)
 }
 

@@ -67,7 +67,10 @@ impl kit::Product for Product {
     ];
 
     const OPTIONS: &'static [(&'static str, &'static str)] = &[
-        ("program", "the program that every node runs, with its arguments"),
+        (
+            "program",
+            "the program that every node runs, with its arguments",
+        ),
         (
             "latency",
             "how long a message between nodes takes on average",

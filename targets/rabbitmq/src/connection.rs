@@ -38,7 +38,8 @@ impl Access {
         let server = self.servers.get(&node.name).ok_or("no such node")?;
         if self.login.tls != Tls::Off {
             return Err(
-                "schism does not support encrypted connections to RabbitMQ: set target.tls=off".to_owned(),
+                "schism does not support encrypted connections to RabbitMQ: set target.tls=off"
+                    .to_owned(),
             );
         }
         // On a newly installed server, both the user name and the password are `guest`.
@@ -77,7 +78,9 @@ impl Access {
                 return Ok(version);
             }
             if stream.read_buf(&mut said).await.map_err(failed)? == 0 {
-                return Err("the server closed the connection without reporting its version".to_owned());
+                return Err(
+                    "the server closed the connection without reporting its version".to_owned(),
+                );
             }
         }
     }

@@ -102,7 +102,8 @@ impl Reader {
             let client = &client;
             async move {
                 let consumer = timeout(BEGINS, client.consume(&name, from)).await;
-                let late = || CallError::unsent("not-begun", format!("{name} is not available yet"));
+                let late =
+                    || CallError::unsent("not-begun", format!("{name} is not available yet"));
                 (log, consumer.unwrap_or_else(|_| Err(late())))
             }
         });
@@ -125,7 +126,8 @@ impl Reader {
         for (log, consumer) in &mut self.consumers {
             let mut records = Vec::new();
             while let Some(delivery) = consumer.next().now_or_never() {
-                let ended = || CallError::unsent("connection-lost", "the server ended the subscription");
+                let ended =
+                    || CallError::unsent("connection-lost", "the server ended the subscription");
                 let delivery = delivery.ok_or_else(ended)?.map_err(|e| of_question(&e))?;
                 records.push(record(&delivery)?);
                 let read = delivery.acker.ack(BasicAckOptions::default()).await;

@@ -55,7 +55,9 @@ impl kit::Product for Product {
 
     fn attached(options: Options, servers: Servers) -> Result<Service, String> {
         if options.partition_handling != PartitionHandling::default() {
-            return Err("partition_handling: cannot be set for servers that are already running".to_owned());
+            return Err(
+                "partition_handling: cannot be set for servers that are already running".to_owned(),
+            );
         }
         if options.queues == Queues::Mirrored {
             return Err(

@@ -127,7 +127,8 @@ impl Access {
             Tls::Off => ConnectionAddr::Tcp(host, port),
             Tls::Verified { .. } | Tls::Unverified => {
                 return Err(
-                    "schism does not support encrypted connections to Redis: set target.tls=off".to_owned(),
+                    "schism does not support encrypted connections to Redis: set target.tls=off"
+                        .to_owned(),
                 );
             }
         };

@@ -26,8 +26,7 @@ const fn word(word: &'static str, class: &'static str, source: &'static str) -> 
 }
 
 const BEFORE: &str = "src/server.c, processCommand: a command is refused before it runs";
-const CLUSTER: &str =
-    "src/cluster.c, getNodeByQuery: a server that does not hold the keys of a command refuses it before it runs";
+const CLUSTER: &str = "src/cluster.c, getNodeByQuery: a server that does not hold the keys of a command refuses it before it runs";
 const GROUP: &str =
     "src/t_stream.c, xreadCommand: the group is looked up before anything is delivered";
 const KIND: &str = "the error message itself: the value has another type, and is left unchanged";

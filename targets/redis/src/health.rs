@@ -61,7 +61,9 @@ pub(crate) async fn look(
             let cluster = Said::by(&mut server, ["CLUSTER", "INFO"]).await?;
             let met = cluster.number("cluster_known_nodes");
             if met != servers {
-                return Err(format!("{met} of {servers} servers have joined the cluster"));
+                return Err(format!(
+                    "{met} of {servers} servers have joined the cluster"
+                ));
             }
             let whole =
                 cluster.has("cluster_state", "ok") && cluster.has("cluster_slots_ok", SLOTS);
@@ -82,11 +84,15 @@ async fn sentinel(access: &Access, node: &Node, others: usize) -> Result<(), Str
     let known: BTreeMap<String, String> = known.query_async(&mut sentinel).await.map_err(words)?;
     for field in ["num-slaves", "num-other-sentinels"] {
         if known.get(field).is_none_or(|n| *n != others.to_string()) {
-            return Err(format!("its sentinel has not discovered all other nodes ({field})"));
+            return Err(format!(
+                "its sentinel has not discovered all other nodes ({field})"
+            ));
         }
     }
     match known.get("flags").map(String::as_str) {
         Some("master") => Ok(()),
-        flags => Err(format!("its sentinel reports these flags for the primary: {flags:?}")),
+        flags => Err(format!(
+            "its sentinel reports these flags for the primary: {flags:?}"
+        )),
     }
 }

@@ -43,7 +43,10 @@ fn offset(id: &str) -> Result<i64, CallError> {
         parts.and_then(|(time, n)| Some((time.parse::<i64>().ok()?, n.parse::<i64>().ok()?)));
     match parts {
         Some((time, number)) if (0..NUMBERS).contains(&number) => Ok(time * NUMBERS + number),
-        _ => Err(CallError::unsent("bad-value", format!("{id:?} is not an id"))),
+        _ => Err(CallError::unsent(
+            "bad-value",
+            format!("{id:?} is not an id"),
+        )),
     }
 }
 

@@ -79,7 +79,10 @@ impl kit::Product for Product {
 
     fn attached(options: Options, servers: Servers) -> Result<Service, String> {
         if options.flush != Flush::default() || options.min_replicas > 0 {
-            return Err("flush, min_replicas: cannot be set for a server that is already running".to_owned());
+            return Err(
+                "flush, min_replicas: cannot be set for a server that is already running"
+                    .to_owned(),
+            );
         }
         // Redis's own client reads the same variable.
         let said = std::env::var("REDISCLI_AUTH")

@@ -99,7 +99,9 @@ impl Redlock {
             self.resource = Some(opened.map_err(|why| CallError::unsent("no-resource", why))?);
         }
         let resource = self.resource.as_mut();
-        resource.ok_or_else(|| CallError::unsent("no-resource", "there is no connection to the resource"))
+        resource.ok_or_else(|| {
+            CallError::unsent("no-resource", "there is no connection to the resource")
+        })
     }
 }
 

@@ -50,8 +50,7 @@ const NOT_SENT: &str =
     "hyper, TrySendError::take_message: a request that is handed back was not sent";
 const LATE: &str = "ElasticMQ, SendMessageOp.scala and DeleteMessageOps.scala: the queue is changed first, whether or not anybody \
                     waits for the answer";
-const ACCEPTED: &str =
-    "RFC 9110, section 15: a status that SQS does not document does not prove that nothing happened";
+const ACCEPTED: &str = "RFC 9110, section 15: a status that SQS does not document does not prove that nothing happened";
 const ACTION: &str = "Amazon SQS API Reference, errors of SendMessage: the request is refused";
 const COMMON: &str = "Amazon SQS API Reference, Common Errors: the request is refused";
 const RECEIPT: &str =

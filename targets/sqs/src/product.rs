@@ -82,7 +82,9 @@ impl kit::Product for Product {
     fn attached(options: Options, servers: Servers) -> Result<Service, String> {
         options.check()?;
         if options.storage != Storage::default() || !options.binaries.is_empty() {
-            return Err("storage, binaries: cannot be set for a server that is already running".to_owned());
+            return Err(
+                "storage, binaries: cannot be set for a server that is already running".to_owned(),
+            );
         }
         let host = servers.at.first().map_or("", |first| &first.node.address);
         let variable = |name: &str| std::env::var(name).ok();

@@ -124,7 +124,9 @@ impl SqsClient {
             }
         }
         let url = self.clients.queues.urls().get(queue).cloned();
-        url.ok_or_else(|| CallError::unsent("no-queue", format!("the queue {queue} was never created")))
+        url.ok_or_else(|| {
+            CallError::unsent("no-queue", format!("the queue {queue} was never created"))
+        })
     }
 
     /// Receives a message; `None` if the queue is empty. Waits for messages that other consumers have received and might never

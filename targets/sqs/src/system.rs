@@ -49,7 +49,9 @@ impl Elasticmq {
     /// Returns the server on this node. Does nothing on the node yet. An error says what is wrong with the nodes.
     pub fn new(nodes: Vec<Node>, options: &Options) -> Result<Self, String> {
         if nodes.len() > 1 {
-            return Err("ElasticMQ is a single server and has no cluster mode: use --lab 1".to_owned());
+            return Err(
+                "ElasticMQ is a single server and has no cluster mode: use --lab 1".to_owned(),
+            );
         }
         let at = nodes.iter().map(|node| Server {
             node: node.clone(),

@@ -448,7 +448,9 @@ const LOOKS: usize = 50_000_000;
 /// which contains 1 once the value is written. Each read becomes a read of all these registers.
 fn sets_of_writes(text: &Text<'_>) -> Result<(Imported<Snapshot>, Vec<String>), Error> {
     let ops = || {
-        let file = open(text.path)?.ok_or_else(|| Error::Asked("the file became empty while it was being read".to_owned()))?;
+        let file = open(text.path)?.ok_or_else(|| {
+            Error::Asked("the file became empty while it was being read".to_owned())
+        })?;
         let (_, ops) = foreign::open(file).map_err(|e| complaint(text.path, e))?;
         Ok::<_, Error>(ops)
     };

@@ -37,7 +37,8 @@ impl Access {
         let port = self.port(node)?;
         if self.login.tls != Tls::Off {
             return Err(
-                "schism does not support encrypted connections to ZooKeeper: set target.tls=off".to_owned(),
+                "schism does not support encrypted connections to ZooKeeper: set target.tls=off"
+                    .to_owned(),
             );
         }
         let mut connector = Client::connector()

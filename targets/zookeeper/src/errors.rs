@@ -68,10 +68,7 @@ pub(crate) fn of_read(error: Error) -> CallError {
 
 /// Creates an error for data that no client wrote.
 pub(crate) fn strange(what: &str) -> CallError {
-    CallError::unsent(
-        "bad-value",
-        format!("read {what:?}, which nobody wrote"),
-    )
+    CallError::unsent("bad-value", format!("read {what:?}, which nobody wrote"))
 }
 
 #[cfg(test)]

@@ -48,7 +48,9 @@ impl kit::Product for Product {
 
     fn attached(options: Options, servers: Servers) -> Result<Service, String> {
         if servers.login.user.is_none() && servers.login.password.is_some() {
-            return Err("password: ZooKeeper accepts a password only together with a user".to_owned());
+            return Err(
+                "password: ZooKeeper accepts a password only together with a user".to_owned(),
+            );
         }
         let access = Arc::new(Access::new(servers.at.clone(), servers.login));
         let others = Others {

@@ -101,9 +101,9 @@ impl std::fmt::Display for Reason {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         match self {
             Self::Repeated(v) => write!(f, "{v} was inserted more than once"),
-            Self::LostRemoval => {
-                f.write_str("the verdict depends on which value a removal with an unknown outcome took")
-            }
+            Self::LostRemoval => f.write_str(
+                "the verdict depends on which value a removal with an unknown outcome took",
+            ),
         }
     }
 }

@@ -75,7 +75,10 @@ pub const NAMES: [(&str, &str); 19] = [
         "reentrant-mutex",
         "an owner mutex that its owner may acquire again",
     ),
-    ("fenced-mutex", "an owner mutex with increasing fencing tokens"),
+    (
+        "fenced-mutex",
+        "an owner mutex with increasing fencing tokens",
+    ),
     (
         "semaphore",
         "acquire and release of permits; --initial sets their number",

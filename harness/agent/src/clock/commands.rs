@@ -122,7 +122,9 @@ impl Options {
                 Some("--drift") => {
                     options.drift = number(text()?)?;
                     if !(-MOST_PPM..=MOST_PPM).contains(&options.drift) {
-                        return Err(format!("--drift must be at most {MOST_PPM} ppm in either direction"));
+                        return Err(format!(
+                            "--drift must be at most {MOST_PPM} ppm in either direction"
+                        ));
                     }
                 }
                 _ => return Err(format!("unknown option {}", option.display())),
@@ -234,7 +236,10 @@ fn apply(options: &Options) -> Result<String, String> {
         if ended || Instant::now() >= until {
             let said = std::fs::read_to_string(home.log()).unwrap_or_default();
             let said = said.lines().last().unwrap_or("its log is empty");
-            return Err(format!("{}: the clock keeper did not start: {said}", asked.name));
+            return Err(format!(
+                "{}: the clock keeper did not start: {said}",
+                asked.name
+            ));
         }
         thread::sleep(Duration::from_millis(2));
     };

@@ -186,7 +186,8 @@ struct Keeper {
 /// Runs the keeper of this directory until the request is deleted, or until there is nothing left to do.
 pub(super) fn keep(home: &Home) -> io::Result<()> {
     let own = i32::try_from(std::process::id()).unwrap_or(0);
-    let own = Identity::of(own).ok_or_else(|| io::Error::other("/proc does not list this process"))?;
+    let own =
+        Identity::of(own).ok_or_else(|| io::Error::other("/proc does not list this process"))?;
     home.write("pid", format!("{} {}\n", own.pid, own.start).as_bytes())?;
     // The keeper stops other processes for a moment. With a high priority, it does not have to wait for the processor while they
     // are stopped. If the kernel refuses this priority, the stops just take longer.

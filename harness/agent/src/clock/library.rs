@@ -152,7 +152,8 @@ fn try_all(environment: &Path) -> Result<PathBuf, String> {
 }
 
 fn share(environment: &Path) -> Result<(), String> {
-    shared::make(environment).map_err(|e| format!("cannot create the shared files in /dev/shm: {e}"))
+    shared::make(environment)
+        .map_err(|e| format!("cannot create the shared files in /dev/shm: {e}"))
 }
 
 /// Returns the environment variables that make a process load the library and use the clock file.
@@ -427,11 +428,7 @@ mod tests {
     fn a_clock_is_laid_set_and_removed_and_a_late_undo_does_no_harm() {
         let dir = tempfile::tempdir().unwrap();
         let environment = dir.path().join("db");
-        assert!(
-            set(&environment, 5)
-                .unwrap_err()
-                .contains("does not exist")
-        );
+        assert!(set(&environment, 5).unwrap_err().contains("does not exist"));
         assert!(set(&environment, 0).is_ok());
         place(&clock(&environment), &offset(0)).unwrap();
         place(&environment, "run x\nLD_PRELOAD=/l.so\n").unwrap();

@@ -60,7 +60,10 @@ impl Vdso {
         let elf = ElfFile64::<Endianness>::parse(&*image).map_err(|e| format!("the vDSO: {e}"))?;
         let machine = elf.elf_header().e_machine(elf.endian());
         if machine != shim::MACHINE {
-            return Err(format!("the vDSO is for another architecture ({})", machine.0));
+            return Err(format!(
+                "the vDSO is for another architecture ({})",
+                machine.0
+            ));
         }
         let at = place(&elf, image.len(), shim.code.len())?;
         let mut detours = Vec::new();

@@ -155,7 +155,8 @@ pub(super) fn mount(dir: &Path, most: u64, owner: &str) -> Result<(), Error> {
     std::fs::write(place.owner(), owner)
         .map_err(io_error(format!("{}", place.owner().display())))?;
     let log = File::create(place.log()).map_err(io_error(format!("{}", place.log().display())))?;
-    let program = std::env::current_exe().map_err(io_error("cannot find the path of this program"))?;
+    let program =
+        std::env::current_exe().map_err(io_error("cannot find the path of this program"))?;
     let mut daemon = Command::new(program)
         .args(["node", "fuse", "serve", "--most", &most.to_string()])
         .arg(&place.dir)

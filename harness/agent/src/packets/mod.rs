@@ -72,7 +72,9 @@ fn run(args: &[&str]) -> Result<(), String> {
     let [pid_file, seed, first, rules @ ..] = args else {
         return Err("expected the arguments PID_FILE SEED QUEUE RULE…".to_owned());
     };
-    let seed = seed.parse().map_err(|_| format!("{seed:?} is not a seed"))?;
+    let seed = seed
+        .parse()
+        .map_err(|_| format!("{seed:?} is not a seed"))?;
     let first = first
         .parse()
         .map_err(|_| format!("{first:?} is not a queue number"))?;
@@ -81,8 +83,9 @@ fn run(args: &[&str]) -> Result<(), String> {
         .map(|rule| rule.parse().map_err(|e| format!("{rule}: {e}")))
         .collect::<Result<Vec<_>, String>>()?;
     daemon::settle(Path::new(pid_file)).map_err(|e| format!("{pid_file}: {e}"))?;
-    let delayer = Delayer::open(rules, seed, first)
-        .map_err(|e| format!("cannot get a packet queue from this kernel (needs NFQUEUE and root): {e}"))?;
+    let delayer = Delayer::open(rules, seed, first).map_err(|e| {
+        format!("cannot get a packet queue from this kernel (needs NFQUEUE and root): {e}")
+    })?;
     daemon::ready(&delayer.queue_number().to_string()).map_err(|e| e.to_string())?;
     delayer.run().map_err(|e| e.to_string())
 }

@@ -175,8 +175,14 @@ mod tests {
         assert_eq!(said("n2 delay=1"), r#""n2" is not an IP address"#);
         assert_eq!(said("::1 delay"), r#""delay" is not NAME=VALUE"#);
         assert!(said("::1 dealy=1").starts_with(r#"unknown treatment "dealy""#));
-        assert_eq!(said("::1 loss=101"), "loss=101: not a percentage from 0 to 100");
-        assert_eq!(said("::1 loss=nan"), "loss=nan: not a percentage from 0 to 100");
+        assert_eq!(
+            said("::1 loss=101"),
+            "loss=101: not a percentage from 0 to 100"
+        );
+        assert_eq!(
+            said("::1 loss=nan"),
+            "loss=nan: not a percentage from 0 to 100"
+        );
         assert_eq!(
             said("::1 delay=-1"),
             "delay=-1: not a number of microseconds"

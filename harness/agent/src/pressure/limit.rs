@@ -146,8 +146,10 @@ impl Keeper {
             }
         }
         self.set.insert(process, now);
-        set(process, Some(now), limit.maximum)
-            .map_err(Failure::io("lowering the limit of the process named in", &self.pid_file))
+        set(process, Some(now), limit.maximum).map_err(Failure::io(
+            "lowering the limit of the process named in",
+            &self.pid_file,
+        ))
     }
 
     fn write_down(&self) -> Result<(), Failure> {

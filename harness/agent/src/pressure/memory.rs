@@ -69,7 +69,8 @@ impl Held {
 fn free() -> Result<u64, Failure> {
     let path = "/proc/meminfo";
     let text = fs::read_to_string(path).map_err(Failure::io("reading", path.as_ref()))?;
-    available(&text).ok_or_else(|| Failure(format!("{path} does not show how much memory is available")))
+    available(&text)
+        .ok_or_else(|| Failure(format!("{path} does not show how much memory is available")))
 }
 
 fn available(meminfo: &str) -> Option<u64> {

@@ -89,7 +89,9 @@ impl Request {
 pub(super) fn check_name(name: &str) -> Result<(), Failure> {
     let plain = |c: char| c.is_ascii_alphanumeric() || c == '-' || c == '_';
     if name.is_empty() || !name.chars().all(plain) {
-        return Err(Failure(format!("{name:?} is not a valid fault name: use letters, digits, - and _")));
+        return Err(Failure(format!(
+            "{name:?} is not a valid fault name: use letters, digits, - and _"
+        )));
     }
     Ok(())
 }

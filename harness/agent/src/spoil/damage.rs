@@ -57,7 +57,8 @@ pub(super) fn apply(request: &Request) -> Result<String, Failure> {
     if pieces.is_empty() {
         return Err(Failure(match request.damage {
             Damage::Stale { .. } => {
-                "the file has not changed since it was copied, so an old copy would do no damage".into()
+                "the file has not changed since it was copied, so an old copy would do no damage"
+                    .into()
             }
             _ => "nothing was damaged: the planned damage would not change any file".into(),
         }));

@@ -79,7 +79,9 @@ impl Request {
             return refuse("it names no files");
         }
         if self.chunk < PIECE || !self.chunk.is_multiple_of(PIECE) {
-            return refuse(&format!("`chunk` must be a positive multiple of {PIECE} bytes"));
+            return refuse(&format!(
+                "`chunk` must be a positive multiple of {PIECE} bytes"
+            ));
         }
         if self.index >= self.of {
             return refuse("`index` must be below `of`");

@@ -29,11 +29,17 @@ pub(super) fn log_in(session: &Session, to: &Endpoint, until: Instant) -> Result
         };
         match outcome {
             Ok(()) if session.authenticated() => return Ok(()),
-            Ok(()) => tried.push(format!("{}: accepted, but the server requires another method as well", name(auth))),
+            Ok(()) => tried.push(format!(
+                "{}: accepted, but the server requires another method as well",
+                name(auth)
+            )),
             // A server may hang up after it has refused a method. If the connection is lost before any refusal, the server counts
             // as unreachable.
             Err(Refused::Ssh(e)) if tried.is_empty() && is_gone(&e) => {
-                return Err(to.unreachable(format!("the connection was lost while logging in: {}", e.message())));
+                return Err(to.unreachable(format!(
+                    "the connection was lost while logging in: {}",
+                    e.message()
+                )));
             }
             Err(why) => tried.push(format!("{}: {why}", name(auth))),
         }

@@ -17,9 +17,9 @@ impl Proxy {
     /// Starts the command, and returns the connection through it. The returned `TcpStream` really is one end of a pair of Unix
     /// sockets. This works because a session only uses operations that every stream socket supports.
     pub(super) fn start(words: &[String]) -> io::Result<(TcpStream, Self)> {
-        let (program, arguments) = words
-            .split_first()
-            .ok_or_else(|| io::Error::new(io::ErrorKind::InvalidInput, "the proxy command is empty"))?;
+        let (program, arguments) = words.split_first().ok_or_else(|| {
+            io::Error::new(io::ErrorKind::InvalidInput, "the proxy command is empty")
+        })?;
         let (ours, theirs) = UnixStream::pair()?;
         let child = Command::new(program)
             .args(arguments)

@@ -45,7 +45,10 @@ fn direct(to: &Endpoint, until: Instant) -> Result<TcpStream, String> {
 /// Connects to the host. Tries the addresses of the host in turn, and gives each address its share of the time.
 fn reach(to: &Endpoint, until: Instant) -> std::io::Result<TcpStream> {
     let addresses: Vec<_> = (to.host.as_str(), to.port).to_socket_addrs()?.collect();
-    let mut last = std::io::Error::new(ErrorKind::NotFound, "the host name does not resolve to an address");
+    let mut last = std::io::Error::new(
+        ErrorKind::NotFound,
+        "the host name does not resolve to an address",
+    );
     for (tried, address) in addresses.iter().enumerate() {
         let untried = u32::try_from(addresses.len() - tried).unwrap_or(u32::MAX);
         let share = left(until) / untried;

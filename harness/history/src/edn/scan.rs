@@ -186,7 +186,10 @@ impl<'a> Scanner<'a> {
             b'0'..=b'9' | b'+' | b'-' => self.number(),
             b'\\' => self.character(),
             b'#' => self.dispatch(),
-            b']' | b')' | b'}' => self.wrong(format!("{:?} has no matching opening bracket", char::from(byte))),
+            b']' | b')' | b'}' => self.wrong(format!(
+                "{:?} has no matching opening bracket",
+                char::from(byte)
+            )),
             b'^' | b'@' | b'`' | b'~' => {
                 self.wrong(format!("{:?} is Clojure, not EDN", char::from(byte)))
             }

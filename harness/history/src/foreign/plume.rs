@@ -307,7 +307,10 @@ pub(super) fn access(
     let value = scanner.form()?;
     match scanner.blank()? {
         None => Ok((Access { reads, key, value }, None)),
-        Some(_) => wrong(scanner.at(), "an access must have exactly one key and one value"),
+        Some(_) => wrong(
+            scanner.at(),
+            "an access must have exactly one key and one value",
+        ),
     }
 }
 

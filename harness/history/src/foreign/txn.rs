@@ -244,7 +244,10 @@ fn as_many(call: &TxnCall, steps: usize) -> Result<(), String> {
 }
 
 fn another(at: usize) -> String {
-    format!("step {} of the transaction differs between the call and its completion", at + 1)
+    format!(
+        "step {} of the transaction differs between the call and its completion",
+        at + 1
+    )
 }
 
 fn take(builder: &mut Builder<Txn>, op: &Foreign) -> Result<(), ForeignError> {

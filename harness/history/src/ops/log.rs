@@ -184,7 +184,9 @@ impl Codec for Log {
         }
         if parts.len() != asked.len() {
             let (had, came) = (asked.len(), parts.len());
-            return Err(format!("the call has {had} steps, but its completion has {came}"));
+            return Err(format!(
+                "the call has {had} steps, but its completion has {came}"
+            ));
         }
         let both = asked.iter().zip(&parts);
         let steps: Result<_, String> = both.map(|(asked, part)| seen(asked, part)).collect();

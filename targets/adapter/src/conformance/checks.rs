@@ -181,7 +181,12 @@ async fn offers(worker: &mut Worker) -> Seen {
         Ok(client) => functions
             .filter(|f| client.offers(f) && lacks.has(f))
             .collect(),
-        Err(why) => return bad(why, "the adapter must be able to restart whenever its client is replaced"),
+        Err(why) => {
+            return bad(
+                why,
+                "the adapter must be able to restart whenever its client is replaced",
+            );
+        }
     };
     let list = ops.join(", ");
     let missing: Vec<_> = ["read", "write"]
@@ -210,10 +215,7 @@ async fn reads_what_it_wrote(bench: &Bench, worker: &mut Worker) -> Seen {
         let wrote = worker.write(key, value).await;
         if !matches!(wrote, Outcome::Ok(_)) {
             return bad(
-                format!(
-                    "write({key}, {value}) on a healthy node: {}",
-                    words(&wrote)
-                ),
+                format!("write({key}, {value}) on a healthy node: {}", words(&wrote)),
                 "report ok for a successful write: inspect the request with schism adapter try",
             );
         }
@@ -235,13 +237,21 @@ async fn absent(bench: &Bench, worker: &mut Worker) -> Seen {
     let key = bench.key();
     let read = worker.read(key).await;
     match &read {
-        Outcome::Ok(RegisterReturn::Value(None)) => good("a key that was never written reads as absent"),
+        Outcome::Ok(RegisterReturn::Value(None)) => {
+            good("a key that was never written reads as absent")
+        }
         Outcome::Ok(_) => bad(
-            format!("read({key}) of a key that was never written: {}", words(&read)),
+            format!(
+                "read({key}) of a key that was never written: {}",
+                words(&read)
+            ),
             "return null for a missing key: reading a value that was never written is a violation",
         ),
         _ => bad(
-            format!("read({key}) of a key that was never written: {}", words(&read)),
+            format!(
+                "read({key}) of a key that was never written: {}",
+                words(&read)
+            ),
             match bench.file.means {
                 Means::Http { .. } => {
                     "a missing key is a valid result: add `absent: 404` to the read, or the status that your database sends"
@@ -286,10 +296,16 @@ pub(super) async fn unknown_calls(worker: &mut Worker) -> Seen {
     let program = match worker.client().await.map(AdapterClient::program) {
         Ok(Some(program)) => program,
         Ok(None) => return skipped("an HTTP adapter makes only the calls in its file"),
-        Err(why) => return bad(why, "the adapter must be able to restart whenever its client is replaced"),
+        Err(why) => {
+            return bad(
+                why,
+                "the adapter must be able to restart whenever its client is replaced",
+            );
+        }
     };
     let asked = tokio::time::timeout(Duration::from_secs(2), program.refuses("no-such-call")).await;
-    let fix = "reply \"fail\": \"unsupported\" to unknown calls: newer versions of schism may add calls";
+    let fix =
+        "reply \"fail\": \"unsupported\" to unknown calls: newer versions of schism may add calls";
     match asked {
         Ok(Ok(true)) => good("fail"),
         Ok(Ok(false)) => bad("an unknown call was not refused", fix),
@@ -470,7 +486,8 @@ async fn throughput(bench: &Bench, worker: &mut Worker) -> Seen {
         _ => Seen {
             mark: Mark::Advice,
             saw,
-            fix: "keep the connection open between calls: a slow adapter finds fewer violations".to_owned(),
+            fix: "keep the connection open between calls: a slow adapter finds fewer violations"
+                .to_owned(),
         },
     }
 }

@@ -94,9 +94,8 @@ pub(super) async fn lies(bench: &Bench, cas: bool, own: Option<&mut OwnNode>) ->
                 "{}; {unclear} drills gave no result: the adapter did not answer within {:?}",
                 seen.saw, bench.deadline
             ),
-            fix:
-                "test again with a longer --op-timeout, or with less load on this machine"
-                    .to_owned(),
+            fix: "test again with a longer --op-timeout, or with less load on this machine"
+                .to_owned(),
         };
     }
     seen

@@ -133,7 +133,10 @@ async fn distinct(one: &mut Worker, other: &mut Worker) -> Seen {
         match worker.say(("generate", None, Value::Null)).await {
             Outcome::Ok(id) if all.insert(id.to_string()) => {}
             Outcome::Ok(id) => {
-                return bad(format!("{id} was returned twice"), "each id must be returned only once");
+                return bad(
+                    format!("{id} was returned twice"),
+                    "each id must be returned only once",
+                );
             }
             told => {
                 return bad(
