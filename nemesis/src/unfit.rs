@@ -40,7 +40,9 @@ impl Unfit {
     /// Returns the advice for the user.
     pub(crate) fn instead(&self) -> String {
         let remedy = match self {
-            Self::Architecture { theirs, .. } => &format!("run schism on a machine whose processor is {theirs}"),
+            Self::Architecture { theirs, .. } => {
+                &format!("run schism on a machine whose processor is {theirs}")
+            }
             Self::Libraries(_) => "use the static schism that `.ci/packages` builds",
             Self::Other(_) => "allow the login user to write and execute files in /var/tmp",
         };

@@ -1,6 +1,5 @@
 //! Damages data on disk while the system runs (`schism node spoil`). Bits are flipped, the end of a file is cut off, or chunks
-//! of files are overwritten with an old version \
-                   or with data from another place. The chunks are divided among the nodes, and a
+//! of files are overwritten with an old version or with data from another place. The chunks are divided among the nodes, and a
 //! node only damages the chunks of its own share. So no chunk is ever damaged on all nodes, and a system that notices the damage
 //! can repair itself.
 //!
@@ -104,7 +103,10 @@ impl Fault for Corrupt {
             .chunk
             .is_some_and(|chunk| chunk == 0 || chunk % 4096 != 0)
         {
-            case.refuse("`chunk` must be a positive multiple of 4096", "leave it out");
+            case.refuse(
+                "`chunk` must be a positive multiple of 4096",
+                "leave it out",
+            );
         }
         if self.probability.is_some_and(|p| !(0.0..=1.0).contains(&p)) {
             case.refuse("`probability` must be between 0 and 1", "leave it out");

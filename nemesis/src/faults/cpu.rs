@@ -43,26 +43,27 @@ impl Fault for Cpu {
     fn check(&self, case: &mut Case<'_>) {
         pressure::check(case, &self.at);
         if self.nice.is_some_and(|nice| !(-20..=19).contains(&nice)) {
-            case.refuse("`nice` must be between -20 and 19", "choose a value in this range");
+            case.refuse(
+                "`nice` must be between -20 and 19",
+                "choose a value in this range",
+            );
         }
         if self
             .threads
             .is_some_and(|threads| !(1..=1024).contains(&threads))
         {
-            case.refuse("`threads` must be between 1 and 1024", "choose a value in this range");
+            case.refuse(
+                "`threads` must be between 1 and 1024",
+                "choose a value in this range",
+            );
         }
     }
     choice::aims!();
     fn plan(&self, view: &View<'_>, seed: u64) -> Result<Plan, Skip> {
         let load = json!({ "cpu": { "threads": self.threads, "nice": self.nice.unwrap_or(0) } });
-        pressure::plan(
-            Kind::Cpu,
-            "CPU load on",
-            &self.at,
-            view,
-            seed,
-            |_| Ok(load.clone()),
-        )
+        pressure::plan(Kind::Cpu, "CPU load on", &self.at, view, seed, |_| {
+            Ok(load.clone())
+        })
     }
     fn wants_leader(&self, _nodes: usize, has_leader: bool, seed: u64) -> bool {
         process::wants_leader(&self.at, has_leader, seed)

@@ -135,7 +135,10 @@ impl Fault for Disk {
         case.root();
         case.fuse();
         if self.probability.is_some_and(|p| !(p > 0.0 && p <= 1.0)) {
-            case.refuse("`probability` must be above 0 and at most 1", "leave it out");
+            case.refuse(
+                "`probability` must be above 0 and at most 1",
+                "leave it out",
+            );
         }
         if self
             .delay

@@ -46,9 +46,14 @@ impl Fault for Memory {
     choice::aims!();
     fn plan(&self, view: &View<'_>, seed: u64) -> Result<Plan, Skip> {
         let load = json!({ "memory": { "megabytes": self.megabytes.unwrap_or(1024) } });
-        pressure::plan(Kind::Memory, "memory pressure on", &self.at, view, seed, |_| {
-            Ok(load.clone())
-        })
+        pressure::plan(
+            Kind::Memory,
+            "memory pressure on",
+            &self.at,
+            view,
+            seed,
+            |_| Ok(load.clone()),
+        )
     }
     fn wants_leader(&self, _nodes: usize, has_leader: bool, seed: u64) -> bool {
         process::wants_leader(&self.at, has_leader, seed)

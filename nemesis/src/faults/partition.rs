@@ -200,9 +200,9 @@ impl Fault for Partition {
             if from.is_empty() {
                 continue;
             }
-            let cut = net
-                .cut_as(&fault, node, &from, &manner)
-                .ok_or_else(|| Skip("a cut here can only drop all traffic of a link silently".into()))?;
+            let cut = net.cut_as(&fault, node, &from, &manner).ok_or_else(|| {
+                Skip("a cut here can only drop all traffic of a link silently".into())
+            })?;
             let (heal, remaining) = (net.heal(&fault, node), net.remaining(node));
             let (apply, undo, look, during, after) = match self.flap {
                 None => (

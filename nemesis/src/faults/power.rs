@@ -107,7 +107,9 @@ impl Fault for Power {
         for (node, answer) in nodes.iter().zip(answers) {
             if !matches!(answer, Ok(true)) {
                 case.refuse(
-                    format!("{node} is not a lab node, and schism does not know how to cut its power"),
+                    format!(
+                        "{node} is not a lab node, and schism does not know how to cut its power"
+                    ),
                     "set a command, for example `power: { command: echo b >/proc/sysrq-trigger }`",
                 );
             }
@@ -156,7 +158,8 @@ fn own_kernel(case: &mut Case<'_>) {
         let why = match answer {
             Ok(output) if !output.success() => output.complaint(),
             Ok(output) if output.text() == ours.trim() => {
-                "it runs on this machine's kernel, so this whole machine would go down with it".into()
+                "it runs on this machine's kernel, so this whole machine would go down with it"
+                    .into()
             }
             Ok(_) => continue,
             Err(error) => error.to_string(),

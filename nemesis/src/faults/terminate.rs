@@ -51,9 +51,11 @@ impl Fault for Terminate {
     fn plan(&self, view: &View<'_>, seed: u64) -> Result<Plan, Skip> {
         let processes = process::controlled(view)?;
         let act = |node: &Node| {
-            let apply = processes
-                .terminate(node)
-                .ok_or_else(|| Skip(format!("the process of {node} cannot be shut down gracefully")))?;
+            let apply = processes.terminate(node).ok_or_else(|| {
+                Skip(format!(
+                    "the process of {node} cannot be shut down gracefully"
+                ))
+            })?;
             Ok(Action {
                 node: node.name.clone(),
                 apply,

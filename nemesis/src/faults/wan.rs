@@ -99,7 +99,10 @@ impl Fault for Wan {
             }
         }
         if regions.len() < 2 {
-            case.refuse("a single region has no delays between regions", "name at least two regions");
+            case.refuse(
+                "a single region has no delays between regions",
+                "name at least two regions",
+            );
         }
         if self.jitter.is_some_and(|j| !(0.0..=100.0).contains(&j)) {
             case.refuse("jitter must be a percentage", "write `jitter: 5`");

@@ -333,7 +333,11 @@ fn sequence(lines: &[Line], repeat: bool) -> Result<(Source, Nanos), BadSchedule
         }
     }
     let Some(last) = steps.last_mut() else {
-        return Err(bad_line("sequence", 0, "the sequence has no fault to inject"));
+        return Err(bad_line(
+            "sequence",
+            0,
+            "the sequence has no fault to inject",
+        ));
     };
     if repeat {
         last.rest = sum(&last.rest, &first);
@@ -355,7 +359,9 @@ fn script(lines: &[Line], run: Duration, seed: u64) -> Result<Vec<Track>, BadSch
     for (i, line) in lines.iter().enumerate() {
         let bad = |why: &str| bad_line("script", i, why);
         if line.rest.is_some() {
-            return Err(bad("`rest` belongs to a sequence; a script uses exact times"));
+            return Err(bad(
+                "`rest` belongs to a sequence; a script uses exact times",
+            ));
         }
         if let Some(at) = line.at
             && at.0 >= run

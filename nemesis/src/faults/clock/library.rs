@@ -80,8 +80,7 @@ pub(super) fn check(case: &mut Case<'_>, fault: &WrongClock, nodes: &[(Node, Opt
     }
 }
 
-const REWRITTEN: &str =
-    "leave `with` out: schism then changes the clocks of running processes, whatever language they are written in";
+const REWRITTEN: &str = "leave `with` out: schism then changes the clocks of running processes, whatever language they are written in";
 
 fn refuse(case: &mut Case<'_>, nodes: &[(Node, Option<String>)], why: &str, instead: &str) {
     let needed = nodes.iter().find_map(|(_, needed)| needed.as_ref());
@@ -114,9 +113,7 @@ pub(super) fn set(view: &View<'_>, node: &Node, deed: &Deed) -> Result<Action, S
     let processes = view.system.processes();
     let files = processes.and_then(|p| p.environment_file(node).zip(p.pid_file(node)));
     let (Some((file, pid_file)), Deed::Jump(milliseconds)) = (files, deed) else {
-        return Err(Skip(format!(
-            "the clocks of {node} can only jump"
-        )));
+        return Err(Skip(format!("the clocks of {node} can only jump")));
     };
     let set =
         |milliseconds: i64| clock(helper, ["library", "set", &file, &milliseconds.to_string()]);

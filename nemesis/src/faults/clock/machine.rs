@@ -65,7 +65,9 @@ fn objection(node: &Node, text: &str, kernels: &mut BTreeMap<String, String>) ->
     }
     match state.trim() {
         "free" => None,
-        "container" => Some(format!("{node} is a container, which shares the clock of its host")),
+        "container" => Some(format!(
+            "{node} is a container, which shares the clock of its host"
+        )),
         "forbidden" => Some(format!(
             "root on {node} may not set the clock (CAP_SYS_TIME)"
         )),

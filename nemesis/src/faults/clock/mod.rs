@@ -154,10 +154,7 @@ impl Fault for WrongClock {
         }
         let only_jump = self.only_jump(case.system);
         if only_jump && self.ways(true).is_empty() {
-            case.refuse(
-                "these clocks can only jump",
-                "use `how: [ahead, back]`",
-            );
+            case.refuse("these clocks can only jump", "use `how: [ahead, back]`");
         }
         if self.with.is_some() && only_jump {
             case.refuse(
