@@ -1,26 +1,51 @@
 //! Checks whether an HDFS cluster is complete, by asking its servers.
 
-use serde_json::Value;
+use serde_json::{Map, Value};
 
 use crate::web::{Web, WebError};
 
 /// The number of files that are written to test a new cluster.
 const FILES: u32 = 12;
 
-/// Checks that the NameNode accepts changes, and that `datanodes` DataNodes have reported their blocks to it. A dead DataNode
+/// Checks that the NameNode accepts changes, and that `datanodes` DataNodes are live and not stale. A dead DataNode
 /// still counts for some seconds, until the NameNode notices that it is gone.
 pub(crate) async fn of_namenode(web: &Web, datanodes: usize) -> Result<(), String> {
     let state = web.namenode_says("FSNamesystemState").await;
     whole(&state.map_err(|e| e.to_string())?, datanodes)
 }
 
-/// Checks that the DataNode at this address has registered with the NameNode since the DataNode started.
-pub(crate) async fn of_datanode(web: &Web, at: &str) -> Result<(), String> {
+/// Checks that the DataNode at this address has registered with the NameNode since the DataNode started. Returns whether the
+/// DataNode stores any blocks.
+pub(crate) async fn of_datanode(web: &Web, at: &str) -> Result<bool, String> {
     let info = web.datanode_says(at, "DataNodeInfo").await;
-    match is_registered(&info.map_err(|e| e.to_string())?) {
-        true => Ok(()),
+    let info = info.map_err(|e| e.to_string())?;
+    match is_registered(&info) {
+        true => Ok(with_blocks(&info["VolumeInfo"]) > 0),
         false => Err("it is not registered with the NameNode".to_owned()),
     }
+}
+
+/// Checks that the NameNode knows of blocks on this many DataNodes.
+///
+/// After a restart of the NameNode, a DataNode registers about a second before it reports its blocks. In between, the NameNode
+/// counts it as live and not as stale, but cannot send readers to it.
+pub(crate) async fn of_block_reports(web: &Web, storing: usize) -> Result<(), String> {
+    let info = web.namenode_says("NameNodeInfo").await;
+    match with_blocks(&info.map_err(|e| e.to_string())?["LiveNodes"]) {
+        reported if reported >= storing => Ok(()),
+        reported => Err(format!(
+            "{reported} of {storing} DataNodes have reported their blocks"
+        )),
+    }
+}
+
+/// Counts the DataNodes or volumes that have blocks. HDFS lists them as a JSON object inside a string.
+fn with_blocks(listed: &Value) -> usize {
+    let text = listed.as_str().unwrap_or_default();
+    let all: Map<String, Value> = serde_json::from_str(text).unwrap_or_default();
+    all.values()
+        .filter(|one| one["numBlocks"].as_u64() > Some(0))
+        .count()
 }
 
 /// Returns whether the NameNode says that it leads.
@@ -83,6 +108,13 @@ mod tests {
         ] {
             assert!(whole(&ill, 3).is_err(), "{ill}");
         }
+    }
+
+    #[test]
+    fn a_datanode_that_has_only_registered_has_reported_no_blocks() {
+        let live = json!({ "n2:9866": { "numBlocks": 14 }, "n3:9866": { "numBlocks": 0 } });
+        assert_eq!(with_blocks(&json!(live.to_string())), 1);
+        assert_eq!(with_blocks(&Value::Null), 0);
     }
 
     #[test]

@@ -1,6 +1,8 @@
 //! The log workload on HDFS, with a folder for each log, and a file for each message. The name of the file is the offset of the
 //! message.
 
+use std::time::{Duration, Instant};
+
 use history::ops::Record;
 use kit::{CallError, Key, Log};
 
@@ -13,6 +15,9 @@ use crate::{
 
 /// The largest number of messages of a log that one poll returns.
 const MOST: i64 = 20;
+/// The time after which a poll stops reading more messages of a log. Each message takes two requests, so a consumer that is far
+/// behind would otherwise time out on a slow cluster, and start at the same offset again and again.
+const READING: Duration = Duration::from_millis(200);
 
 fn folder(log: &Key) -> String {
     path(format_args!("logs/{log}"))
@@ -57,7 +62,11 @@ impl HdfsClient {
     async fn messages(&self, log: &Key, first: i64) -> Result<(Vec<Record>, i64), CallError> {
         let folder = folder(log);
         let mut records = Vec::new();
+        let began = Instant::now();
         for offset in first..first + MOST {
+            if !records.is_empty() && began.elapsed() > READING {
+                return Ok((records, offset));
+            }
             let path = format!("{folder}/{offset}");
             let content = self.web.read(&path).await;
             match content.map_err(|e| before_change(&e))? {

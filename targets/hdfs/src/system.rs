@@ -128,7 +128,7 @@ impl Hdfs {
         kit::await_healthy("HDFS", &self.nodes[0], LOG, within, well, runs)
     }
 
-    /// Checks that the NameNode accepts changes, and that all DataNodes are registered.
+    /// Checks that the NameNode accepts changes, and that all DataNodes have registered and reported their blocks.
     pub fn healthy(&self) -> Result<(), String> {
         let datanodes = self.nodes.get(1..).unwrap_or_default();
         let namenode = health::of_namenode(&self.web, datanodes.len());
@@ -137,8 +137,12 @@ impl Hdfs {
             let at = format!("{}:{DATANODE}", node.address);
             health::of_datanode(&self.web, &at).await
         };
-        let mut answers = kit::ask_all(datanodes, TOLD, ask).into_iter();
-        answers.try_for_each(|(node, answer)| answer.map_err(|why| format!("{node}: {why}")))
+        let mut storing = 0;
+        for (node, stores) in kit::ask_all(datanodes, TOLD, ask) {
+            storing += usize::from(stores.map_err(|why| format!("{node}: {why}"))?);
+        }
+        let reports = health::of_block_reports(&self.web, storing);
+        kit::block_on(kit::within(TOLD, reports))
     }
 }
 
