@@ -26,7 +26,7 @@ fn a_program_that_cannot_be_started_is_refused_before_anything_runs() {
             "./node.py",
             "./node.py is not executable: chmod +x ./node.py",
         ),
-        ("node.py", "say ./node.py"),
+        ("node.py", "use ./node.py"),
         ("python3 'node.py", "a quotation mark is missing"),
     ] {
         let args = ["run", "--program", program, "--workload", "echo"];
