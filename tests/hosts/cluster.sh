@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
-# Runs a command next to three nodes whose Linux distribution differs from that of this machine. The nodes and the command run in
-# private network and PID namespaces, and everything ends with the command.
-#   cluster.sh ROOT ETCD COMMAND...      ROOT has the files of a node; the folder ETCD has static programs etcd and etcdctl
+# Starts three test nodes, and runs a command that can reach them over SSH. The nodes have a different Linux distribution than this
+# machine. The nodes and the command run in private network and PID namespaces, and everything ends with the command.
+#   cluster.sh ROOT ETCD COMMAND...      ROOT is the root filesystem of a node; the folder ETCD has static builds of etcd and etcdctl
 # The command reaches the nodes as a user would. ~/.ssh/config has the aliases db1, db2 and db3, with host names, a port and a
 # user. db3 is behind the jump host db4. Only an SSH agent has the key, and known_hosts is hashed.
 set -euo pipefail

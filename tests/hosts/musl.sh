@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Builds the root filesystem of an Alpine-like node in $1: musl is its only C library, and BusyBox provides its shell and all its
 # tools. The node also has the SSH server Dropbear, iptables and Redis. All are built from Debian's source packages, because
-# Debian's own builds need glibc, and its BusyBox lacks tools that Alpine's has.
+# Debian's own builds need glibc, and its BusyBox lacks some tools of Alpine's BusyBox.
 set -euo pipefail
 root=$1 work=$1.build
 mkdir -p "$root" "$work"/{lists/partial,none,include}
@@ -16,7 +16,7 @@ for name in busybox dropbear iptables redis; do
   [ -d $name ] || { mkdir $name && tar -C $name --strip-components=1 -xf "$(ls "$name"_*.orig.tar.* | grep -v '\.asc$')"; }
 done
 
-# musl-gcc does not look for the headers of the kernel.
+# musl-gcc does not have the kernel headers on its include path.
 ln -sf /usr/include/{linux,asm-generic,mtd,"$(gcc -dumpmachine)"/asm} include
 export CC="musl-gcc -idirafter $work/include" CFLAGS=-O0 MAKEFLAGS=${MAKEFLAGS:--j$(nproc)}
 
@@ -36,7 +36,7 @@ export CC="musl-gcc -idirafter $work/include" CFLAGS=-O0 MAKEFLAGS=${MAKEFLAGS:-
 )
 (
   cd iptables
-  # The flag keeps the headers of the kernel from defining a structure that musl defines, too.
+  # CPPFLAGS keeps the kernel headers from defining struct ethhdr, which musl also defines.
   ./configure --prefix=/usr --disable-nftables --disable-shared --enable-static --disable-connlabel CPPFLAGS=-D__UAPI_DEF_ETHHDR=0
   make
   make DESTDIR="$root" install

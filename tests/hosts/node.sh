@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
-# Boots a test node, as PID 1 of new namespaces. $1 is its root filesystem, which stays unchanged, and $2 is a folder for its
-# changes. The folder $3 has the programs etcd and etcdctl. The node accepts SSH logins on port 2222 with the key $HOME/key.pub.
+# Boots a test node, as PID 1 of new namespaces. $1 is its root filesystem, which stays unchanged, and $2 is a folder for an overlay
+# that receives all writes. The folder $3 has the programs etcd and etcdctl. The node accepts SSH logins on port 2222 with the key
+# $HOME/key.pub.
 set -euo pipefail
 [ $$ = 1 ] || { echo "only tests/hosts/cluster.sh may start this" >&2; exit 2; }
 mkdir -p "$2"/{changes,work,root}
@@ -25,7 +26,7 @@ pivot_root . old
 PATH=/usr/sbin:/usr/bin:/sbin:/bin
 umount -l /old
 
-# This shell stays the first process, and reaps orphans.
+# This shell remains PID 1, and reaps orphans.
 if [ -x /usr/sbin/dropbear ]; then
   install -D -m 600 /run/key.pub /root/.ssh/authorized_keys
   dropbearkey -t ed25519 -f /etc/dropbear/dropbear_ed25519_host_key

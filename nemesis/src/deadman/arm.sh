@@ -1,12 +1,13 @@
-# Registers an undo with the dead-man's timer. An undo is a script that heals a fault; it is read from standard input. The timer
-# is a shell loop on the node, which runs all undos if schism dies. $1 is the name of the timer, $2 is its lease in seconds, $3 is
-# the name of the undo, and $4 is the script of the loop. If the loop does not run, it is started.
+# Registers an undo with the dead-man's timer. An undo is a script that heals a fault; it is read from standard input. The timer is
+# a shell loop on the node, which runs all undos if schism dies. $1 is the name of the timer, $2 is its lease (how many seconds it
+# waits for a heartbeat from schism), $3 is the name of the undo, and $4 is the script of the loop. This script starts the loop if
+# it is not running.
 #
-# Exits with 75 if the lease has run out, because it is then too late for a new undo. No undo can be missed: the loop first marks
-# that the lease has run out, and then looks for undos. This script first stores the undo, and then looks for the mark. So either
-# the loop finds the undo, or this script finds the mark.
+# Exits with 75 if the lease has run out, because it is then too late for a new undo. No undo can be missed: the loop first creates
+# a marker file when the lease runs out, and then looks for undos. This script first stores the undo, and then looks for the marker.
+# So either the loop finds the undo, or this script finds the marker.
 umask 077
-# Try twice, because a timer that ends may remove the directory of all timers at this moment.
+# Try twice, because another timer may be exiting right now, and remove the parent directory that all timers share.
 for try in 1 2; do
     case $dir in /run/schism/*) mkdir -p -m 711 /run/schism || exit 1 ;; esac
     mkdir -m 700 "$dir" 2>/dev/null

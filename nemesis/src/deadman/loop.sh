@@ -1,7 +1,7 @@
 # The loop of the dead-man's timer, which undoes the faults on a node if schism dies. The loop runs on the node as
 # `sh -c THIS schism-deadman DIR LEASE`, detached from any session. While schism is alive, schism regularly writes the time to
-# DIR/beat. If this time is more than LEASE seconds ago, the loop runs the scripts in DIR/undo, newest first. It repeats each
-# script until it succeeds, up to 100 times. When all scripts have succeeded, the loop removes DIR.
+# DIR/beat. If this time is more than LEASE seconds ago, the loop runs the scripts in DIR/undo, newest first. It tries each script
+# up to 100 times, until the script succeeds. When all scripts have succeeded, the loop removes DIR.
 #
 # The loop ends without undoing anything if DIR/stop appears or if DIR is gone. All times are uptimes of the node, because a
 # fault may have changed the wall clock.
@@ -11,7 +11,7 @@ cd /
 echo $$ >"$dir/pid"
 end() {
     rm -rf "$dir"
-    # Remove the directory of all timers if this timer was the last one.
+    # Remove the parent directory that all timers share, if it is now empty.
     rmdir /run/schism 2>/dev/null
     exit 0
 }
@@ -33,7 +33,7 @@ tries=0
 while [ $tries -lt 100 ]; do
     left=
     for undo in $(LC_ALL=C ls -r "$dir/undo" 2>/dev/null); do
-        # The undo 00000000 runs last, because it may remove something that the others need.
+        # The undo 00000000 runs last, because it may remove something that the other undo scripts need.
         [ -n "$left" ] && [ "$undo" = 00000000 ] && continue
         if $limit /bin/sh "$dir/undo/$undo" </dev/null >>"$dir/log" 2>&1; then
             rm -f "$dir/undo/$undo"

@@ -1,5 +1,5 @@
-# Compiles the Java files in the directory $2 into job.jar, and links all jars of the system into one folder. Debian's Java has
-# the compiler as a module, even where it has no command javac.
+# Compiles the Java files in the directory $2 into job.jar, and symlinks all jars of the system under test into one folder. The
+# script runs the compiler as a Java module, because Debian's Java has that module even if the javac command is missing.
 cd "$2" && mkdir -p classes data jars tmp || exit 1
 [ -n "$jars" ] && (IFS=: && ln -sf $jars jars/) || exit 1
 tool() { java -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -m "$@"; }

@@ -1,7 +1,8 @@
 # Finds MongoDB's server on a node, and downloads it if it is missing. To do this on this machine, run:
 #   sh targets/mongodb/src/server.sh
 
-# Sets `mongod` to the path of the server. $1 is its directory. If $1 is empty, the server is on the PATH or was downloaded.
+# Sets `mongod` to the path of the server. $1 is the directory to search. If $1 is empty, the function searches the PATH, and then
+# the download directory.
 fetched=/opt/schism-mongodb/6.0.5
 server() {
   if [ -n "$1" ]; then

@@ -7,8 +7,8 @@ mkdir -p $state/{cni,names}
 mount -t tmpfs none /var/lib
 mount -t tmpfs none /var/log
 mount --make-rshared /
-# The kubelet requires these sysctl values, which apply to the whole machine. Bind-mount files with them over /proc/sys, so that
-# the real values stay unchanged.
+# The kubelet requires these sysctl values, which apply to the whole machine. Bind-mount files that contain these values over
+# /proc/sys, so that the real values stay unchanged.
 for setting in vm/overcommit_memory=1 vm/panic_on_oom=0 kernel/panic=10 kernel/panic_on_oops=1; do
   echo "${setting#*=}" >"$state/${setting#*/}"
   mount --bind "$state/${setting#*/}" "/proc/sys/${setting%=*}"
@@ -57,7 +57,7 @@ load lab/pause '["bash", "-c", "trap exit TERM; sleep infinity & wait"]' bash sl
 load lab/etcd '["etcd"]' etcd
 # This image has only the programs that docs/containers.md asks for.
 load lab/tools '["sh"]' nft sh bash grep sed sleep timeout
-# Kubernetes downloads an image with the tag `latest` even if it has the image.
+# Add a second tag, because Kubernetes always pulls an image with the tag `latest`, even if the image is already present.
 for image in docker.io/lab/{etcd,tools}; do ctr --namespace k8s.io images tag "$image:latest" "$image:1" >/dev/null; done
 
 await kubectl get --raw /readyz
@@ -80,7 +80,8 @@ volumePluginDir: $state/plugins
 END
 serve kubelet --kubeconfig=$KUBECONFIG --config=$state/kubelet.yaml --node-ip=$node
 
-# There is no image of CoreDNS here. So dnsmasq serves the names of pods, from files that follow the cluster's list of pods.
+# There is no image of CoreDNS here. So dnsmasq resolves the names of pods, from host files that are updated whenever the cluster's
+# pods change.
 serve dnsmasq --keep-in-foreground --conf-file=/dev/null --user=root --no-resolv --no-hosts --local=/#/ --hostsdir=$state/names
 dnsmasq=$!
 names() {

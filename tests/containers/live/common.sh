@@ -8,7 +8,7 @@ fail() {
   exit 1
 }
 
-# Starts the test again, in its folder and in namespaces of its own. The arguments are those of the test.
+# Re-executes the test script in its folder and in namespaces of its own. The arguments are those of the test.
 go_apart() {
   [ "${1:-}" != inside ] || return 0
   [ $# = 2 ] || fail "usage: $0 SCHISM FOLDER"
@@ -45,7 +45,8 @@ expect() {
   grep -qF -- "$2" schism.log || fail "schism did not say: $2"
 }
 
-# Checks that a fault of each of these kinds took effect in the latest run and was healed, and that no step of them failed.
+# Checks that a fault of each kind in the arguments took effect in the latest run and was healed, and that no step of these faults
+# failed.
 struck() {
   local kind steps='map(select(.kind == $kind)) | all(.ok) and ["verify", "heal-verify"] - map(.step) == []'
   for kind; do
@@ -64,7 +65,7 @@ verdicts() {
   struck partition kill pause
 }
 
-# Kills schism during a partition, and checks that the partition ends anyway. The test defines `tables`, which prints the tables
+# Kills schism during a partition, and checks that the partition heals anyway. The test defines `tables`, which prints the tables
 # of the nodes' packet filters. The arguments are the flags that name the nodes.
 orphaned() {
   "$schism" run "$live/orphaned.yaml" "$@" >orphaned.log 2>&1 &

@@ -5,7 +5,8 @@
 go_apart "$@"
 needs dockerd docker docker-compose /usr/sbin/sshd ssh sudo etcd jq nft
 
-# The host has its own processes, network and /run. So schism finds neither the engine nor the Compose file on its own side.
+# The remote host has its own processes, network and /run. So schism cannot find the engine or the Compose file locally, and must
+# use SSH.
 for key in host user; do ssh-keygen -q -t ed25519 -N '' -f /run/$key.key; done
 echo "10.75.0.2 $(cat /run/host.key.pub)" >known_hosts
 ip netns add host

@@ -2,5 +2,5 @@
 # saved, so that it can run again after a restart. The functions come from engine.sh.
 lock
 cat >"$cuts/$1" || exit 1
-# If the container does not run, its next start makes the cut.
+# If the container is not running, start.sh applies the cut later.
 ! find || within sh "$cuts/$1" || { rm -f "$cuts/$1"; exit 1; }

@@ -6,9 +6,9 @@ engine() { eval "$engine \"\$@\""; }
 # Prints a field of the container's state, such as `Status`. If the engine does not answer, the state is unknown, and the
 # function fails with 127.
 state() { engine inspect --type container -f "{{.State.$1}}" "$id" || exit 127; }
-# Sets `pid` to a process that runs in the container's own network. Fails if there is none. The function finds the process by the
-# container's ID in the names of control groups. It does not ask the engine, because that takes longer. Besides, if the engine
-# runs on another machine, the process ID that it returns belongs to an unrelated process here.
+# Sets `pid` to a process that runs in the container's own network namespace. Fails if there is none. The function searches the
+# names of control groups for the container's ID. It does not ask the engine, because that takes longer. Besides, if the engine runs
+# on another machine, the process ID that it returns belongs to an unrelated process here.
 find() {
   machine=$(readlink /proc/self/ns/net)
   for pid in $(grep -ls "$id" /proc/[0-9]*/cgroup 2>/dev/null); do
@@ -18,7 +18,7 @@ find() {
   done
   return 1
 }
-# Runs a command in the container's network.
+# Runs a command in the container's network namespace.
 within() { nsenter -t "$pid" -n -- "$@"; }
 # The directory with one script for each network cut (partition). The cuts disappear with the container's network when the
 # container stops, and the next start applies them again.

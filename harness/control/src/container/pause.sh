@@ -1,2 +1,2 @@
-# Pauses the container through the engine, unless it is already paused.
+# Pauses the container through the container engine, such as Docker, unless it is already paused.
 [ "$(state Status)" = paused ] || engine pause "$id" >/dev/null

@@ -1,9 +1,9 @@
 # Shell functions that find and signal all processes of a daemon. The variable named family collects their IDs.
 #
 # Adds the IDs of all living processes of the daemon to `family`. Sends the signal $1 to each process as soon as it is found,
-# because a process that has stopped cannot start new ones. The daemon consists of the process in the pid file, the other
-# processes in its session, and all their descendants. It also includes every process that still has the daemon's log open. That
-# rule finds a server whose parent has ended.
+# because a process that SIGSTOP has suspended cannot fork during the search. The daemon consists of the process in the pid file,
+# the other processes in its session, and all their descendants. It also includes every process that still has the daemon's log
+# open. This last rule finds a server whose parent has exited.
 family() {
   signal=$1 leader= news=yes scans=0
   find && leader=$pid
@@ -25,8 +25,8 @@ family() {
     done
   done
 }
-# Succeeds if the process $1 has the daemon's log open. A variable in the environment could not identify the processes, because
-# Redis and PostgreSQL overwrite their environment with their titles.
+# Succeeds if the process $1 has the daemon's log open. Marking the processes with an environment variable would not work, because
+# Redis and PostgreSQL overwrite their environment when they set their process titles.
 logs() {
   [ -f "$log" ] && for fd in 8 1 2; do [ "/proc/$1/fd/$fd" -ef "$log" ] && return 0; done
   return 1

@@ -6,7 +6,7 @@ n=0 alone=0 all=
 while left; do
   case " $left " in *" $leader "*) ;; *) alone=$((alone + 1)) ;; esac
   # The daemon may be a script that started the server. Some scripts exit without passing the signal on to the server. Others wait
-  # for the server and ignore the signal. So after some time, all processes get the signal.
+  # for the server and ignore the signal. So after some time, send the signal to all processes of the daemon.
   if [ -z "$all" ] && { [ $alone -gt 20 ] || [ $n -ge 200 ]; }; then
     all=yes n=0
     family 0

@@ -1,12 +1,12 @@
 # Prints the boot ID of the kernel, and whether this node may set the kernel's clock. A container may not, because all containers
 # on a kernel share its clock.
 cat /proc/sys/kernel/random/boot_id || exit 1
-# Processes outside of containers are in the first namespaces of the kernel, which have fixed numbers (include/linux/proc_ns.h).
+# Processes outside of containers are in the initial namespaces, which have fixed inode numbers (include/linux/proc_ns.h).
 [ "$(readlink /proc/self/ns/pid)" = 'pid:[4026531836]' ] || { echo container; exit 0; }
 [ "$(readlink /proc/self/ns/user)" = 'user:[4026531837]' ] || { echo container; exit 0; }
 rights=$(sed -n 's/^CapEff:[[:space:]]*//p' /proc/self/status)
 # CAP_SYS_TIME is bit 25.
 [ $((0x$rights >> 25 & 1)) = 1 ] || { echo forbidden; exit 0; }
-# The `date` of BusyBox reads no fractions of a second, and may print nothing for %N.
+# The `date` of BusyBox cannot parse fractions of a second, and may print nothing for %N.
 [ "$(date -d @1.5 +%s%3N 2>/dev/null)" = 1500 ] || { echo 'no date'; exit 0; }
 echo free

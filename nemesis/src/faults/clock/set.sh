@@ -1,5 +1,5 @@
-# Makes the machine's clock wrong by $1 milliseconds. First, the script records which time synchronization services are running,
-# and stops them.
+# Shifts the machine's clock by $1 milliseconds. First, the script records which time synchronization services are running, and
+# stops them.
 [ ! -e "$file" ] || exit 0
 mkdir -p "${file%/*}"
 {

@@ -1,6 +1,6 @@
-# Starts a loop that kills a process and starts it again. The arguments are the name of the loop, the commands that kill and
-# start the process, the times that the process is down and up, and the number of rounds. The times are in tenths of a second.
-# The loop sleeps in short steps, so that it can end quickly. It never ends while it starts the process.
+# Starts a loop that kills a process and starts it again. The arguments are the name of the loop, the commands that kill and start
+# the process, how long the process stays down and up, and the number of rounds. The durations are in tenths of a second. The loop
+# sleeps in short steps, so that it quickly notices a request to stop. Such a request does not interrupt a start in progress.
 umask 077
 mkdir -p "$dir" && [ -O "$dir" ] && [ ! -L "$dir" ] || { echo "$dir is not a directory owned by this user" >&2; exit 1; }
 find "$1" && exit 0

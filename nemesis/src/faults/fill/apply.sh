@@ -1,5 +1,5 @@
-# Fills the filesystem of each data directory with one file. The function `room` from room.sh checks whether this is allowed, and
-# sets `free` to the free space in KiB.
+# Fills the filesystem of each data directory with one file. The function `room` from room.sh checks whether the filesystem may be
+# filled, and sets `free` to the free space in KiB.
 for data; do
   room "$data"
   file=$data/.schism-fill-$mark

@@ -1,6 +1,7 @@
-# Defines the function `room`, which checks that a directory may be filled. The directory must not be on the root filesystem, and
-# at most $2 MiB may be free there. These conditions ensure that only the tested system runs out of space. `room` sets `free` to
-# the free space in KiB. $1 is the name of the fault on the node, and the arguments after $2 are the data directories.
+# Defines the function `room`, which checks that the disk-full fault may fill the filesystem of a directory. The directory must not
+# be on the root filesystem, and at most $2 MiB may be free there. These conditions ensure that only the tested system runs out of
+# space. `room` sets `free` to the free space in KiB. $1 is the name of the fault on the node, and the arguments after $2 are the
+# data directories.
 mark=$1 most=$2
 shift 2
 room() {

@@ -13,8 +13,8 @@ back() {
 note=$notes/${group##*/}
 if [ -d "$group" ]; then
   freeze no
-  # Move each process to its old group. A process that was started in the frozen group has no old group, and moves to the old
-  # group of the first process.
+  # Move each process to its old group. A process that was started inside the group of the fault has no old group. It moves to the
+  # old group of the first recorded process, which is the target of the fault.
   read -r pid home 2>/dev/null <"$note"
   while read -r pid old; do
     back "$pid" "$old"

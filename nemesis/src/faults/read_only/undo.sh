@@ -1,5 +1,5 @@
-# Removes the read-only mounts that the fault named $1 made. Processes keep the files that they have open there, and can write to
-# them again. If another fault has mounted something over the same directory, that mount must be removed first.
+# Removes the read-only mounts that the fault named $1 made. Files that processes have open in these mounts stay open, and become
+# writable again. If another fault has mounted something over the same directory, that mount must be removed first.
 [ -e "$note" ] || exit 0
 while read -r before data; do
   mounts "$data"

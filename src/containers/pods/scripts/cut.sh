@@ -1,11 +1,11 @@
-# Makes the pod drop all packets from the pods of other nodes. $1 is the name of the cut, and the other arguments are these nodes.
-# The addresses are looked up here, because they change when pods are recreated.
+# Makes the pod drop all packets from the pods of other nodes. $1 is the name of this network cut (partition), and the other
+# arguments are the names of the other nodes. Their addresses are looked up here, because they change when pods are recreated.
 table=schism_$1
 shift
 list
 rules=
 for other; do
-    # A pod that does not come back sends nothing that could be dropped.
+    # Skip a pod that does not start running in time, because it sends no packets to drop.
     await "$other" || continue
     for address in $addresses; do
         case $address in *:*) family=ip6 ;; *) family=ip ;; esac

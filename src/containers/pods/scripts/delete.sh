@@ -1,8 +1,9 @@
-# Deletes the pod, and waits until the system in it has ended. The arguments are options of `kubectl delete`. Kubernetes gives the
-# pod the grace period from its specification or from the options, and then confirms that it has ended. A forced deletion would
-# not wait for the end: two pods could then use the same data.
+# Deletes the pod, and waits until the system under test in it has exited. The arguments are options of `kubectl delete`. Kubernetes
+# gives the pod the grace period from its specification or from the options, and then confirms that it has ended. A forced deletion
+# would not wait for that confirmation, so the old and the new pod could use the same data at once.
 called "$node"
-# kubectl must not wait. Waiting needs the permission to watch pods, and without it kubectl mistakes the new pod for the old one.
+# kubectl must not wait. Waiting needs the permission to watch pods. Without that permission, kubectl mistakes the new pod for the
+# old one.
 deleted=$(kubectl delete pod "$pod" --ignore-not-found --wait=false "$@") || exit 1
 looks=0
 while list && look "$node" && [ -n "$ending" ] && [ -n "$started" ]; do
@@ -10,5 +11,5 @@ while list && look "$node" && [ -n "$ending" ] && [ -n "$started" ]; do
     looks=$((looks + 1))
     sleep 0.3
 done
-# The new pod may run before anybody asks for the state. So record that the cluster has confirmed the end of the old one.
+# The new pod may already be running when state.sh is next called. So leave a marker file, which records that the old pod has ended.
 [ -z "$deleted" ] || : >"$ended"

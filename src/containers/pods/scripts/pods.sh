@@ -1,25 +1,27 @@
-# The functions that all scripts for pods share. The first six arguments of every script are the command line of kubectl, the
-# command line that lists the pods, the container with the tools for faults, the image of this container if schism adds it, the
-# directory with the current names of pods, and the node.
+# The functions that all scripts for pods share. The first six arguments of every script are: (1) the command line of kubectl, (2)
+# the command line that lists the pods, (3) the name of the container with the fault injection tools, (4) the image of that
+# container, if schism adds it to the pod, (5) the directory that records the current pod name of each node, and (6) the name of the
+# node.
 kubectl=$1 list=$2 tools=$3 image=$4 names=$5 node=$6
 shift 6
 # A marker file that says that the pod of the node has ended. `state.sh` removes it when it reports the end.
 ended=$names/ended_$node
-# The longest time for one call of kubectl, in seconds.
+# The timeout for one call of kubectl, in seconds.
 patience=20
 kubectl() { eval "timeout -s KILL $patience $kubectl \"\$@\""; }
-# Asks for all pods. Without an answer, nothing is known about them, and the script ends with 127.
+# Stores the list of all pods in the variable pods. If the query fails, their state is unknown, and the script exits with 127.
 list() { pods=$(eval "timeout -s KILL $patience $list") || exit 127; }
-# Sets `pod` to the current name of a node's pod. This is the name of the node, unless the pod was replaced by one with another
-# name, which is then stored in a file.
+# Sets `pod` to the current name of a node's pod. A pod normally has the name of its node. If a replacement pod has a different
+# name, that name is read from a file.
 called() {
     pod=$1
     [ ! -r "$names/$1" ] || read -r pod <"$names/$1"
 }
-# Looks for the pod of a node in the answer of `list`. Fails if the pod does not exist. Sets these variables, which may be empty:
-# `runs` has the time since which the system under test runs, `restarts` and `id` belong to its container, `ready` has the time
-# since which the added container runs, `added` has the name of that container, and `why` says why it does not run.
-# `ending` is set if the pod is being deleted, and `started` is like `runs`, but stays set until the system has ended.
+# Looks for the pod of a node in the output of `list`. Fails if the pod does not exist. Sets these variables, which may be empty:
+# `runs` is the start time of the system under test, if it is running. `restarts` and `id` are the restart count and the ID of its
+# container. `added` is the name of the tools container that schism added, `ready` is the start time of that container, and `why`
+# says why it is not running. `ending` is set if the pod is being deleted. `started` is like `runs`, but stays set during a
+# deletion, until the system has exited.
 look() {
     called "$1"
     while IFS='|' read -r name ending started restarts id ready added why addresses; do
@@ -44,8 +46,8 @@ await() {
         list
     done
 }
-# Returns whether the pod has a container with the tools for faults. A recreated pod does not have the container that schism
-# added. Such a pod has a new network, too, and none of its processes was ever stopped.
+# Returns whether the pod has a container with the tools for faults. A recreated pod does not have the container that schism added.
+# But such a pod has no faults to undo either: its network namespace is new, and none of its processes was ever paused.
 equipped() { [ "$tools" != schism ] || [ -n "$added" ]; }
 # Makes sure that the pod has the tools. Kubernetes can add a container to a running pod, but cannot remove it again.
 equip() {

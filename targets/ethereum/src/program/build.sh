@@ -1,5 +1,5 @@
-# Builds version $2 of geth with Go, and keeps it in $1/$2. Does nothing if it is already there. Go verifies the source against
-# its public checksum database.
+# Builds version $2 of geth (the Ethereum client) with Go, and keeps it in $1/$2. Does nothing if it is already there. Go verifies
+# the source against its public checksum database.
 kept=$1 version=$2
 [ -x "$kept/$version/geth" ] && exit 0
 mkdir -p "$kept" && exec 9<"$kept" && timeout 1700 flock 9 || exit 1
@@ -9,8 +9,8 @@ if ! command -v go >/dev/null; then
   echo "geth is not on this node, and neither is Go, which builds it: install Go 1.20 or later, or set target.binaries to a directory that has geth $version" >&2
   exit 1
 fi
-# A library of geth uses variables that belong to Go's runtime. From Go 1.23 on, the linker forbids this without the flag
-# -checklinkname=0, which older linkers do not know.
+# A dependency of geth links to internal variables of Go's runtime. From Go 1.23 on, the linker forbids this without the flag
+# -checklinkname=0, which older linkers do not accept.
 flags='-s -w -checklinkname=0'
 case $(go env GOVERSION) in go1.20* | go1.21* | go1.22*) flags='-s -w' ;; esac
 new=$kept/new
