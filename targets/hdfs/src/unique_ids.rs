@@ -1,4 +1,4 @@
-//! The workload for unique ids on HDFS. Each id is the number of a new file in one folder.
+//! The workload for unique ids on HDFS. A client creates a file whose name is the next free number, and returns that number.
 
 use kit::{CallError, Key, UniqueIds};
 

@@ -24,7 +24,7 @@ find && exit 0
 family STOP
 if left; then
   end
-  echo "it ended at once and left other processes behind: the command that starts a server must run as long as the server; its log ends with:" >&2
+  echo "it ended at once and left other processes behind. The start command must keep the server in the foreground. Its log ends with:" >&2
 else
   echo "it ended at once; its log ends with:" >&2
 fi

@@ -83,7 +83,7 @@ pub(super) fn stores(objects: Objects) -> Vec<Simulated<Txn>> {
         store!(
             "prefix",
             "prefix",
-            "a snapshot that has what the session did; everyone may commit",
+            "a snapshot that includes the writes of its session; every transaction may commit",
             Snapshots::new(snapshots::Prefix)
         ),
         store!(
@@ -101,7 +101,7 @@ pub(super) fn stores(objects: Objects) -> Vec<Simulated<Txn>> {
         store!(
             "read-atomic",
             "read-atomic",
-            "old versions, of which those fit together that were written together",
+            "old versions, but the writes of a transaction are seen together",
             ReadAtomic::new(Ramp)
         ),
         store!(
