@@ -25,3 +25,26 @@ fn logs_of_a_cluster_keep_every_message_while_a_leader_is_cut_off() {
     shell.judged(&args).code(0).says("PASS");
     root::assert_nothing_left(shell.path());
 }
+
+/// Tests a lab that outlives the run, like a user's own hosts. The server is killed at the end, so Java cannot clean up by itself.
+#[test]
+#[ignore = "long"]
+fn a_run_leaves_no_files_on_a_node() {
+    let Some(_alone) = root::or_skip() else {
+        return;
+    };
+    let shell = Shell::new();
+    let files = || {
+        let list = "ls -d /tmp/hsperfdata_*/* /var/log/schism-* /var/lib/schism-* /run/schism-*";
+        shell.judged(&["lab", "ssh", "n1", list]).out
+    };
+    shell.judged(&["lab", "up", "--nodes", "1"]).code(0);
+    let before = files();
+    let run = "run kafka --lab default --workload set --faults none --time 3s";
+    let ran = shell.judged(&run.split(' ').collect::<Vec<_>>());
+    let after = files();
+    shell.judged(&["lab", "down"]).code(0);
+    ran.code(0);
+    assert_eq!(after, before);
+    root::assert_nothing_left(shell.path());
+}

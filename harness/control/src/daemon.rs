@@ -146,6 +146,10 @@ pub trait Daemons: Send + Sync {
     fn ends_by(&self) -> &str {
         "TERM"
     }
+    /// Returns a command that removes the files which a killed daemon leaves outside of its directory, if there are any.
+    fn remove_strays(&self) -> Option<Command> {
+        None
+    }
 }
 
 impl<T: Daemons> Processes for T {

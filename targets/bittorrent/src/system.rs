@@ -51,6 +51,15 @@ export TRANSMISSION_WEB_HOME="$1/web" no_proxy='*' NO_PROXY='*'
 exec transmission-daemon --foreground --config-dir "$1/data"
 "#;
 
+/// Removes the session files of killed daemons. Transmission always puts them in `/tmp`, and keeps them open while it runs, so the
+/// file of any other running daemon stays.
+const STRAYS: &str = r#"
+open=$(ls -l /proc/[0-9]*/fd 2>/dev/null | grep tr_session_id_)
+for file in /tmp/tr_session_id_*; do
+  case $open in *"$file"*) ;; *) rm -f "$file" ;; esac
+done
+"#;
+
 /// Prints the version, such as `transmission-daemon 3.00 (bb6b5a062e)`.
 const VERSION: &str =
     r#"PATH=$PATH:/usr/local/sbin:/usr/sbin:/sbin; transmission-daemon --version 2>&1"#;
@@ -166,6 +175,10 @@ impl System for Transmission {
 }
 
 impl Daemons for Transmission {
+    fn remove_strays(&self) -> Option<Command> {
+        Some(Command::script(STRAYS, [""; 0]).root().idempotent())
+    }
+
     fn daemon(&self, _: &Node) -> Daemon {
         Daemon {
             argv: Command::script(RUN, [HOME, FILES]).argv,

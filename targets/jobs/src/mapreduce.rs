@@ -120,6 +120,10 @@ fn files(
     let own = [
         ("fs.defaultFS", format!("hdfs://{master}:8020")),
         ("hadoop.tmp.dir", format!("{home}/tmp")),
+        (
+            "yarn.node-attribute.fs-store.root-dir",
+            format!("file://{home}/tmp/node-attribute"),
+        ),
         ("yarn.resourcemanager.hostname", master.to_owned()),
         (
             "yarn.resourcemanager.fs.state-store.uri",

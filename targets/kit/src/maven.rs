@@ -18,6 +18,11 @@ for libs in "$1/libs" "$1/lib" "$1/jars" "$1/share/hadoop/common" "$1/share/hado
 done
 "#;
 
+/// Makes Java keep its temporary files in the working directory, which is removed with the server's data. A killed server would
+/// otherwise leave them in `/tmp`.
+const TIDY: &str = r#"export JAVA_TOOL_OPTIONS="-XX:-UsePerfData -Djava.io.tmpdir=$PWD $JAVA_TOOL_OPTIONS"
+"#;
+
 /// Prints the version of the system `$2`. Takes the version from a jar called `NAME-VERSION.jar` in the directory `$1`, where
 /// NAME is one of the remaining arguments. Fails if there is no such jar.
 const VERSION: &str = r#"
@@ -79,7 +84,7 @@ impl JavaServer {
     /// Creates a command from a shell script. In the script, `$jars` is Java's class path with all jars of the server, and `$1` is
     /// the directory that contains them. The other arguments follow.
     pub fn script(&self, script: &str, args: &[&str]) -> Command {
-        self.command(&format!("{CLASS_PATH}{script}"), args)
+        self.command(&format!("{CLASS_PATH}{TIDY}{script}"), args)
     }
 
     fn command(&self, script: &str, args: &[&str]) -> Command {

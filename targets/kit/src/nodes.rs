@@ -69,11 +69,16 @@ pub fn await_healthy(
     unreachable!("the deadline passes before the counter runs out")
 }
 
-/// Kills the daemons of all nodes, and removes the files that they wrote.
+/// Kills the daemons of all nodes, and removes the files that they wrote, including their logs. A run fetches the logs first.
 pub fn clear(cluster: &Cluster, daemons: &impl Daemons, nodes: &[Node]) -> Result<(), Error> {
     cluster.on_all(nodes, |node, remote| {
         let daemon = daemons.daemon(node);
         remote.run(&daemon.kill())?;
+        if let Some(strays) = daemons.remove_strays() {
+            remote.run(&strays)?;
+        }
+        let log = Command::new(["rm", "-f", "--", &daemon.log]);
+        remote.run(&log.root().idempotent())?;
         remote.run(&daemon.remove())
     })
 }

@@ -32,7 +32,7 @@ const PREPARE: &str = r#"mkdir -p "$1" && cat >"$1/zoo.cfg""#;
 /// minute.
 const RUN: &str = r#"
 mkdir -p "$1/data" && echo "$2" >"$1/data/myid" || exit 1
-exec java -Xmx256m -XX:+UseSerialGC -cp "$3" -Dzookeeper.fastleader.maxNotificationInterval=1000 \
+exec java -Xmx256m -XX:+UseSerialGC -XX:-UsePerfData -cp "$3" -Dzookeeper.fastleader.maxNotificationInterval=1000 \
   -Dorg.slf4j.simpleLogger.showDateTime=true "-Dorg.slf4j.simpleLogger.dateTimeFormat=yyyy-MM-dd'T'HH:mm:ss.SSSXXX" \
   -Dorg.slf4j.simpleLogger.showShortLogName=true org.apache.zookeeper.server.quorum.QuorumPeerMain "$1/zoo.cfg"
 "#;
