@@ -2,8 +2,10 @@
 //!
 //! A register shows the order of writes only to a session that reads it more than once. So a violation has this form: session A
 //! read a write of session B, and then read an earlier write of B to the same key. The definition is in Terry et al., "Session
-//! guarantees for weakly consistent replicated data", 1994, section 3.4. The guarantee is judged together with monotonic reads,
-//! because PRAM implies both. Sound, and complete if one key and one reading session are considered at a time. O(n log n).
+//! guarantees for weakly consistent replicated data", 1994, section 3.4. The check assumes monotonic reads: A's second read
+//! must not be older than its first. PRAM (pipelined RAM) consistency implies both guarantees.
+//!
+//! The check is sound. It is complete for violations that involve only one key and one reading session. O(n log n).
 
 use std::collections::BTreeMap;
 

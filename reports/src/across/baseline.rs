@@ -67,7 +67,7 @@ pub enum Standing {
     Known,
     /// The entry of the finding expired on this day.
     Expired(NaiveDate),
-    /// The finding is accepted up to this rate, but its true rate is higher, with a confidence of 95 %.
+    /// The finding appears more often than the baseline allows, with a confidence of 95 %. The number is the allowed rate.
     TooOften(f64),
 }
 

@@ -61,7 +61,7 @@ impl kit::Product for Product {
         }
         if options.queues == Queues::Mirrored {
             return Err(
-                "queues: on a server that is already running, its own policies decide whether classic queues are mirrored"
+                "queues: mirrored cannot be set for a server that is already running; use classic, with a policy on the server"
                     .to_owned(),
             );
         }

@@ -1,7 +1,7 @@
 //! Limits the rate of calls.
 //!
-//! The generators of this file ask their inner generator for a call only when the call is due. So no call waits here and
-//! becomes outdated.
+//! The generators of this file ask their inner generator for a call only when the call is due. A call that was generated
+//! earlier might no longer fit the state of the run.
 
 use std::time::Duration;
 
@@ -14,8 +14,8 @@ use crate::{Context, Generator, Next, Seed, seed::Rng};
 /// The generator that [`GeneratorExt::stagger`](crate::GeneratorExt::stagger) returns.
 ///
 /// The first call is made immediately. If calls are late, because all workers are busy or the driver is slow, the generator
-/// catches up as soon as possible. It only makes up for the calls that were due in the last `2 * mean`. So a long pause is not
-/// followed by a burst of calls.
+/// catches up as soon as possible. It only makes up for the calls that were due in the last two average intervals. So a long
+/// pause is not followed by a burst of calls.
 #[derive(Debug, Clone)]
 pub struct Stagger<G> {
     inner: G,

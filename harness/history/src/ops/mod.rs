@@ -1,6 +1,6 @@
 //! All operations except registers and transactions. An operation is a family of calls that clients can make. Each file has one
-//! operation and its codec, which reads and writes the calls. The functions have the same names as in Jepsen's workloads, and
-//! the values have the same form, so schism can read Jepsen's histories without changes.
+//! operation and its codec, which reads and writes the calls. Each call has the same name (`:f`) and the same form of value
+//! (`:value`) as in Jepsen's workloads, so schism can read Jepsen's histories without changes.
 
 mod anything;
 mod bank;

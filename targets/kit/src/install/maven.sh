@@ -1,9 +1,14 @@
 # Downloads the jars of the system $1 with Maven into $2/$3. Does nothing if they are already there. $4 is the Maven project that
 # lists the jars, and $5 has their checksums.
 system=$1 kept=$2 version=$3 project=$4 checksums=$5
-[ -d "$kept/$version/libs" ] && exit 0
+# Succeeds if the jars are there, and were not downloaded for a different list.
+current() {
+  [ -d "$kept/$version/libs" ] || return 1
+  [ ! -e "$kept/$version/pom.xml" ] || [ "$(cat "$kept/$version/pom.xml")" = "$(printf %s "$project")" ]
+}
+current && exit 0
 mkdir -p "$kept" && exec 9<"$kept" && timeout 500 flock 9 || exit 1
-[ -d "$kept/$version/libs" ] && exit 0
+current && exit 0
 new=$kept/new
 rm -rf "$new" && mkdir -p "$new/libs" && printf %s "$project" >"$new/pom.xml" || exit 1
 if ! said=$(mvn -q -B -C -f "$new/pom.xml" dependency:copy-dependencies -DincludeScope=runtime -DoutputDirectory="$new/libs" 2>&1); then

@@ -1,4 +1,5 @@
-//! Lists the broken simulated stores for transactions. Each has one bug.
+//! Lists the broken simulated stores for transactions. Each has one deliberate bug that the checkers must find. "Optimistic"
+//! stands for optimistic concurrency control.
 
 use history::Txn;
 
@@ -186,8 +187,8 @@ pub(super) fn stores(objects: Objects) -> Vec<Simulated<Txn>> {
                 duplicate_append::SendsAgain::new(Snapshots::new(Optimistic))
             ),
         ]),
-        // With lists, these bugs cannot be told apart from legal behaviour. If a transaction appends to a list without having
-        // seen its latest elements, this looks the same whether or not the replica waited for them.
+        // The following bugs are visible only with registers. For example, an append to a list does not show whether its replica
+        // had waited for the earlier elements.
         Objects::Registers => all.extend([
             store!(
                 "effect-first",
