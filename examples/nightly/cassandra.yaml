@@ -23,7 +23,8 @@ cases:
     target: { consistency: quorum, commitlog_sync: periodic }
     schedule:
       script:
-        - { at: 8s, inject: lose-unsynced@all, for: 1s }
+        # No node answers during this fault. It is so short that schism does not expect reads in the meantime.
+        - { at: 8s, inject: lose-unsynced@all, for: 100ms }
     published: documented (commitlog_sync)
   - name: synced-at-once
     <<: *power
