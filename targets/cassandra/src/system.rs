@@ -52,7 +52,7 @@ for agent in "$1"/jamm-*.jar "$1"/*/jamm-*.jar; do [ ! -e "$agent" ] || break; d
 exec java -Xms192m -Xmx384m -Xss512k -XX:MaxDirectMemorySize=128m -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:+ExitOnOutOfMemoryError \
   $opened -Djdk.attach.allowAttachSelf=true -Dio.netty.tryReflectionSetAccessible=true -javaagent:"$agent" \
   -Dcassandra.config="file://$2/cassandra.yaml" -Dcassandra.storagedir="$2/data" -Dcassandra.skip_wait_for_gossip_to_settle=0 \
-  -Dcassandra-foreground=yes -cp "$2:$jars" org.apache.cassandra.service.CassandraDaemon
+  -Dcassandra-foreground=yes -Djna.tmpdir="$2" -cp "$2:$jars" org.apache.cassandra.service.CassandraDaemon
 "#;
 
 /// Cassandra servers, one on each node.
