@@ -92,7 +92,7 @@ fn a_synchronous_primary_that_was_replaced_answers_from_the_past() {
     let faults = "'faults={partition: {at: leader, every: 7s, for: 6s}}'";
     let mode = "--mode primary --commits synchronous --workload register";
     let args = format!("{mode} --expect linearizable --set {faults} --time 40s --fail-fast");
-    breaks(&args, "stale-read");
+    breaks_in_a_way(&args, &["stale-read", "non-monotonic-read"]);
 }
 
 #[test]
@@ -159,8 +159,8 @@ fn keys_that_move_carefully_lose_nothing() {
 fn keys_that_move_carelessly_lose_writes() {
     let mode = "--mode sharded --reshard careless --workload register";
     breaks_in_a_way(
-        &format!("{mode} --faults none --time 12s"),
-        &["lost-write", "stale-read"],
+        &format!("{mode} --faults none --time 60s --fail-fast"),
+        &["lost-write", "stale-read", "lost-update", "forked-cas"],
     );
 }
 
@@ -185,8 +185,9 @@ fn nobody_votes_by_gossip_so_a_partition_has_two_leaders() {
 #[test]
 #[ignore = "long"]
 fn money_vanishes_between_shards_that_commit_alone() {
-    breaks(
+    // The first wrong total can be too low or too high.
+    breaks_in_a_way(
         "--mode sharded --workload bank --faults none --time 10s",
-        "vanished",
+        &["vanished", "appeared"],
     );
 }

@@ -76,8 +76,11 @@ fn ids_that_repeat_are_explained() {
 #[test]
 #[ignore = "long"]
 fn a_store_that_answers_with_old_values_is_explained() {
-    let ended = run(&shell(), "stale.py", "lin-kv", &["--faults", "none"]);
-    ended.code(1).says("stale");
+    // Three seconds are not always enough for a stale read, so the run goes on until it sees one.
+    let run = "run --workload lin-kv --nodes 3 --faults none --rate 60/s --time 60s --fail-fast --program";
+    let mut args: Vec<&str> = run.split(' ').collect();
+    args.push("python3 stale.py");
+    shell().schism(&args).code(1).says("stale");
 }
 
 /// Tests the node that `schism new --node rust` writes. Cargo has built the same source as an example of this package, so the
