@@ -77,7 +77,8 @@ pub fn clear(cluster: &Cluster, daemons: &impl Daemons, nodes: &[Node]) -> Resul
         if let Some(strays) = daemons.remove_strays() {
             remote.run(&strays)?;
         }
-        let log = Command::new(["rm", "-f", "--", &daemon.log]);
+        // Only a regular file is removed: a daemon may log to a device, such as `/dev/null`.
+        let log = Command::script(r#"[ ! -f "$1" ] || rm -f -- "$1""#, [&daemon.log]);
         remote.run(&log.root().idempotent())?;
         remote.run(&daemon.remove())
     })
