@@ -68,8 +68,10 @@ fn a_campaign_that_was_killed_goes_on_where_it_was() {
     // The case runs in a process of its own. It notices the death of the campaign, heals its faults, and ends by itself.
     // It stays a zombie if the first process of the PID namespace does not reap orphans.
     let gone = eventually(PATIENCE, || {
-        let stat = std::fs::read_to_string(format!("/proc/{runner}/stat"));
-        !stat.is_ok_and(|stat| !stat.contains(") Z "))
+        match std::fs::read_to_string(format!("/proc/{runner}/stat")) {
+            Ok(stat) => stat.contains(") Z "),
+            Err(_) => true,
+        }
     });
     assert!(gone, "the case outlived its campaign");
 
