@@ -30,7 +30,7 @@ mod unfit;
 mod upload;
 
 pub use at::{Aim, Place, Shape};
-pub use deadman::DeadMan;
+pub use deadman::{DeadMan, UnusedTimers};
 pub use disks::Disks;
 pub use duration::{BadTime, Time, TimeRange};
 pub use environments::Environments;

@@ -83,6 +83,8 @@ pub(crate) struct Concluded {
     pub(crate) report: Report,
     /// The errors that happened outside of the target.
     pub(crate) broken: Vec<String>,
+    /// True if a fault could not be undone.
+    pub(crate) unhealed: bool,
     /// The error that ended the run early, if any. In this case, the report counts only if it shows a violation.
     pub(crate) failure: Option<Failure>,
     /// The directory that records the run.
@@ -144,6 +146,7 @@ pub(crate) fn run(ready: Ready, ui: &Arc<Ui>) -> Result<Concluded, Failure> {
     Ok(Concluded {
         report,
         broken,
+        unhealed: driven.unhealed,
         failure: driven.failure,
         dir,
     })
@@ -155,6 +158,8 @@ struct Driven {
     /// The nodes where the system had ended by itself.
     ended: Vec<String>,
     broken: Vec<String>,
+    /// True if a fault could not be undone.
+    unhealed: bool,
     failure: Option<Failure>,
 }
 
@@ -313,7 +318,9 @@ async fn drive(
 
     ui.phase("heal", Duration::ZERO);
     let healing = clock.now();
-    broken.extend(heal(&injector).await);
+    let still_active = heal(&injector).await;
+    let unhealed = !still_active.is_empty();
+    broken.extend(still_active);
     let (nodes, dead) = (cluster.clone(), Arc::clone(&system));
     let ended = blocking(move || revive(&nodes, &*dead)).await;
     for node in &ended {
@@ -358,6 +365,7 @@ async fn drive(
         phases,
         ended: ended.into_iter().map(|ended| ended.node).collect(),
         broken,
+        unhealed,
         failure,
     })
 }

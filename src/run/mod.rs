@@ -268,6 +268,7 @@ fn attempt(
     let Concluded {
         report,
         mut broken,
+        unhealed,
         failure,
         dir,
     } = deploy(entry, config, seed, &open, ui)?;
@@ -299,7 +300,7 @@ fn attempt(
         None => exit,
     };
     let interrupted = Signals::watch()?.exit();
-    let exit = conclude(&report, &broken, interrupted, on_unknown, apply);
+    let exit = conclude(&report, unhealed, interrupted, on_unknown, apply);
     let published = pages::publish(&store, &dir, &report, exit, on_unknown, ui);
     let mut exit = published.unwrap_or_else(|failure| {
         broken.push(format!(
@@ -356,7 +357,7 @@ fn attempt(
 /// let the verdict `unknown` count as a pass, and violations that the baseline accepts do not count.
 fn conclude(
     report: &Report,
-    broken: &[String],
+    unhealed: bool,
     interrupted: Option<Exit>,
     on_unknown: OnUnknown,
     known: impl Fn(Exit) -> Exit,
@@ -365,7 +366,6 @@ fn conclude(
         Exit::Unknown if on_unknown != OnUnknown::Fail => known(Exit::Pass),
         verdict => known(verdict),
     };
-    let unhealed = broken.iter().any(|b| b.contains("could not be undone"));
     match interrupted {
         _ if unhealed => verdict.worst(Exit::Infrastructure),
         Some(exit) => exit,

@@ -37,6 +37,7 @@ pub(super) fn serve(ready: Ready, ui: &Arc<Ui>) -> Result<Concluded, Failure> {
     let _uploads = Arc::clone(&ready.capabilities.uploads);
     let ledger = ready.dir.path().join(LEDGER);
     let dir = ready.dir.clone();
+    let timers = ready.deadman.unused();
     let concluded =
         bug_report::caught(|| start(ready, &environments, ui)).and_then(|concluded| concluded);
     if concluded.is_err() {
@@ -55,6 +56,9 @@ pub(super) fn serve(ready: Ready, ui: &Arc<Ui>) -> Result<Concluded, Failure> {
         spaces::settle(dir.path());
     }
     let removed = environments.remove();
+    if unmounted.is_ok() && removed.is_ok() {
+        timers.end();
+    }
     let mut concluded = concluded?;
     if let Err(e) = unmounted {
         concluded

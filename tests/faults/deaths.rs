@@ -288,3 +288,26 @@ fn a_program_that_was_sent_to_the_nodes_is_gone_whenever_schism_dies() {
         assert_eq!(ran, "", "a program that is not ours was run on {node}");
     }
 }
+
+/// Disk faults start the nodes' timers before the database starts. The lease is too long to expire during this test, so only
+/// schism can end the timers.
+#[test]
+#[ignore = "long"]
+fn a_run_that_fails_before_its_first_call_ends_its_timers() {
+    let Some(_alone) = root::or_skip() else {
+        return;
+    };
+    let shell = Shell::new();
+    let lab = Lab::up(&shell, "early", "3");
+    lab.ssh("n2", &["mount", "--bind", "/bin/false", "/usr/bin/etcd"]);
+    let before = state(&lab);
+    let run = shell
+        .command(&["run", "etcd", "--lab", &lab.name, "--faults", "disk"])
+        .env("SCHISM_CLUSTER__LEASE", "600s")
+        .output()
+        .expect("the program starts");
+    assert_eq!(run.status.code(), Some(4), "{run:?}");
+    let ledger = std::fs::read_to_string(shell.path().join("runs/latest/ledger.jsonl"));
+    assert!(ledger.expect("a ledger").contains("fuse"), "{run:?}");
+    assert_eq!(without_folder(&state(&lab)), before);
+}

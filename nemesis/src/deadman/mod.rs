@@ -37,6 +37,9 @@ const LAST: &str = "00000000";
 /// The timers on the nodes of a run, or none.
 pub struct DeadMan(Option<Arc<Timers>>);
 
+/// A handle that ends the timers of a run that failed or was stopped before its first fault.
+pub struct UnusedTimers(Option<Arc<Timers>>);
+
 struct Timers {
     run: String,
     lease: Duration,
@@ -54,6 +57,8 @@ struct State {
     loops: BTreeSet<(String, bool)>,
     /// The nodes whose lease is being renewed.
     beating: BTreeSet<String>,
+    /// True if any timer has received the undo of a fault.
+    used: bool,
     over: bool,
 }
 
@@ -81,6 +86,11 @@ impl DeadMan {
         })))
     }
 
+    /// Returns a handle that can end the timers after this value was given away or dropped.
+    pub fn unused(&self) -> UnusedTimers {
+        UnusedTimers(self.0.clone())
+    }
+
     /// Returns the command that ends the timer that would run this undo. A node can have two timers: one for the undos of root,
     /// and one for those of another user. The caller records the command in the ledger, the run's journal of undos. Returns
     /// `None` if there are no timers.
@@ -92,6 +102,9 @@ impl DeadMan {
 
     /// Gives an undo to the node's timer, and renews the node's lease from now on.
     pub(crate) fn arm(&self, node: &str, fault: FaultId, undo: &Command) -> Result<(), String> {
+        if let Some(timers) = &self.0 {
+            timers.state().used = true;
+        }
         self.arm_as(node, &undo_name(fault), undo)
     }
 
@@ -165,27 +178,19 @@ impl DeadMan {
     /// Ends the timers, except on the nodes in `owing`, which have pending undos. The timers there must expire, and then run
     /// these undos.
     pub(crate) fn stop(&self, owing: &BTreeSet<String>) {
-        let Some(timers) = &self.0 else {
-            return;
-        };
-        let loops: BTreeSet<(String, bool)> = {
-            let mut state = timers.state();
-            let (keep, end) = std::mem::take(&mut state.loops)
-                .into_iter()
-                .partition(|(node, _)| owing.contains(node));
-            state.loops = keep;
-            end
-        };
-        std::thread::scope(|scope| {
-            for (node, root) in &loops {
-                scope.spawn(move || {
-                    let _ = timers
-                        .cluster
-                        .remote(node)
-                        .run(&stop(&timers.name(node), *root));
-                });
-            }
-        });
+        if let Some(timers) = &self.0 {
+            timers.stop(owing);
+        }
+    }
+}
+
+impl UnusedTimers {
+    /// Ends the timers, unless a timer has received the undo of a fault. Remove the run's filesystems and environment files
+    /// first, because the timers would otherwise do that.
+    pub fn end(self) {
+        if let Some(timers) = self.0.filter(|timers| !timers.state().used) {
+            timers.stop(&BTreeSet::new());
+        }
     }
 }
 
@@ -207,6 +212,28 @@ impl Timers {
     /// Returns the name under which a node stores this run's timer.
     fn name(&self, node: &str) -> String {
         file_name(&format!("{}-{node}", self.run))
+    }
+
+    /// Ends the timers, except on the nodes in `owing`.
+    fn stop(&self, owing: &BTreeSet<String>) {
+        let loops: BTreeSet<(String, bool)> = {
+            let mut state = self.state();
+            let (keep, end) = std::mem::take(&mut state.loops)
+                .into_iter()
+                .partition(|(node, _)| owing.contains(node));
+            state.loops = keep;
+            end
+        };
+        std::thread::scope(|scope| {
+            for (node, root) in &loops {
+                scope.spawn(move || {
+                    let _ = self
+                        .cluster
+                        .remote(node)
+                        .run(&stop(&self.name(node), *root));
+                });
+            }
+        });
     }
 
     fn renew(&self, node: &str) {
