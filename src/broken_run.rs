@@ -97,6 +97,75 @@ pub(crate) fn names(config: &Config) -> Vec<String> {
 mod tests {
     use super::*;
 
+    /// The page chooses its advice by phrases of the error message. This test fails if a message loses its phrase.
+    #[test]
+    fn real_errors_get_the_advice_that_fits_them() {
+        use std::time::Duration;
+
+        use control::{Error, Node};
+
+        let text = String::from;
+        let node = || text("n1");
+        let refused = || text("Connection refused (os error 111)");
+        let unhealthy = kit::await_healthy(
+            "etcd",
+            &Node::new("n1", "127.0.0.1"),
+            "etcd.log",
+            Duration::ZERO,
+            || Err(refused()),
+            || Ok(()),
+        );
+        for (error, advice) in [
+            (
+                Error::Unreachable {
+                    node: node(),
+                    address: text("127.0.0.1:22"),
+                    reason: refused(),
+                },
+                "use ssh to that address",
+            ),
+            (
+                Error::Auth {
+                    node: node(),
+                    user: text("admin"),
+                    reason: text("no key"),
+                },
+                "Set the user with --ssh-user",
+            ),
+            (
+                Error::Sudo {
+                    node: node(),
+                    reason: text("no such file"),
+                },
+                "Log in as root",
+            ),
+            (
+                Error::Deadline {
+                    node: node(),
+                    command: text("mount --read-only"),
+                    after: Duration::from_secs(1),
+                },
+                "did not end in time",
+            ),
+            (
+                Error::Status {
+                    node: node(),
+                    command: text("sudo etcd"),
+                    status: 127,
+                    stderr: String::new(),
+                },
+                "Install what the message names",
+            ),
+            (unhealthy.unwrap_err(), "was not ready in time"),
+        ] {
+            let page = broken::page(&broken::Aftermath {
+                message: error.to_string(),
+                ..Default::default()
+            });
+            assert!(page.contains(advice), "{error}: the page lacks {advice:?}");
+        }
+    }
+
     #[test]
     fn calls_are_counted_as_the_journal_writes_them() {
         let history = b"{\"schema\":1}\n{\"index\":0,\"type\":\"invoke\"}\n{\"index\":1,\"type\":\"ok\"}\n{\"index\":2,\"type\":\"invoke\"}\n{\"ind";

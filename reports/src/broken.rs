@@ -45,32 +45,27 @@ struct Advice {
     look: &'static str,
 }
 
-/// The advice for each kind of failure. The first entry that fits is used.
-const ADVICE: [Advice; 8] = [
+/// The advice for each kind of failure.
+static ADVICE: [Advice; 8] = [
     Advice {
-        signs: &[
-            "cannot reach",
-            "connection refused",
-            "no route",
-            "timed out",
-        ],
+        signs: &["cannot reach"],
         means: "schism could not connect to the node: the node is down, the address or port is wrong, its SSH server \
                 is not running, or a firewall blocks the connection.",
         look: "Try to connect by hand: use ssh to that address and port from this machine.",
     },
     Advice {
-        signs: &["login as", "authentication"],
+        signs: &["login as"],
         means: "The node answered, but rejected the keys and passwords that schism has.",
         look: "Set the user with --ssh-user and the key with --ssh-key; the message lists what was tried.",
     },
     Advice {
         signs: &["known_hosts", "host key"],
-        means: "The node's host key differs from the known one: it is a different machine or a new installation, or \
-                someone is intercepting the connection.",
+        means: "schism does not trust the node's host key. The node may be new or reinstalled, or someone may be \
+                intercepting the connection.",
         look: "Compare the fingerprint with that of the node before you trust the key.",
     },
     Advice {
-        signs: &["no root", "sudo"],
+        signs: &["no root"],
         means: "schism needs root on the nodes, but could not become root there.",
         look: "Log in as root, or allow sudo without a password for the user.",
     },
@@ -96,12 +91,25 @@ const ADVICE: [Advice; 8] = [
     },
 ];
 
+/// Returns the advice whose phrase comes first in the message. A message begins with schism's own words, and may then quote a
+/// command or a log. So "etcd did not become healthy: connection refused" is about the database, and not about SSH.
+fn advice(message: &str) -> Option<&'static Advice> {
+    let lower = message.to_lowercase();
+    let position = |advice: &Advice| {
+        advice
+            .signs
+            .iter()
+            .filter_map(|sign| lower.find(sign))
+            .min()
+    };
+    let fitting = ADVICE.iter().filter_map(|a| Some((position(a)?, a)));
+    fitting.min_by_key(|(at, _)| *at).map(|(_, advice)| advice)
+}
+
 /// Returns the page of a run that broke.
 pub fn page(broken: &Aftermath) -> String {
     let meta = clean(broken.meta.clone());
-    let lower = broken.message.to_lowercase();
-    let fitting = |a: &&Advice| a.signs.iter().any(|sign| lower.contains(sign));
-    let advice = ADVICE.iter().find(fitting);
+    let advice = advice(&broken.message);
     let tail = |lines: Vec<&str>| -> Vec<String> {
         let skip = lines.len().saturating_sub(TAIL);
         lines[skip..]
