@@ -309,6 +309,18 @@ fn whole(what: &str, page: &str) {
     }
 }
 
+/// The length of the story decides how much room is left after the last finding that fits.
+#[test]
+fn a_full_summary_always_ends_with_the_configuration() {
+    let mut report = many_findings(500);
+    for length in (0..3_000).step_by(20) {
+        report.story = "x".repeat(length);
+        let page = summary::page(&report);
+        assert!(page.len() <= summary::MAX_BYTES, "story of {length} bytes");
+        assert!(page.contains("seed: 0x5eed1a7c"), "story of {length} bytes");
+    }
+}
+
 #[test]
 fn a_summary_of_500_findings_is_small_and_cut_nowhere() {
     let report = many_findings(500);
