@@ -8,7 +8,7 @@ use serde::Serialize;
 use crate::{
     Counts, Doubt, FaultView, OutcomeKind, RunMeta, doubt,
     escape::{PROSE, VALUE, inert},
-    models::{Family, known, words},
+    models::{Family, catalogued, known, words},
 };
 
 /// One call, as a row of a table.
@@ -113,9 +113,9 @@ pub struct Reach {
     pub impossible: Vec<String>,
     /// The strongest models that are still possible in spite of the finding.
     pub open: Vec<String>,
-    /// The meaning of the anomaly, if it is in the catalogue of transaction anomalies.
+    /// The meaning of the anomaly, if it is in the catalogue.
     pub anomaly: Option<&'static str>,
-    /// The usual causes of the anomaly, if it is in the catalogue of transaction anomalies.
+    /// The usual causes of the anomaly, if it is in the catalogue.
     pub causes: Option<&'static str>,
 }
 
@@ -180,7 +180,7 @@ impl FindingView {
         let (broken, impossible) = family.broken(&self.finding);
         let known = match family {
             Family::Transactions => known(&self.finding),
-            _ => None,
+            _ => catalogued(&self.finding),
         };
         self.models = Reach {
             broken: named(broken),

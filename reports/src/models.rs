@@ -141,6 +141,15 @@ pub(crate) fn known(finding: &Finding) -> Option<(&'static str, &'static str)> {
     anomaly(finding).map(|a| (a.entry().words, a.entry().causes))
 }
 
+/// Returns the meaning of any other anomaly, and its usual causes. A code can have different meanings for different properties,
+/// so the row of the catalogue must name the property that the finding violates.
+pub(crate) fn catalogued(finding: &Finding) -> Option<(&'static str, &'static str)> {
+    let mut rows = checkers::catalogue::rows().into_iter();
+    let property = finding.property.as_str();
+    rows.find(|row| row.code == finding.code && row.excluded_by.contains(&property))
+        .map(|row| (row.words, row.causes))
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -169,6 +178,14 @@ mod tests {
         assert_eq!(family.broken(&stale), (vec![LINEARIZABLE], vec![STRICT]));
         assert!(family.left_open(&stale).contains(&"sequential-keys"));
         assert!(!family.left_open(&stale).contains(&"monotonic-reads"));
+    }
+
+    #[test]
+    fn a_code_is_explained_for_the_property_that_it_violates() {
+        let words = |property| catalogued(&finding("stale-read", property)).map(|k| k.0);
+        assert!(words("linearizable-set").unwrap().contains("element"));
+        assert!(!words(LINEARIZABLE).unwrap().contains("element"));
+        assert_eq!(words("bank"), None);
     }
 
     #[test]

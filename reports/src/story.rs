@@ -43,12 +43,14 @@ fn what_ran(report: &Report) -> String {
     if let Some(keys) = meta.keys {
         text.push_str(&format!(" on {}", count(keys, "key", "keys")));
     }
-    text.push_str(&format!(
-        ": {} succeeded, {} failed, and the outcome of {} is unknown.",
-        grouped(c.ok),
-        grouped(c.fail),
-        grouped(c.info)
-    ));
+    let (ok, fail, info) = (grouped(c.ok), grouped(c.fail), grouped(c.info));
+    text.push_str(&match (c.fail, c.info) {
+        (0, 0) if c.ok == 1 => ": it succeeded.".to_owned(),
+        (0, 0) => ": all succeeded.".to_owned(),
+        (_, 0) => format!(": {ok} succeeded and {fail} failed."),
+        (0, _) => format!(": {ok} succeeded, and the outcome of {info} is unknown."),
+        _ => format!(": {ok} succeeded, {fail} failed, and the outcome of {info} is unknown."),
+    });
     text
 }
 

@@ -80,7 +80,11 @@ fn a_store_that_answers_with_old_values_is_explained() {
     let run = "run --workload lin-kv --nodes 3 --faults none --rate 60/s --time 60s --fail-fast --program";
     let mut args: Vec<&str> = run.split(' ').collect();
     args.push("python3 stale.py");
-    shell().schism(&args).code(1).says("stale");
+    shell()
+        .schism(&args)
+        .code(1)
+        .says("not linearizable")
+        .says("enough to prove it");
 }
 
 /// Tests the node that `schism new --node rust` writes. Cargo has built the same source as an example of this package, so the

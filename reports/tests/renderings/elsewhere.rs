@@ -80,7 +80,7 @@ fn a_bank_is_told_in_its_own_words() {
     }
     let card = text::card(&report, 1, Style::PLAIN).expect("a finding");
     assert!(
-        card.contains("read all accounts → {\"0\":6,\"1\":0}"),
+        card.contains("read all accounts → total 6: 0=6 1=0"),
         "{card}"
     );
     for (name, text) in renderings(&report) {

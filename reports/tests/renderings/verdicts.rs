@@ -350,7 +350,7 @@ fn of_an_imported_history_no_more_is_said_than_is_known() {
     assert!(
         report
             .story
-            .starts_with("The system on 5 nodes received 3 calls in 31.6 s: 3 succeeded")
+            .starts_with("The system on 5 nodes received 3 calls in 31.6 s: all succeeded")
     );
     assert!(!report.story.contains("injected"));
     assert!(report.findings[0].again.is_empty());

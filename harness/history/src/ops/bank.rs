@@ -116,6 +116,26 @@ impl Codec for Bank {
             }
         }
     }
+
+    /// Describes a read with the total first, because a drawing has no room for all balances.
+    fn describe(call: &BankCall, ret: &BankReturn) -> String {
+        let call = Self::describe_call(call);
+        let BankReturn::Balances(balances) = ret else {
+            return call;
+        };
+        let total: i128 = balances.values().flatten().map(|n| i128::from(*n)).sum();
+        let each: Vec<String> = balances
+            .iter()
+            .map(|(account, balance)| match balance {
+                Some(balance) => format!("{account}={balance}"),
+                None => format!("{account}=null"),
+            })
+            .collect();
+        match each.is_empty() {
+            true => format!("{call} → no accounts"),
+            false => format!("{call} → total {total}: {}", each.join(" ")),
+        }
+    }
 }
 
 #[cfg(test)]
