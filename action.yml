@@ -25,7 +25,7 @@ runs:
       shell: bash
       env:
         ARGS: ${{ inputs.args }}
-      # xargs splits the text as a shell would, and runs nothing that is in it.
+      # xargs splits ARGS into words as a shell would, but executes no commands that ARGS may contain.
       run: |
         mapfile -d '' words < <(xargs printf '%s\0' <<<"$ARGS")
         schism "${words[@]}"

@@ -1,6 +1,6 @@
-//! Describes how to reach the nodes of a run, and connects to them. After the run, `schism heal` reads this description
-//! from `cluster.json` in the run directory, together with the ledger, which lists the faults to undo. The file
-//! contains no secrets, only where to find them.
+//! Describes how to reach the nodes of a run, and connects to them. The description is saved as `cluster.json` in the run
+//! directory. After the run, `schism heal` reads this file and the ledger, which lists the faults to undo. `cluster.json` contains
+//! no secrets, but says where to find them.
 
 use std::{
     collections::BTreeSet,
@@ -30,7 +30,7 @@ pub(crate) enum Access {
         /// The directory of the nodes' files.
         place: PathBuf,
     },
-    /// Nodes that were already running. Schism only calls them.
+    /// Nodes that were already running. Schism sends them calls, but does not manage them.
     Attached {
         /// The nodes.
         nodes: Vec<Node>,
@@ -78,7 +78,7 @@ impl EngineHost {
         })
     }
 
-    /// Returns an `Access` with one node for each of these names, all of which lead to this host. Each node gets its own
+    /// Returns an `Access` with one node for each of these names. All these nodes connect to this host. Each node gets its own
     /// connections, and its error messages begin with its name.
     pub(crate) fn as_nodes<'a>(&self, names: impl IntoIterator<Item = &'a str>) -> Access {
         let named = |name: &str| NodeSpec {
@@ -283,8 +283,8 @@ fn secret_text(of: &Secret) -> Result<String, Failure> {
 }
 
 /// Returns the local addresses from which this machine connects to these hosts. The packet filters of the hosts recognize clients
-/// by these addresses. To find the addresses, this function connects UDP sockets. This sends nothing, but the kernel then says
-/// which local address it would use.
+/// by these addresses. To find the addresses, this function connects UDP sockets. Connecting sends no packet, but makes the kernel
+/// choose the local address.
 fn own_addresses(hosts: &[(String, u16)]) -> Vec<String> {
     let ask = |(host, port): &(String, u16)| -> std::io::Result<String> {
         let to = (host.as_str(), *port)

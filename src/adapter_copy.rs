@@ -13,11 +13,11 @@ use serde_yaml::Value;
 
 use crate::tested_adapters;
 
-/// The folder for the copies in the run's directory. Its parent, `adapter`, also has the error output of the adapter's programs.
+/// The folder for the copies in the run's directory. The parent folder also holds the error output of the adapter's programs.
 const PLACE: &str = "adapter/source";
 /// The text that replaces a secret.
 const BLOT: &str = "[redacted]";
-/// Words in the names of values that are probably secret.
+/// The words that mark a secret: if the name of a value contains one of them, the value is probably secret.
 const SECRETIVE: [&str; 9] = [
     "password",
     "passwd",
@@ -31,7 +31,7 @@ const SECRETIVE: [&str; 9] = [
 ];
 /// Names that contain a word of `SECRETIVE` but are harmless.
 const HARMLESS: [&str; 2] = ["key", "keys"];
-/// The shortest text that is treated as a secret. Shorter texts are rarely secret, and occur in too many other places to be
+/// The minimum length of a secret. Shorter texts are rarely secret, and occur in too many other places to be
 /// replaced.
 const SHORTEST: usize = 4;
 
@@ -133,7 +133,7 @@ fn is_secretive(name: &str) -> bool {
     !HARMLESS.contains(&name.as_str()) && SECRETIVE.iter().any(|word| name.contains(word))
 }
 
-/// Replaces the secrets in a file. Returns `None` if one of them may remain.
+/// Replaces the secrets in a file. Returns `None` if a secret might still be in the file afterwards.
 fn without(secrets: &BTreeSet<String>, bytes: Vec<u8>) -> Option<Vec<u8>> {
     if secrets.is_empty() {
         return Some(bytes);

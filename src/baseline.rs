@@ -60,7 +60,8 @@ pub(crate) struct Verdict {
     pub(crate) lines: Vec<String>,
     /// True if there are findings and the baseline accepts all of them.
     pub(crate) all_known: bool,
-    /// True if the baseline has an outdated entry for the case of the run.
+    /// True if the baseline has an outdated entry for the run's test case. An entry is outdated if it has expired, or if recent
+    /// runs no longer show its finding.
     pub(crate) drifted: bool,
     /// The fingerprints of the accepted findings.
     pub(crate) known: Vec<String>,
@@ -80,7 +81,7 @@ impl Verdict {
     }
 }
 
-/// Looks up the findings of a run in the baseline. Returns `None` if the run is not in this folder of runs.
+/// Looks up the findings of a run in the baseline. Returns `None` if the run is not in `store`.
 pub(crate) fn look_up(
     store: &Store,
     path: &Path,
@@ -91,8 +92,8 @@ pub(crate) fn look_up(
     else {
         return Ok(None);
     };
-    // The index lacks this run until its directory is complete. Add the run here, because it counts for how often a finding was
-    // seen.
+    // The index of runs does not list this run until the run's directory is complete. Add the run here, so that it is included in
+    // the rate at which each finding occurs.
     let others = index::read(store)?.entries;
     let board = Board::new(&Index::new(others.into_iter().chain([entry.clone()])));
     let today = today();

@@ -1,4 +1,4 @@
-//! Writes the page for a run that broke because something outside of the tested system failed. The page says what failed and
+//! Writes `report.html` for a run that broke because something outside the tested system failed. The page says what failed and
 //! what to do.
 //!
 //! Even a run that could not reach its nodes gets a directory with this page. Otherwise, nightly runs could fail to connect for a
@@ -17,7 +17,7 @@ use crate::{
     ui::Ui,
 };
 
-/// Writes the page into the run's directory. If that fails, it only prints a warning.
+/// Writes the page into the run's directory. If the page cannot be written, only prints a warning.
 pub(crate) fn tell(dir: &RunDir, message: &str, ui: &Ui) {
     let page = catch_unwind(AssertUnwindSafe(|| broken::page(&broken(dir, message, ui))));
     match page.map(|page| dir.write_text("report.html", &page)) {
@@ -44,8 +44,7 @@ fn broken(dir: &RunDir, message: &str, ui: &Ui) -> broken::Aftermath {
     let log = String::from_utf8_lossy(&text("log.txt")).into_owned();
     broken::Aftermath {
         phase: match ui.current_phase() {
-            // If another process made the run, this process does not know its phase, and reads the last one from the run's
-            // directory.
+            // The phase is empty if another process executed the run. In that case, read the last phase from the run's directory.
             phase if phase.is_empty() => last_phase(&text(STATE)),
             phase => phase,
         },
@@ -74,7 +73,7 @@ fn invocations(history: &[u8]) -> u64 {
     lines.filter(begins).count() as u64
 }
 
-/// The text that marks the beginning of a call in the journal.
+/// The text that marks the beginning of a call in the history file.
 const INVOKE: &str = "\"type\":\"invoke\"";
 
 /// Returns the expected names of a run's nodes, as far as the configuration determines them.

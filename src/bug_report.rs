@@ -20,11 +20,11 @@ use crate::exit::{Exit, Failure};
 static PLACE: Mutex<Option<PathBuf>> = Mutex::new(None);
 
 /// The environment variable with which a test asks for a panic. Its value is the name of a place in the code. Release builds
-/// ignore the variable, and it is not a value of the configuration.
+/// ignore the variable. Despite its prefix `SCHISM_`, it does not set a configuration value.
 #[cfg(debug_assertions)]
 const FAIL_POINT: &str = "SCHISM_PROPERTY_PANIC";
 
-/// Sets the directory for the files of later panics to this run's directory.
+/// Makes later panics write their files into `dir`, the directory of the current run.
 pub(crate) fn keep_in(dir: &Path) {
     *PLACE.lock().unwrap_or_else(PoisonError::into_inner) = Some(dir.to_owned());
 }

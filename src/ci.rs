@@ -1,8 +1,8 @@
 //! Reports runs to a CI service. GitHub Actions gets annotations, a step summary, outputs, a folded log and masked
 //! secrets. GitLab, Buildkite and others read `junit.xml` and `summary.md`, which every run has.
 //!
-//! Annotations are commands in the output, which GitHub's runner reads from standard output and from standard error. They go to
-//! standard error here, because standard output is for data.
+//! Annotations are printed as workflow commands, which GitHub's runner reads from both standard output and standard error. schism
+//! prints them to standard error, because standard output is for data.
 
 use std::{
     fs::OpenOptions,
@@ -50,13 +50,13 @@ impl Ci {
         }
     }
 
-    /// Reports to no service.
+    /// Returns a `Ci` that reports nothing.
     pub(crate) fn none() -> Self {
         Self::default()
     }
 
-    /// Hides secrets in the log, by telling the runner which texts to hide. This requires printing the secrets. So it is done
-    /// only inside GitHub Actions, where a runner, not a person, reads the output.
+    /// Tells GitHub's runner to mask the secrets in the log. The masking commands contain the secrets, so they are printed only
+    /// inside GitHub Actions, where the runner reads the output before any person does.
     pub(crate) fn hide(&self, secrets: &[String], terminal: &Terminal) {
         if self.github && is_on_github() {
             for secret in secrets {
@@ -204,7 +204,7 @@ fn marks(
     marks
 }
 
-/// Returns the fingerprints of a run's findings that the baseline accepts.
+/// Returns the fingerprints of the findings in this run that the baseline (the list of accepted findings) covers.
 fn known(
     entry: Option<&Entry>,
     store: Option<&Store>,
@@ -277,13 +277,13 @@ mod tests {
         }
     }
 
-    /// Replaces the services' expressions and variables by 1, so that a line can be parsed as a command. Any other number would
-    /// do.
+    /// Replaces the expressions and variables of the CI services by 1 (an arbitrary number), so that a line can be parsed as a
+    /// command.
     fn filled_in(line: &str) -> String {
         let mut out = String::new();
         let mut rest = line;
         while let Some((before, inside)) = rest.split_once("${{") {
-            let (_, after) = inside.split_once("}}").expect("an expression ends");
+            let (_, after) = inside.split_once("}}").expect("the expression is closed");
             out.push_str(&format!("{before}1"));
             rest = after;
         }
@@ -294,12 +294,12 @@ mod tests {
         out
     }
 
-    /// Returns the commands in a text that start schism, split into words.
+    /// Returns the `schism` commands in a text, each split into words.
     fn commands(text: &str) -> Vec<Vec<String>> {
         let joined = text.replace("\\\n", " ");
         let lines = joined.lines().map(str::trim);
         let ours = lines.filter(|line| line.starts_with("schism "));
-        ours.map(|line| shlex::split(&filled_in(line)).expect("a shell would take it"))
+        ours.map(|line| shlex::split(&filled_in(line)).expect("valid shell syntax"))
             .collect()
     }
 

@@ -1,4 +1,4 @@
-//! Tests that the modules of this crate form layers: no module uses itself, not even through other modules.
+//! Tests that the modules of this crate form layers: there is no dependency cycle between the top-level modules.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -60,8 +60,8 @@ fn names_after_crate(text: &str) -> BTreeSet<&str> {
     names
 }
 
-/// Returns the modules that are in a dependency cycle, and those that use such a module. To find them, it repeatedly removes all
-/// modules that use none of the remaining ones.
+/// Returns the modules that are in a dependency cycle, and the modules that depend on a cycle. To find them, the function
+/// repeatedly removes every module that uses none of the remaining modules.
 fn in_circles<'a>(
     mut needs: BTreeMap<&'a str, BTreeSet<&'a str>>,
 ) -> BTreeMap<&'a str, BTreeSet<&'a str>> {
@@ -92,7 +92,7 @@ fn no_module_needs_itself_through_others() {
                 .push_str(&text_of(&path));
         }
     }
-    assert!(texts.len() > 30, "the source was read: {}", texts.len());
+    assert!(texts.len() > 30, "too few modules found: {}", texts.len());
     let needs: BTreeMap<&str, BTreeSet<&str>> = texts
         .iter()
         .map(|(name, text)| {
@@ -103,7 +103,7 @@ fn no_module_needs_itself_through_others() {
         .collect();
     assert!(needs["commands"].contains("config"), "{needs:?}");
     let circles = in_circles(needs);
-    assert!(circles.is_empty(), "modules in circles: {circles:#?}");
+    assert!(circles.is_empty(), "dependency cycle: {circles:#?}");
 }
 
 #[test]

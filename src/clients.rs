@@ -1,5 +1,5 @@
-//! Creates and runs the clients, which make the calls of a run. Also creates the generator of these calls, their record, and the
-//! checks that are made during the run. The rest of the program need not know the type of the workload's operations.
+//! Creates and runs the clients, which make the calls of a run. Also creates the generator of these calls, the journal that
+//! records them, and the live checks. This module hides the type of the workload's operations from the rest of the program.
 //!
 //! The code below is compiled once per workload, and not again for every target, because [`Service`] hides the type of a
 //! target's clients.
@@ -40,7 +40,7 @@ pub(crate) trait AnyClients: Send {
         stop: &'a StopToken,
         cap: Duration,
     ) -> BoxFuture<'a, Result<PhaseSummary, RunError>>;
-    /// Makes the final calls, which read the remaining state.
+    /// Makes the last calls of a run, which read the final state of the system.
     fn look<'a>(
         &'a mut self,
         stop: &'a StopToken,
@@ -48,7 +48,7 @@ pub(crate) trait AnyClients: Send {
     ) -> BoxFuture<'a, Result<PhaseSummary, RunError>>;
     /// Returns the handle that tells clients which nodes are cut off.
     fn cut_off(&self) -> CutOff;
-    /// Closes the record. All of it is on disk afterwards.
+    /// Closes the journal. Afterwards, all recorded calls are on disk.
     fn close(self: Box<Self>) -> BoxFuture<'static, Result<(), RunError>>;
 }
 
@@ -90,7 +90,7 @@ pub(crate) struct Setup<'a> {
 
 /// A workload that can be run. The trait hides the types of its operations and settings.
 pub(crate) trait Driven: Send + Sync {
-    /// Returns true if the workload has calls to make. Some workloads can only be checked.
+    /// Returns true if the workload has calls to make. Some workloads have none, and can only check an existing history.
     fn is_driven(&self) -> bool;
     /// Returns true if a system serves the workload.
     fn is_served_by(&self, service: &Service) -> bool;
@@ -155,7 +155,7 @@ impl<W: Workload> Driven for Of<W> {
             }
             unreachable!("a cluster has a node")
         };
-        // Work in the background may take as long to start as to recover.
+        // If the workload needs background work, such as jobs, starting that work may take as long as recovering from a fault.
         let within = match W::AT_WORK {
             Some(_) => PREPARING.max(service.system().recovers_within()),
             None => PREPARING,
@@ -193,7 +193,7 @@ impl<W: Workload> Driven for Of<W> {
         load.watch = load
             .watch
             .filter(|_| W::expects().first() == Some(&setup.expect));
-        // If there is no live check now, repeatedly check everything recorded so far like a whole history. This is slower.
+        // Without a live check, fall back on a slower method: repeatedly run the normal checkers on the history recorded so far.
         if load.watch.is_none() && !W::ONLY_AT_THE_END.contains(&setup.expect) {
             let expect = setup.expect.to_owned();
             load.watch = Some(Box::new(SoFar::new(W::NAME, move |history| {

@@ -1,5 +1,5 @@
-//! Shows the standard error of adapter programs during a run. An adapter program calls a user's own database. The output goes to
-//! files in the run's directory. This module reads these files as they grow.
+//! Shows the standard error of adapter programs during a run. An adapter program calls a user's own database. Its standard error
+//! goes to files in the run's directory, and this module reads these files as they grow.
 
 use std::{
     collections::BTreeMap,

@@ -1,10 +1,10 @@
-//! Finds a minimal part of a list that still has a given effect. This is delta debugging after Zeller and Hildebrandt,
+//! Shrinks a list to a minimal sublist that still has a given effect. This is the delta debugging of Zeller and Hildebrandt,
 //! "Simplifying and isolating failure-inducing input" (2002). This version only removes elements: first halves, then quarters and
 //! so on, then single elements, until none can be removed. With a deterministic test the result is 1-minimal: no single element
 //! can be removed from it. The search needs O(n²) tests at worst, and 2 log₂ n if only one of n elements matters.
 
-/// Searches for the smallest part. `still` returns true if a part still has the effect; the whole list is known to have
-/// it. An error ends the search, and is returned with the smallest part found so far.
+/// Searches for a minimal sublist of `all`. The test `still` returns true if a sublist still has the effect. The whole list is
+/// assumed to have the effect. An error from `still` ends the search, and is returned with the smallest sublist found so far.
 pub(crate) fn smallest<T: Clone, E>(
     all: Vec<T>,
     mut still: impl FnMut(&[T]) -> Result<bool, E>,
@@ -38,7 +38,7 @@ pub(crate) fn smallest<T: Clone, E>(
 mod tests {
     use super::*;
 
-    /// Returns the smallest part of `0..n` that contains `needed`, and the number of tests that it took.
+    /// Returns the smallest sublist of `0..n` that contains `needed`, and the number of tests that the search ran.
     fn find(n: u32, needed: &[u32]) -> (Vec<u32>, u32) {
         let mut tests = 0;
         let (least, stop) = smallest((0..n).collect(), |part| {

@@ -24,9 +24,9 @@ pub(crate) enum Exit {
     Infrastructure,
     /// A bug in schism.
     Bug,
-    /// Ctrl-C stopped the run, whatever it had found.
+    /// Ctrl-C stopped the run. This code is used even if the run found a violation.
     Interrupted,
-    /// SIGTERM stopped the run, whatever it had found.
+    /// SIGTERM stopped the run. This code is used even if the run found a violation.
     Terminated,
 }
 
@@ -84,8 +84,9 @@ impl Exit {
         }
     }
 
-    /// Interprets the exit code of one run of a campaign. An unknown code, such as a death by signal, counts as a bug. A usage
-    /// error counts as an infrastructure error: the target refused the run, and whoever provides the target must fix the cause.
+    /// Interprets the exit code of the child process that ran one case of a campaign. An unexpected code counts as a bug, for
+    /// example if a signal killed the process. A usage error counts as an infrastructure error: it means that the target refused
+    /// the run, so whoever provides the target must fix the cause.
     pub(crate) fn of_case(code: u8) -> Self {
         match code {
             0 => Self::Pass,
@@ -99,7 +100,7 @@ impl Exit {
         }
     }
 
-    /// Returns the exit code for a verdict's word.
+    /// Returns the exit code for the name of a verdict, such as `pass`.
     pub(crate) fn of_verdict(word: &str) -> Self {
         match word {
             "pass" => Self::Pass,
@@ -204,7 +205,7 @@ impl From<runner::store::Error> for Failure {
         use runner::store::Error;
         match error {
             Error::Io { .. } => Self::infrastructure(error.to_string()),
-            // The run does not exist, or a prefix is ambiguous. The user has mistyped it.
+            // The user named a run that does not exist, or gave a prefix that matches several runs.
             _ => Self::usage(error.to_string()),
         }
     }

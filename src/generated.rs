@@ -1,4 +1,4 @@
-//! Support for tests of the pages in `docs/reference` that are generated from the program.
+//! A test helper that checks whether the generated pages in `docs/reference` are up to date.
 
 use std::{env, fs, path::Path};
 

@@ -1,7 +1,7 @@
 //! Maintains `runs/index.jsonl` and `runs/index.html`, which list the results of all runs. Both are updated when a run ends.
 //!
-//! If either file cannot be written, this only causes a warning, and the run is still completed. Both can be rebuilt from the
-//! run directories.
+//! A failure to write either file only causes a warning, and the run is still completed. Both files can be rebuilt from the run
+//! directories.
 
 use std::path::PathBuf;
 
@@ -22,10 +22,10 @@ use crate::{
     record::{self, Record},
 };
 
-/// The file name of the overview page, next to the index.
+/// The file name of the overview page, which is in the same directory as the index.
 pub(crate) const PAGE: &str = "index.html";
 
-/// The file name of the list of everything that was ever found, next to the index.
+/// The file name of the track record, which lists every violation ever found. It is in the same directory as the index.
 const TRACK_RECORD: &str = "TRACK_RECORD.md";
 
 /// Completes a run: writes its verdict, and its line in the index.
@@ -40,7 +40,7 @@ pub(crate) fn of_report(store: &Store, verdict: &VerdictFile, run: &str) -> Opti
     entry(&run, &serde_json::to_value(verdict).ok()?, brief(&run))
 }
 
-/// Returns the index line of a run that is about to be completed, or `None` if the run is in no store.
+/// Returns the index line of a run that is about to be completed, or `None` if the run is not in the store.
 fn line(store: &Store, dir: &RunDir, verdict: &Value) -> Option<Entry> {
     let runs = store.list().ok()?;
     let run = runs.into_iter().find(|run| run.path == dir.path())?;
@@ -65,7 +65,7 @@ fn entry(run: &RunEntry, verdict: &Value, brief: Option<Brief>) -> Option<Entry>
     })
 }
 
-/// Measures the speed of a run. It reads the whole history.
+/// Computes the performance figures of a run, such as its median latency. This requires reading the whole history.
 fn brief(run: &RunEntry) -> Option<Brief> {
     record::numbers(&run.path).brief()
 }
@@ -76,7 +76,7 @@ pub(crate) fn sealed(run: &RunEntry) -> Option<Entry> {
     glance(run).map(|entry| Entry { brief, ..entry })
 }
 
-/// Returns the index line of a completed run without its speed, so that the history need not be read.
+/// Returns the index line of a completed run without the performance figures, so that the history need not be read.
 pub(crate) fn glance(run: &RunEntry) -> Option<Entry> {
     let verdict = std::fs::read(run.path.join(VERDICT)).ok()?;
     entry(run, &serde_json::from_slice(&verdict).ok()?, None)
@@ -111,8 +111,8 @@ pub(crate) fn forget(store: &Store, run: &str) -> Result<(), Failure> {
     })?)
 }
 
-/// Returns the newest campaigns, each with its runs. It skips unreadable records; `schism run --resume` explains what is wrong
-/// with them.
+/// Returns the newest campaigns, each with its runs. Skips a campaign whose file cannot be read; `schism run --resume` explains
+/// what is wrong with the file.
 pub(crate) fn campaigns(store: &Store) -> Result<Campaigns, Failure> {
     let suites = store.suites()?;
     let newest = suites

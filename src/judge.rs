@@ -1,5 +1,5 @@
-//! Checks a history, which is the list of calls that a run recorded, and turns it into a report. Every run does this after its
-//! last call, and so does `schism check`.
+//! Checks a history (the calls that a run recorded) and builds the report. This is done at the end of every run, and by
+//! `schism check`.
 
 use std::time::Instant;
 
@@ -10,7 +10,7 @@ use checkers::{
 use history::{Codec, History, Operation, fault::FaultSpan};
 use reports::{FindingView, MAX_MESSAGES, NodeLog, Passage, Report, RunMeta, Summary};
 
-/// Everything known about a record besides its calls.
+/// Everything that is known about a run besides its calls.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Circumstances {
     /// The description of the run.
@@ -37,7 +37,7 @@ pub(crate) struct Looks<O: Operation> {
     pub(crate) shows: fn(&O::Call) -> bool,
     /// True if the final calls of a run read every key again.
     pub(crate) back: bool,
-    /// True if a history passes only if some calls of each kind succeeded.
+    /// True if a history needs a successful call of each kind in order to pass.
     pub(crate) each: bool,
 }
 
@@ -74,8 +74,8 @@ impl About {
 /// The checkers that apply to every run, whatever its workload.
 const OF_EVERY_RUN: [&str; 3] = ["coverage", "cap", "stats"];
 
-/// Checks a history with `checkers`, and with those that apply to every run. The history of another tool is checked by its calls
-/// alone, because its faults and phases are unknown.
+/// Checks a history with `checkers`, and with the checkers that apply to every run. For a history imported from another tool,
+/// only the calls are checked, because the faults and phases are unknown.
 pub(crate) fn judge<O: Codec>(
     history: &History<O>,
     checkers: &[Box<dyn Checker<O>>],
@@ -146,8 +146,8 @@ pub(crate) fn judge<O: Codec>(
             }
             let cap = cap.map(|cap| told(cap, &checks));
             let passed = matches!(coverage.verdict, Verdict::Pass(_));
-            // Usually, a history needs a read as evidence. But a single call cannot contradict another one, so a history with
-            // only one call needs none.
+            // For an imported history, the coverage check is reported only if it did not pass, for example for lack of reads. A
+            // history with just one call is exempt, because there is no other call to contradict it.
             let enough = passed || history.spans().len() == 1;
             checks.extend((!(meta.imported && enough)).then_some(coverage));
             checks.extend(cap.as_ref().map(|cap| by(cap)));
@@ -156,7 +156,7 @@ pub(crate) fn judge<O: Codec>(
         }
     };
     let card = cap.map(|cap| cap.card(history));
-    // Only the report's page needs the calls, and no page is written for another tool's history.
+    // Only the HTML report needs the calls, and no HTML report is written for another tool's history.
     let report = match meta.imported {
         true => Report::summarized(meta, history, checks, faults, summary),
         false => Report::summarized(meta, history, checks, faults, summary).with_calls(history),
@@ -191,8 +191,8 @@ fn drawn(messages: &program::Messages, findings: &[FindingView]) -> (Vec<Passage
     (passages.collect(), all)
 }
 
-/// Adds an explanation to each finding about a value that a node lacked: who had sent the value to the node, or why it did not
-/// arrive.
+/// Extends each finding that says that a node lacked a value. The added text says who had sent the value to the node, or why
+/// the value did not arrive.
 fn add_messages(verdict: &mut Verdict, messages: &program::Messages, faults: &[FaultSpan]) {
     let Verdict::Fail(findings) = verdict else {
         return;

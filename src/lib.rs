@@ -68,7 +68,7 @@ use crate::{
 /// }
 /// ```
 ///
-/// Add your own with `target::<MyDatabase>()` and `workload::<MyQuestion>()`.
+/// Add your own targets and workloads with `target::<MyDatabase>()` and `workload::<MyQuestion>()`.
 #[derive(Default)]
 pub struct Registry {
     targets: Vec<fn() -> registry::Entry>,
@@ -76,7 +76,7 @@ pub struct Registry {
 }
 
 impl Registry {
-    /// Adds a system, which `schism run NAME` then runs.
+    /// Adds a target (a system to test), which `schism run NAME` then runs.
     #[must_use]
     pub fn target<P: kit::Product>(mut self) -> Self {
         self.targets.push(registry::Entry::of::<P>);
@@ -164,8 +164,8 @@ fn program() -> ExitCode {
         complain(&failure, &terminal);
         failure.exit
     });
-    // Under `sudo`, root wrote the files of the runs, so give them to the user. `schism case` runs only one case of a campaign,
-    // and leaves this to the command that runs the whole campaign.
+    // Under `sudo`, the files of the runs belong to root, so make the invoking user their owner. `schism case` skips this step:
+    // it runs only one case of a campaign, and the command that runs the whole campaign changes the owner at the end.
     if !matches!(cli.command, Command::Case(_)) {
         owner::give_back(terminal.runs());
     }

@@ -13,18 +13,18 @@ use history::Nanos;
 use reports::{NodeClock, NodeLog, RunMeta};
 use runner::store::RunDir;
 
-/// The greatest number of bytes to fetch from the end of a log.
+/// The maximum number of bytes to fetch from the end of a log.
 const LOG_BYTES: u64 = 16 << 20;
-/// The greatest number of bytes to read from the end of a log for the report.
+/// The maximum number of bytes to read from the end of a log for the report.
 const TOLD_BYTES: u64 = 4 << 20;
 /// The file name extensions of logs. Other fetched files are data.
 const LOGS: [&str; 4] = ["log", "err", "out", "txt"];
 /// The file with the offset of a node's clock, next to its logs.
 const CLOCK: &str = "clock.json";
-/// How many times to read a node's clock. The most precise reading counts.
+/// How many times to read a node's clock. The most precise reading is kept.
 const LOOKS: usize = 3;
 
-/// Fetches the nodes' logs. Returns a message for each one that could not be fetched.
+/// Fetches the nodes' logs. Returns a message for each log that could not be fetched.
 pub(crate) fn collect(cluster: &Cluster, system: &dyn System, dir: &RunDir) -> Vec<String> {
     let fetched = cluster.on_each(cluster.nodes(), |node, remote| {
         let mut missing = Vec::new();
@@ -74,13 +74,13 @@ fn look_at_clock(remote: &dyn Remote) -> Option<NodeClock> {
         .min_by_key(|clock| clock.uncertainty)
 }
 
-/// Reads the output of `date +%s.%N`. Returns `None` if it has no nanoseconds, as with BusyBox.
+/// Reads the output of `date +%s.%N`. Returns `None` if the output has no nanoseconds, as with BusyBox.
 fn nanoseconds(said: &str) -> Option<i64> {
     let (seconds, fraction) = said.split_once('.').filter(|(_, part)| part.len() == 9)?;
     format!("{seconds}{fraction}").parse().ok()
 }
 
-/// Reads the end of each log in a run's directory. It skips unreadable logs, because a report does not need them.
+/// Reads the end of each log in a run's directory. Skips unreadable logs, because a report can be written without them.
 pub(crate) fn read(dir: &Path) -> Vec<NodeLog> {
     let mut logs = Vec::new();
     for node in entries(&dir.join("nodes")) {

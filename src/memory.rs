@@ -9,7 +9,7 @@
 
 use std::alloc::{GlobalAlloc, Layout, System};
 
-/// The smallest block that is worth large pages.
+/// The smallest block size for which large pages are worthwhile.
 const LARGE: usize = 4 << 20;
 /// The alignment of the memory for which large pages are requested. It is a multiple of the page size of every supported
 /// machine.
@@ -60,10 +60,10 @@ fn advised(block: *mut u8, size: usize) -> *mut u8 {
 
 #[cfg(test)]
 mod tests {
-    /// Returns whether large pages were requested for the mapping with this address. Its flags then include `hg` (proc(5),
-    /// smaps).
+    /// Returns whether large pages were requested for the mapping that contains this address. If so, the mapping's flags
+    /// include `hg` (proc(5), smaps).
     fn asks_for_large_pages(address: usize) -> bool {
-        let maps = std::fs::read_to_string("/proc/self/smaps").expect("Linux has it");
+        let maps = std::fs::read_to_string("/proc/self/smaps").expect("Linux provides smaps");
         let mut within = false;
         maps.lines().any(|line| {
             let range = line
@@ -93,7 +93,7 @@ mod tests {
         block.resize(64 << 20, 1);
         assert!(
             asks_for_large_pages(middle(&block)),
-            "after it has grown, too"
+            "a block that has grown must also ask for large pages"
         );
         assert!(!asks_for_large_pages(middle(&vec![1_u8; 1 << 20])));
     }

@@ -1,4 +1,4 @@
-//! Finds what this machine or a node lacks for a run. `schism run` and `schism doctor` both use this module, so they agree.
+//! Finds what this machine or a node lacks for a run. `schism run` and `schism doctor` share this module, so their results agree.
 
 use control::{Command, Error, Local, Node, Remote, RemoteExt};
 use lab::Missing;
@@ -6,7 +6,7 @@ use nemesis::Kind;
 
 use crate::config::Config;
 
-/// The programs that schism's scripts use, and that a minimal Linux installation may lack.
+/// Programs that schism's scripts need but that a minimal Linux installation may lack.
 const TOOLS: [&str; 8] = [
     "base64", "cut", "flock", "grep", "nohup", "sed", "setsid", "stat",
 ];
@@ -55,7 +55,7 @@ pub(crate) fn partitions(config: &Config) -> bool {
     tracks.any(|track| track.fault.kind() == Kind::Partition && !track.optional)
 }
 
-/// Returns everything that this machine lacks for a lab. The nodes of a lab use the programs of this machine.
+/// Returns everything that this machine lacks for a lab (a cluster whose nodes all run on this machine and use its programs).
 pub(crate) fn of_lab(partitions: bool) -> Vec<Missing> {
     let mut missing = lab::preflight();
     if partitions && !is_here("nft") && !is_here("iptables") {

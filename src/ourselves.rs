@@ -1,4 +1,4 @@
-//! Finds this program's own file, which is sent to nodes, and started again for each case of a campaign.
+//! Finds schism's own executable. schism copies this file to nodes, and also runs it once for each case of a campaign.
 
 use std::path::PathBuf;
 

@@ -1,5 +1,5 @@
-//! Makes the user who called `sudo` the owner of the files that root wrote in the folder of runs. Otherwise, the user's next run
-//! without `sudo` could not write there.
+//! Gives the files in the folder of runs back to the user who called `sudo`. A run under `sudo` writes its files as root. If
+//! root kept them, the user's next run without `sudo` could not write to that folder.
 
 use std::{
     ffi::CStr,
@@ -42,7 +42,7 @@ pub(crate) fn give_back(runs: &Path) {
         _ => Path::new("."),
     };
     if std::fs::metadata(around).is_ok_and(|around| around.uid() == caller.user.as_raw()) {
-        // If this fails, some files still belong to root. This has no other effect.
+        // If this fails, the only consequence is that some files still belong to root.
         let _: io::Result<()> =
             rustix::path::Arg::into_with_c_str(runs, |runs| give(CWD, runs, caller));
     }

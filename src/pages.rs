@@ -1,5 +1,5 @@
-//! Writes the report pages into the directory of a run, and then the verdict, which completes the directory. A page that cannot
-//! be rendered does not change the verdict.
+//! Writes the report pages into the directory of a run, and then the verdict file, which marks the directory as complete. A page
+//! that cannot be rendered does not change the verdict.
 
 use std::path::Path;
 
@@ -86,7 +86,7 @@ pub(crate) fn render(
     Ok(exit)
 }
 
-/// Writes `summary.md` and `junit.xml` for a run that broke.
+/// Writes `summary.md` and `junit.xml` for a *broken* run: a run that ended with an error instead of a verdict.
 pub(crate) fn publish_broken(dir: &RunDir, broken: &Broken, ui: &Ui) {
     let suite = Suite {
         run: Told::Broken(broken),
@@ -104,7 +104,7 @@ pub(crate) fn publish_broken(dir: &RunDir, broken: &Broken, ui: &Ui) {
     }
 }
 
-/// Collects what is known about a run that broke.
+/// Collects what is known about a run that ended with an error instead of a verdict.
 pub(crate) fn broken(dir: Option<&RunDir>, failure: &Failure) -> Broken {
     let meta = dir.and_then(|dir| std::fs::read(dir.path().join(META)).ok());
     let meta = meta.and_then(|bytes| serde_json::from_slice(&bytes).ok());
@@ -156,7 +156,7 @@ fn folder(number: usize, code: &str) -> String {
     format!("findings/{}", safe_name(&format!("{number}-{code}")))
 }
 
-/// Writes the calls that prove each finding to a file of their own, which `schism check` can read.
+/// Writes a file for each finding with the calls that prove the finding. `schism check` can read these files.
 pub(crate) fn minimal(dir: &RunDir, judged: &Judged) -> Result<(), Failure> {
     for view in judged.report.findings.iter().take(MAX_FOLDERS) {
         let folder = folder(view.number, &view.finding.code);

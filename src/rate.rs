@@ -1,4 +1,4 @@
-//! The rate of an event in a number of tries, with a confidence interval.
+//! Counts how often an event occurs in repeated tries, and reports that rate with a confidence interval.
 
 use std::fmt;
 

@@ -1,4 +1,5 @@
-//! Reads the record of a run, even if the run was killed.
+//! Reads the faults and the description of a run from the run's directory, and computes statistics from its history. This works
+//! even if the run was killed.
 
 use std::path::Path;
 
@@ -12,7 +13,7 @@ use crate::exit::Failure;
 pub(crate) const LEDGER: &str = "ledger.jsonl";
 /// The file with the steps of all faults.
 pub(crate) const FAULTS: &str = "faults.jsonl";
-/// The file with the orders to the nemesis (the fault injector) and its answers.
+/// The file with the orders that were sent to the nemesis, and with its answers.
 pub(crate) const ORDERS: &str = "orders.jsonl";
 /// The file that says how to reach the run's nodes.
 pub(crate) const ACCESS: &str = "cluster.json";
@@ -83,8 +84,8 @@ fn meta(path: &Path) -> Result<RunMeta, Failure> {
     }
 }
 
-/// Computes the statistics of a run, such as its speed, from its history. Only calls of the workload count, and not the final
-/// reads. The result is empty if nothing was recorded.
+/// Computes the statistics of a run, such as its speed, from its history. Only the calls of the workload phase count, not the
+/// final reads. The result is empty if nothing was recorded.
 pub(crate) fn numbers(dir: &Path) -> Numbers {
     let meta = std::fs::read(dir.join(META)).ok();
     let meta = meta.and_then(|bytes| serde_json::from_slice::<reports::RunMeta>(&bytes).ok());

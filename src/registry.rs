@@ -42,7 +42,7 @@ pub(crate) struct Entry {
     pub(crate) name: &'static str,
     /// The description of the target, in one line.
     pub(crate) about: &'static str,
-    /// The options of the target under `target:`, without `adapter`.
+    /// The keys that the target accepts in the `target:` section of a configuration, apart from `adapter`.
     pub(crate) options: Vec<&'static str>,
     /// True if the target runs on the nodes of a cluster, false if it runs on this machine.
     pub(crate) needs_cluster: bool,
@@ -59,7 +59,7 @@ impl Entry {
             about: P::OPTIONS,
             defaults: P::DEFAULTS,
         };
-        // Names of options live as long as the program, like those of the built-in targets.
+        // The option names are leaked to make them `'static`, like the option names that are literals in this file.
         let options = (made.usual)().into_iter().filter_map(|(name, _)| {
             let name: &'static str = name.as_str()?.to_owned().leak();
             Some(name)
@@ -120,7 +120,8 @@ impl Entry {
         }
     }
 
-    /// Returns the defaults of a run that differ for this target, by their keys in a configuration.
+    /// Returns the general defaults that this target overrides, as pairs of a configuration key and a value, such as
+    /// `("run.time", "2m")`.
     pub(crate) fn defaults(&self) -> &'static [(&'static str, &'static str)] {
         match self.target {
             Target::Product(made) | Target::Program(made) => made.defaults,
@@ -138,7 +139,7 @@ impl Entry {
         read.map_err(|why| Failure::usage(format!("target: {}: {why}", self.name)))
     }
 
-    /// Returns only the options of this target. The defaults contain the options of all targets.
+    /// Returns only the options that belong to this target. The argument also contains the defaults of all other targets.
     fn own(&self, options: &Mapping) -> Mapping {
         let own = options.iter().filter(|(name, _)| {
             let name = name.as_str().unwrap_or_default();
@@ -263,7 +264,7 @@ pub(crate) fn add(others: Vec<fn() -> Entry>) {
     let _ = OTHERS.set(others);
 }
 
-/// Returns the targets that users select by name. These are all targets except those with an adapter's file.
+/// Returns the targets that users select by name. These are all targets except those described by an adapter file.
 pub(crate) fn targets() -> &'static [Entry] {
     static ALL: OnceLock<Vec<Entry>> = OnceLock::new();
     ALL.get_or_init(|| {
@@ -327,7 +328,7 @@ pub(crate) fn keys() -> &'static [&'static str] {
     })
 }
 
-/// Returns the options of all products, each with the name of its target, its default and its description.
+/// Returns the options of all products. Each item has the target's name, and the option's name, default and description.
 pub(crate) fn described() -> impl Iterator<Item = (&'static str, String, Value, &'static str)> {
     targets().iter().flat_map(|entry| {
         let made = match entry.target {
@@ -414,14 +415,14 @@ pub(crate) fn unknown(name: &str) -> String {
 mod tests {
     use super::*;
 
-    /// Tests that an option has the same default in all targets that have it. All targets share the defaults of the section
-    /// `target:`, because the target may be chosen later.
+    /// Tests that an option has the same default in all targets that have it. The section `target:` has one set of defaults for
+    /// all targets, because the target may be chosen after the defaults have been filled in.
     #[test]
     fn options_of_the_same_name_are_the_same_where_nobody_says_otherwise() {
         let all: Vec<_> = described().collect();
         for (target, name, usual, _) in &all {
             let other = all.iter().find(|(_, other, ..)| other == name);
-            let (first, _, known, _) = other.expect("itself at least");
+            let (first, _, known, _) = other.expect("the search finds at least this option");
             assert_eq!(usual, known, "{name} of {target} and of {first}");
         }
     }

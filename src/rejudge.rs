@@ -39,7 +39,7 @@ pub(crate) fn run(dir: &RunDir, terminal: &Terminal) -> Result<Judged, Failure> 
     told(dir, None, terminal)
 }
 
-/// Creates the report of a run from the results of an earlier check. Without such results, it checks the run now.
+/// Creates the report of a run from `found`, the results of an earlier check. If `found` is `None`, checks the run now.
 pub(crate) fn told(
     dir: &RunDir,
     found: Option<Vec<Check>>,
@@ -83,7 +83,7 @@ pub(crate) fn told(
     Ok(judged)
 }
 
-/// Checks and completes a run that was stopped before its check. `exit` is the exit code of the run.
+/// Checks a run that was stopped before it could be checked, and writes its verdict. `exit` is the exit code of the run.
 pub(crate) fn seal(
     dir: &RunDir,
     exit: Exit,

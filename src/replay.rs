@@ -1,5 +1,6 @@
 //! Repeats a run. If the user names a run, its configuration, its seed and its recorded faults are used again. If the user names
-//! a configuration file, the run follows that file. Each try is a normal run on a fresh cluster, with a directory of its own.
+//! a configuration file, the run follows that file. Each repetition is called a *try*. A try is a normal run on a fresh cluster,
+//! with a directory of its own.
 
 use std::{
     path::{Path, PathBuf},
@@ -24,7 +25,7 @@ use crate::{
     terminal::Terminal,
 };
 
-/// The source of all values that `schism shrink` sets.
+/// The origin that is recorded for each configuration value that `schism shrink` sets.
 const SHRINK: Origin = Origin::Flag("schism shrink");
 
 /// A run to be repeated.
@@ -40,7 +41,7 @@ pub(crate) struct Replay {
     pub(crate) seen: Option<(Nanos, Nanos)>,
     /// The default path for a configuration made from this run.
     pub(crate) home: PathBuf,
-    /// True if a try ends at the first violation seen while it runs.
+    /// True if a try stops as soon as a violation is detected.
     pub(crate) fast: bool,
 }
 
@@ -48,16 +49,16 @@ pub(crate) struct Replay {
 pub(crate) enum Tried {
     /// The try was checked.
     Judged {
-        /// True if it showed the violation.
+        /// True if the try showed the violation.
         hit: bool,
-        /// A short description of what it showed.
+        /// A short description of what the try showed.
         what: String,
         /// The directory of the try.
         dir: RunDir,
         /// The duration of the try.
         took: Duration,
     },
-    /// The try broke for a reason outside of the target.
+    /// The try could not be completed because of an infrastructure error, which is not the target's fault.
     Broken(String),
     /// The user stopped the try.
     Interrupted,
@@ -150,7 +151,7 @@ impl Replay {
             true => nemesis::script(&ledger, &steps(&dir)?)?,
             false => Vec::new(),
         };
-        // Leave out faults that did not begin before the planned end of the run, because a script must lie within the run.
+        // Keep only the faults that began before the planned end of the run, because a script must lie within the run.
         let within = |line: &Line| line.at.is_some_and(|at| at < config.run.time);
         replay.set_script(lines.into_iter().filter(within).collect())?;
         Ok(replay)
@@ -196,7 +197,7 @@ impl Replay {
         self.set("run.time", time.to_string())
     }
 
-    /// Formats everything as a configuration file for `schism run`.
+    /// Formats the configuration and the seed as a file for `schism run`.
     pub(crate) fn to_yaml(&self) -> String {
         self.layers.to_yaml(&run::seed_text(self.seed))
     }
@@ -269,7 +270,7 @@ fn steps(dir: &RunDir) -> Result<Vec<FaultEvent>, Failure> {
     crate::record::fault_events(&dir.path().join(FAULTS))
 }
 
-/// A watcher for interrupts, such as Ctrl-C, that arrive between runs. During a run, the run handles them itself.
+/// A watcher for interrupts, such as Ctrl-C, that arrive between runs. A run handles its own interrupts.
 #[derive(Clone)]
 pub(crate) struct Interrupts(Arc<Signals>);
 

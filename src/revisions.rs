@@ -11,7 +11,7 @@ use history::{Event, Index, Nanos, Operation};
 use runner::{Sink, SinkError, store::RunDir};
 use serde::{Deserialize, Serialize};
 
-/// The name of the file in a run directory. The file is missing if the target reports no revisions.
+/// The name of the file in a run directory. The file is missing if the system under test reports no revisions.
 const REVISIONS: &str = "revisions.jsonl";
 
 /// A line of the file.
@@ -23,7 +23,7 @@ struct Line {
     revision: i64,
 }
 
-/// Writes revisions as they arrive.
+/// A sink that writes revisions to the file as they arrive.
 pub(crate) struct Revisions {
     path: PathBuf,
     file: Option<BufWriter<File>>,
@@ -79,7 +79,7 @@ impl<O: Operation> Sink<O> for Revisions {
     }
 }
 
-/// Returns the revision of the call that completed at this event, if it was recorded.
+/// Returns the revision of a call, if one was recorded. `completed` is the index of the call's completion in the history.
 pub(crate) fn find(dir: &Path, completed: u32) -> Option<i64> {
     let file = File::open(dir.join(REVISIONS)).ok()?;
     let lines = BufReader::new(file).lines().map_while(Result::ok);

@@ -10,7 +10,7 @@ use workloads::{Settings as _, Workload};
 pub(crate) struct Settings(Arc<dyn Any + Send + Sync>);
 
 impl Settings {
-    /// Returns the settings in `W`'s own type. For another workload's settings it returns the defaults of `W`.
+    /// Returns the settings in `W`'s own type. If the settings have a different type, returns the defaults of `W`.
     pub(crate) fn of<W: Workload>(&self) -> W::Settings {
         let own = self.0.downcast_ref::<W::Settings>();
         own.cloned().unwrap_or_default()
@@ -23,7 +23,7 @@ impl fmt::Debug for Settings {
     }
 }
 
-/// Reads and writes the settings of one workload, and hides their type.
+/// An interface that reads and writes the settings of one workload without exposing their type.
 pub(crate) trait ReadsSettings: Send + Sync {
     /// Returns the default settings.
     fn usual(&self) -> Settings;
@@ -40,7 +40,7 @@ pub(crate) trait ReadsSettings: Send + Sync {
     fn wrong(&self, settings: &Settings) -> Option<(&'static str, String)>;
 }
 
-/// Implements [`ReadsSettings`] for the workload `W`.
+/// The implementation of [`ReadsSettings`] for the workload `W`.
 pub(crate) struct Of<W>(PhantomData<fn() -> W>);
 
 impl<W> Of<W> {

@@ -1,11 +1,12 @@
 //! Handles Ctrl-C and SIGTERM.
 //!
-//! The first signal stops the clients; then everything is healed, and the record is checked. The second one skips the
-//! check, but still heals. The third one ends the program at once. Signals belong to the process, so there is only one
-//! [`Signals`], and every run in progress listens to it.
+//! After the first signal, schism stops the clients, heals all faults, and checks the recorded history. After a second signal, it
+//! still heals but skips the check. A third signal ends the program at once. Signals are sent to the whole process, so there is
+//! only one [`Signals`], and every run in progress listens to it.
 //!
-//! A signal only sets a flag. The flags are read on request, and during a run by a thread ([`Ear`]). This thread starts after
-//! the run has entered the network of its lab, because only a process with a single thread can enter a network.
+//! The signal handlers only set flags. The flags are read whenever a caller asks for the exit code, and during a run a thread
+//! ([`Ear`]) also polls them. A run on a lab (a cluster on this machine) must enter the lab's network namespace while the process
+//! has only one thread. The polling thread therefore starts after that step.
 
 use std::{
     sync::{
@@ -22,13 +23,13 @@ use signal_hook::consts::{SIGINT, SIGTERM};
 
 use crate::exit::{Exit, Failure};
 
-/// How often the flags are read. Two signals within this time count as one.
+/// How often the flags are read. Two signals of the same kind between two reads count as one.
 const BEAT: Duration = Duration::from_millis(20);
 
 /// The action that the user has requested, according to the number of signals so far.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Wish {
-    /// Stop, heal, and check the record.
+    /// Stop the clients, heal, and check the history.
     Stop,
     /// Heal only.
     HealOnly,
@@ -89,13 +90,13 @@ impl Signals {
         &self.heal_only
     }
 
-    /// Returns the exit code for the signals so far, or `None` without a signal.
+    /// Returns the exit code for the signals so far, or `None` if no signal has arrived.
     pub(crate) fn exit(&self) -> Option<Exit> {
         self.look();
         self.first.get().copied()
     }
 
-    /// Returns an error with this message if there was a signal.
+    /// Returns an error with the message `what` if a signal has arrived.
     pub(crate) fn failure(&self, what: &str) -> Option<Failure> {
         self.exit().map(|exit| Failure {
             exit,
@@ -111,7 +112,7 @@ impl Signals {
         listeners.push(listener);
     }
 
-    /// Reads the flags in a thread, as long as the returned value lives.
+    /// Starts a thread that polls the flags until the returned value is dropped.
     pub(crate) fn listen(self: &Arc<Self>) -> Result<Ear, Failure> {
         let (signals, (end, ended)) = (Arc::clone(self), channel::<()>());
         let look = move || {
@@ -135,7 +136,7 @@ impl Signals {
             .unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Reads the flags, and passes signals on.
+    /// Reads the flags, and notifies the listeners of each new signal.
     fn look(&self) {
         for (flag, exit) in [
             (&self.int, Exit::Interrupted),

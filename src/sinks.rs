@@ -1,5 +1,5 @@
-//! The sinks that receive the events of a run in progress. They show the messages of the driver (which makes the clients' calls),
-//! record the orders to the nemesis (which injects the faults), and show and check the calls.
+//! The sinks that receive the events of a run in progress. `Notices` shows messages from the driver, which makes the clients'
+//! calls. `Orders` records what the nemesis was told to do. `Calls` shows the clients' calls, and `Live` checks them.
 
 use std::{collections::HashMap, sync::Arc};
 
@@ -12,7 +12,7 @@ use serde_json::json;
 
 use crate::{record::ORDERS, ui::Ui};
 
-/// Shows the messages of the driver.
+/// A sink that shows the messages of the driver.
 pub(crate) struct Notices {
     ui: Arc<Ui>,
     nodes: Nodes,
@@ -35,13 +35,14 @@ impl<O: Operation> Sink<O> for Notices {
     }
 }
 
-/// Records the orders to the nemesis, and its answers. The schedule of faults depends only on these answers and the seed.
+/// A sink that records each order given to the nemesis, and the nemesis's answer. The schedule of faults depends only on these
+/// answers and the seed.
 pub(crate) struct Orders {
     dir: RunDir,
 }
 
 impl Orders {
-    /// Prepares the file in this run's directory.
+    /// Creates a sink that appends to a file in this run's directory.
     pub(crate) fn new(dir: &RunDir) -> Self {
         Self { dir: dir.clone() }
     }
@@ -61,7 +62,7 @@ impl Sink<Nemesis> for Orders {
     }
 }
 
-/// Shows every call when it ends.
+/// A sink that shows every call when the call ends.
 pub(crate) struct Calls<O: Operation> {
     ui: Arc<Ui>,
     nodes: Nodes,
@@ -109,7 +110,7 @@ impl<O: Codec> Sink<O> for Calls<O> {
     }
 }
 
-/// Checks the calls during the run.
+/// A sink that checks the calls during the run.
 pub(crate) struct Live<O: Operation> {
     watcher: Watcher<O>,
     ui: Arc<Ui>,

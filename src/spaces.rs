@@ -21,8 +21,8 @@ use crate::{
 /// The file in a run's directory that says what data the run stores on servers.
 const FILE: &str = "space.json";
 
-/// A space: the data of a run on servers that were already running, and how to reach these servers. It contains no secrets, only
-/// the names of the variables or files that have them.
+/// The record of a space, which is the data that one run stores on existing servers. The record also says how to reach these
+/// servers. It contains no secrets, only the names of the environment variables or files that hold them.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub(crate) struct Space {
     /// The name of the target.
@@ -31,7 +31,7 @@ pub(crate) struct Space {
     options: Mapping,
     /// The addresses of the servers.
     at: Vec<String>,
-    /// The names of the servers as nodes, if they are not `n1`, `n2` and so on.
+    /// The node names of the servers. If the list is empty, the servers are called `n1`, `n2` and so on.
     #[serde(default)]
     names: Vec<String>,
     /// How clients log in.
@@ -44,7 +44,7 @@ impl Space {
     /// Creates a space for a run, with a new name.
     pub(crate) fn new(target: &TargetConfig) -> Self {
         let mut random = [0; 8];
-        // Ignore an error. If `getrandom` failed, several runs would use the same name, but it fails on no known machine.
+        // Ignore errors. A failure of `getrandom` would give several runs the same name, but the call works on all known machines.
         let _ = rustix::rand::getrandom(&mut random, rustix::rand::GetRandomFlags::empty());
         Self {
             target: target.adapter.clone(),
@@ -56,13 +56,13 @@ impl Space {
         }
     }
 
-    /// Returns the same space, in which the servers have these names as nodes.
+    /// Sets the node names of the servers.
     pub(crate) fn named(mut self, names: Vec<String>) -> Self {
         self.names = names;
         self
     }
 
-    /// Returns the system on these servers.
+    /// Returns the system under test, attached to all servers of the space.
     pub(crate) fn service(&self) -> Result<Service, Failure> {
         self.service_at(|_| true)
     }
@@ -76,7 +76,7 @@ impl Space {
         (0..self.at.len()).map(alone).collect()
     }
 
-    /// Returns the system on only those servers for whose index `chosen` returns true.
+    /// Returns the system under test, attached to some of the servers. `chosen` selects the servers by their index.
     fn service_at(&self, chosen: impl Fn(usize) -> bool) -> Result<Service, Failure> {
         let entry = registry::find(&self.target)
             .ok_or_else(|| Failure::usage(registry::unknown(&self.target)))?;
@@ -116,7 +116,7 @@ impl Space {
 
 /// Deletes the record of a run's space, after its data was removed.
 pub(crate) fn settle(dir: &Path) {
-    // If this fails, a later attempt finds nothing to remove, which is harmless.
+    // Ignore errors. If the record stays, a later cleanup finds no data left to remove, which is harmless.
     let _ = std::fs::remove_file(dir.join(FILE));
 }
 
@@ -138,7 +138,7 @@ fn read(dir: &Path) -> Result<Option<Space>, Failure> {
     space.map_err(|e| Failure::infrastructure(format!("{}: {e}", file.display())))
 }
 
-/// Removes the data that killed runs left on this target's servers. It reports data that it cannot remove.
+/// Removes the data that killed runs left on this target's servers. Prints a warning if some data cannot be removed.
 pub(crate) fn sweep(store: &Store, target: &TargetConfig, ui: &Ui) -> Result<(), Failure> {
     let here = Space::new(target);
     let left = store.list_only(|dir| dir.join(FILE).exists())?;
@@ -162,8 +162,9 @@ pub(crate) fn sweep(store: &Store, target: &TargetConfig, ui: &Ui) -> Result<(),
     Ok(())
 }
 
-/// Returns how clients log in. By default, connections within this machine are not encrypted; all others are, and the server's
-/// certificate is checked. If an address is a URL, its beginning (`http:` or `https:`) decides instead of this default.
+/// Returns how clients log in. By default, all connections use TLS and verify the server's certificate. As an exception, TLS is
+/// off by default if all servers are local and no CA is configured. For a server whose address is a URL, the scheme counts instead
+/// of the host: `http:` is treated as local, and `https:` as remote.
 fn login(config: &LoginConfig, at: &[At]) -> Result<Login, Failure> {
     let plain = |at: &At| {
         let host = &at.address.host;

@@ -1,5 +1,5 @@
-//! The settings for a host in the user's `~/.ssh/config`. OpenSSH itself reads the file (`ssh -G`), so patterns, `Include` and
-//! `Match` mean what they mean to `ssh`.
+//! Looks up the settings for a host in the user's `~/.ssh/config`. OpenSSH itself reads the file (`ssh -G`), so patterns,
+//! `Include` and `Match` work exactly as they do in `ssh`.
 
 use std::{
     path::{Path, PathBuf},
@@ -17,18 +17,18 @@ pub(crate) struct Host {
     pub(crate) user: Option<String>,
     /// The paths of the private keys, with tokens such as `%h` already replaced.
     pub(crate) keys: Vec<PathBuf>,
-    /// True if only these keys may be tried, and not all keys of the agent first.
+    /// True if `IdentitiesOnly` is set. In that case schism tries `keys` before the keys of the SSH agent, instead of after them.
     pub(crate) only_keys: bool,
     /// The file of trusted host keys, if it is not the usual one.
     pub(crate) known_hosts: Option<PathBuf>,
-    /// The name of the host in that file, if it is not the address.
+    /// The name under which the file of trusted host keys lists the host (`HostKeyAlias`). `None` means the host's address.
     pub(crate) key_name: Option<String>,
     /// The proxy command through which the SSH server is reached.
     pub(crate) proxy: Option<Vec<String>>,
 }
 
 impl Host {
-    /// Asks OpenSSH about a host. Returns the defaults if the user has no such file or no OpenSSH.
+    /// Asks OpenSSH about a host. Returns the defaults if `~/.ssh/config` is missing or OpenSSH is not installed.
     pub(crate) fn of(alias: &str, home: &Path) -> Self {
         let file = home.join(".ssh/config");
         if !file.is_file() {
@@ -96,8 +96,8 @@ impl Host {
     }
 }
 
-/// Returns the first of these files of trusted host keys, unless they are OpenSSH's default pair. OpenSSH looks for that pair in
-/// the home directory from `/etc/passwd`, and schism in `$HOME`.
+/// Returns the first file in a `UserKnownHostsFile` list, or `None` if the list is OpenSSH's default pair of files. The default
+/// is ignored because OpenSSH takes the home directory from `/etc/passwd`, whereas schism uses `$HOME`.
 fn chosen_known_hosts(files: &str) -> Option<PathBuf> {
     let files: Vec<&str> = files.split(' ').collect();
     match files[..] {
@@ -110,7 +110,7 @@ fn chosen_known_hosts(files: &str) -> Option<PathBuf> {
     }
 }
 
-/// Returns the command that connects to an address through jump hosts, the last of which opens the connection.
+/// Returns the command that connects to an address through jump hosts. The last jump host connects to the address.
 fn through(jumps: &str, address: &str, port: &str, file: &Path) -> Vec<String> {
     let (before, last) = match jumps.rsplit_once(',') {
         Some((before, last)) => (Some(before), last),

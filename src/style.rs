@@ -14,8 +14,8 @@ pub(crate) struct Decoration {
 }
 
 impl Decoration {
-    /// Chooses the decorations of a stream. The first of these that is set decides about colours: `--color`, `NO_COLOR`, and
-    /// `FORCE_COLOR` or `CLICOLOR_FORCE`. If none is set, only a terminal gets colours.
+    /// Chooses the decorations of a stream. For colours, `--color` takes precedence over `NO_COLOR`, which takes precedence over
+    /// `FORCE_COLOR` and `CLICOLOR_FORCE`. If none of them is set, only a terminal gets colours.
     pub(crate) fn choose(cli: &Cli, stream: &impl IsTerminal) -> Self {
         let set = |name: &str| std::env::var_os(name).is_some_and(|v| !v.is_empty() && v != "0");
         let color = match cli.color {
@@ -34,8 +34,8 @@ impl Decoration {
     }
 }
 
-/// Returns true if the locale uses UTF-8. The first variable that is set decides, as in setlocale(3). Containers often
-/// set none of them; then UTF-8 is the better guess.
+/// Returns true if the locale uses UTF-8. As in setlocale(3), `LC_ALL` takes precedence over `LC_CTYPE`, and `LC_CTYPE` over
+/// `LANG`. Containers often set none of these variables. In that case, UTF-8 is the better guess.
 fn utf8_locale() -> bool {
     ["LC_ALL", "LC_CTYPE", "LANG"]
         .iter()

@@ -10,7 +10,7 @@ use runner::store::Store;
 
 use crate::{args::Cli, exit::Failure, style::Decoration};
 
-/// The output streams of the program, with their decorations: whether they use colours and non-ASCII characters.
+/// The output streams of the program. The decorations of a stream say whether it uses colours and non-ASCII characters.
 #[derive(Debug, Clone)]
 pub(crate) struct Terminal {
     runs: std::path::PathBuf,
@@ -24,7 +24,7 @@ pub(crate) struct Terminal {
 }
 
 impl Terminal {
-    /// Creates the output from the flags and the environment.
+    /// Configures the output streams from the command-line flags and the environment.
     pub(crate) fn new(cli: &Cli) -> Self {
         Self {
             runs: cli.runs.clone(),
@@ -35,7 +35,7 @@ impl Terminal {
         }
     }
 
-    /// Returns an output that prints nothing, for a run that is one of many.
+    /// Returns a copy that prints nothing, for use when a command performs many runs.
     pub(crate) fn muted(&self) -> Self {
         Self {
             mute: true,
@@ -43,7 +43,7 @@ impl Terminal {
         }
     }
 
-    /// Returns the flags that make another process of this program write in the same way.
+    /// Returns the flags that give another schism process the same folder of runs, baseline file and decorations.
     pub(crate) fn as_flags(&self) -> Vec<OsString> {
         let color = if self.err.color { "always" } else { "never" };
         let mut flags: Vec<OsString> = vec!["--runs".into(), self.runs.clone().into()];
@@ -72,7 +72,7 @@ impl Terminal {
         &self.baseline
     }
 
-    /// Prints data. It is not an error if the reader closed the pipe.
+    /// Prints data to standard output. It is not an error if the reader closed the pipe.
     pub(crate) fn print(&self, text: &str) {
         let text = if self.out.ascii {
             reports::escape::ascii(text)
@@ -84,7 +84,7 @@ impl Terminal {
         }
     }
 
-    /// Prints a message.
+    /// Prints a message to standard error.
     pub(crate) fn say(&self, text: &str) {
         let text = if self.err.ascii {
             reports::escape::ascii(text)

@@ -1,5 +1,5 @@
 //! Remembers which adapters have passed their tests, in `adapters.json` next to the runs. An adapter tells schism how to call a
-//! database. It is identified by the contents of its files, so an adapter that was changed must be tested again.
+//! database. Adapters are identified by the contents of their files, so an adapter that was changed must be tested again.
 
 use std::{
     collections::BTreeMap,
@@ -19,7 +19,7 @@ const FILE: &str = "adapters.json";
 /// The maximum size of one file of an adapter. A larger file is probably not a part of the adapter.
 const LARGEST: u64 = 1 << 20;
 
-/// When an adapter passed its tests.
+/// The name of an adapter, and the time at which it passed its tests.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 struct Passed {
     adapter: String,
@@ -50,14 +50,14 @@ pub(crate) fn is_noted(runs: &Path, path: &Path, file: &AdapterFile) -> bool {
     known(&runs.join(FILE)).contains_key(&digest(path, file))
 }
 
-/// Reads the record. A missing or unreadable file counts as empty.
+/// Reads `adapters.json`. A missing or unreadable file counts as empty.
 fn known(place: &Path) -> Known {
     let text = fs::read_to_string(place).unwrap_or_default();
     serde_json::from_str(&text).unwrap_or_default()
 }
 
-/// Reads the files that the command line of an adapter's program names. For each file that is too large or unreadable, it returns
-/// the reason.
+/// Reads the files that appear in an adapter's command line, such as `x.py` in `python3 x.py`. If a file is too large or
+/// unreadable, returns the reason in place of its contents.
 pub(crate) fn programs(file: &AdapterFile) -> Vec<(PathBuf, Result<Vec<u8>, String>)> {
     let Means::Stdio(words) = &file.means else {
         return Vec::new();
@@ -74,7 +74,7 @@ pub(crate) fn programs(file: &AdapterFile) -> Vec<(PathBuf, Result<Vec<u8>, Stri
     files.collect()
 }
 
-/// Computes the digest of an adapter's file, and of the program files that its command names.
+/// Computes the digest of an adapter's file together with the program files that appear in its command line.
 fn digest(path: &Path, file: &AdapterFile) -> String {
     let mut digest = Sha256::new();
     let own = fs::read(path).map_err(|e| e.to_string());
@@ -109,6 +109,6 @@ mod tests {
         fs::write(&path, "adapter: x\nport: 2\nstdio: python3 x.py\n").unwrap();
         assert!(!is_noted());
         fs::write(runs.join(FILE), "{").unwrap();
-        assert!(!is_noted(), "what cannot be read is not known");
+        assert!(!is_noted(), "a corrupt adapters.json counts as empty");
     }
 }

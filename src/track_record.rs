@@ -27,12 +27,12 @@ pub(crate) struct Tried {
     /// The number of runs that passed or failed.
     runs: u64,
     workloads: BTreeSet<String>,
-    /// The names of the faults, or of sets of faults.
+    /// The names of the faults, such as `kill`, or of sets of faults, such as `all`.
     faults: BTreeSet<String>,
 }
 
 impl TrackRecord {
-    /// Returns the record of the runs that were made with the configurations in `examples/nightly`.
+    /// Returns the track record that comes with schism. Its runs were made with the configurations in `examples/nightly`.
     pub(crate) fn published() -> Self {
         Self::parse(include_str!("../docs/track-record.md")).unwrap_or_default()
     }
@@ -91,7 +91,7 @@ impl TrackRecord {
 const CASE: usize = 1;
 /// The column with the workload and the faults.
 const RUN: usize = 3;
-/// The column with the numbers of runs: `2/4 (50.0%; 15–85 %)`.
+/// The column that says how many runs found a violation, out of all runs with a verdict: `2/4 (50.0%; 15–85 %)`.
 const RATE: usize = 5;
 
 fn cell(row: &str, column: usize) -> &str {

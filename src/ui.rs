@@ -29,7 +29,7 @@ use crate::{
     terminal::Terminal,
 };
 
-/// How often a line shows that the run is alive, if no status block is redrawn.
+/// How often a progress line is printed when there is no status block. The line shows that the run is alive.
 const HEARTBEAT: Duration = Duration::from_secs(10);
 /// How often the progress is written to the run directory.
 const TELLING: Duration = Duration::from_secs(1);
@@ -96,7 +96,8 @@ impl Ui {
         }
     }
 
-    /// Writes events and log lines to this run's directory from now on, beginning with the log lines from before it existed.
+    /// Writes events and log lines to this run's directory from now on. First writes the lines that were logged before the
+    /// directory existed.
     pub(crate) fn record(&self, run: &RunDir) {
         crate::bug_report::keep_in(run.path());
         *self.run.lock().unwrap_or_else(PoisonError::into_inner) = Some(run.clone());
@@ -149,7 +150,8 @@ impl Ui {
         self.loudness
     }
 
-    /// Prints a line that is recorded elsewhere. The text must already be free of control characters.
+    /// Prints a line without logging it, because the line is recorded elsewhere. The text must already be free of control
+    /// characters.
     pub(crate) fn aloud(&self, text: &str) {
         self.above(text);
     }
@@ -234,12 +236,12 @@ impl Ui {
         !self.state().faults.is_empty()
     }
 
-    /// Reports a message of the driver.
+    /// Reports a notice from the driver (the part of schism that runs the clients).
     pub(crate) fn notice(&self, notice: &Notice, nodes: &Nodes) {
         let text = inert(&notice.describe(nodes), 500);
         match notice {
             Notice::Log(_) => self.note(&text),
-            // Kills and partitions cause many of these, so they are not shown. The error counts include them.
+            // Kills and partitions cause many failed connections, so these are not shown. The error counts include them.
             Notice::NoConnection { .. } => self.emit("no-connection", json!({ "text": text })),
             _ => self.warn(&text),
         }
@@ -432,7 +434,7 @@ impl Ui {
         names.join(" + ")
     }
 
-    /// Writes a line to `log.txt`, and to the terminal if no status block is redrawn.
+    /// Writes a line to `log.txt`. Also prints the line if progress is shown as plain lines.
     fn line(&self, text: &str) -> String {
         let line = self.log(text);
         if self.lines {
@@ -441,7 +443,7 @@ impl Ui {
         line
     }
 
-    /// Writes a line to `log.txt`, which is complete whatever the terminal shows.
+    /// Writes a line to `log.txt`. That file gets every line, regardless of what the terminal shows.
     fn log(&self, text: &str) -> String {
         let line = format!("{} {text}", chrono::Local::now().format("%H:%M:%S"));
         match self.run() {
@@ -482,7 +484,7 @@ impl Drop for Follower {
     }
 }
 
-/// Prints the lines that end every stream of events, for a run that never started.
+/// Prints the final JSON events (an error and a verdict) for a run that never started, so that its stream ends like any other.
 pub(crate) fn last_words(failure: &Failure, say: impl Fn(&str)) {
     let lines = [
         json!({ "v": 1, "t": 0.0, "type": "error", "text": failure.message }),
@@ -493,7 +495,7 @@ pub(crate) fn last_words(failure: &Failure, say: impl Fn(&str)) {
     }
 }
 
-/// Returns the verdict's word for a run without a verdict: "unknown" if it was interrupted, else "error".
+/// Returns the word to report when a run ends without a verdict: "unknown" if the run was interrupted, else "error".
 fn word_of(failure: &Failure) -> &'static str {
     match failure.exit.is_interrupt() {
         true => "unknown",

@@ -1,15 +1,19 @@
-// Command peers judges histories of registers with Porcupine, as `schism check` does with its own engines, and prints how long
-// that took. schism is measured against it: see ./run.
+// Command peers checks register histories for linearizability with Porcupine, and prints how long each check took. It is the
+// baseline for benchmarks of `schism check`, which does the same job with its own engines: see ./run.
 //
 //	peers [-timeout 60s] FILE...
 //
-// The files are Jepsen's EDN with one op map on each line, and with values or [key value] pairs; Porcupine's key-value histories,
-// with the key under :key; or Jepsen's log. For each file, the command prints a line: file, verdict, seconds to read, seconds to
-// judge, peak resident memory of this process so far in MB.
+// Each file has one of three formats:
+//   - Jepsen's EDN, with one op map on each line, whose value is a plain value or a [key value] pair;
+//   - Porcupine's key-value history, with the key under :key;
+//   - Jepsen's log.
 //
-// A history has the same meaning as in schism. Failed calls did not happen. Lost calls may happen at any later moment, so they
-// return at the end. In EDN, registers hold 0 at first, and a read of nil says nothing. In logs, registers hold nothing at first,
-// and nil means just that.
+// For each file, the command prints a line: file, verdict, seconds to read, seconds to check, and the peak resident memory of this
+// process so far in MB.
+//
+// A history has the same meaning as in schism. Failed calls did not happen. A call with an unknown outcome may take effect at any
+// later moment, so its return is placed at the end of the history. In EDN, registers start at 0, and a read that returns nil
+// carries no information. In logs, registers start empty, and a read that returns nil saw an empty register.
 package main
 
 import (

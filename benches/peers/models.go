@@ -1,3 +1,5 @@
+// Porcupine models of a register and of a key-value store. The benchmarks use them to compare Porcupine with schism's checker.
+
 package main
 
 import (
@@ -8,7 +10,7 @@ import (
 
 var seed = maphash.MakeSeed()
 
-// A call of a register, or of a string in a key-value store.
+// An operation on a register, or on a string in a key-value store.
 type input struct {
 	key  string
 	f    string

@@ -1,3 +1,6 @@
+// Reads a Jepsen history (EDN or a text log), converts it to events for the linearizability checker Porcupine, and chooses the
+// model to check it against.
+
 package main
 
 import (
@@ -21,7 +24,7 @@ type op struct {
 	process, kind, f, key, value string
 }
 
-// Collects calls, and finds the end of each.
+// The state for pairing each invocation with its completion.
 type pairing struct {
 	events []porcupine.Event
 	open   map[string]int
@@ -95,7 +98,7 @@ func (p *pairing) add(o op) error {
 	return nil
 }
 
-// Returns the events without failed calls. Calls that are still open return last.
+// Returns the events without failed calls. Each call that is still open gets a return event at the end.
 func (p *pairing) finish() []porcupine.Event {
 	kept := p.events[:0]
 	ended := map[int]bool{}
@@ -163,7 +166,7 @@ func two(text string) ([2]string, error) {
 	return [2]string{first, strings.TrimSpace(second)}, nil
 }
 
-// Parses a line of EDN or of a log. Also returns whether it is from a log, and whether it is an op.
+// Parses a line of EDN or of a log. Also returns whether the line is from a log, and whether it contains an op.
 func parse(line string) (one op, log, ok bool) {
 	if strings.HasPrefix(line, "{") {
 		one = op{

@@ -1,6 +1,6 @@
 //! Measures how long it takes to judge queues, stacks, priority queues and sets whose values are all distinct. The algorithms
-//! for such values take O(n log n), so the histories have 100,000 and 1,000,000 calls. For comparison, the search that can
-//! judge any kind of object also judges small histories of a queue.
+//! for distinct values take only O(n log n) time, so the histories can be large: 100,000 and 1,000,000 calls. For comparison, the
+//! benchmark also runs the general linearizability search on small histories of a queue.
 //!
 //! Run it with `cargo bench -p schism-checkers --bench distinct`.
 
@@ -21,8 +21,8 @@ use schism_checkers::{
 
 /// The approximate number of calls that are open at the same time.
 const AT_ONCE: u32 = 20;
-/// The approximate number of calls that are open at the same time in the small histories. The search also judges these
-/// histories, and could not handle more open calls.
+/// The approximate number of calls that are open at the same time in the small histories. It is low because the general
+/// search also judges these histories, and could not handle more open calls.
 const AT_ONCE_SMALL: u32 = 5;
 
 /// Returns the start and the end of `n` calls, in the order in which the calls took effect.
@@ -65,7 +65,7 @@ fn honest(
                 inside.insert(i as u32, v);
             }
             What::Remove(_) => {
-                let at = next(&inside).expect("it was there");
+                let at = next(&inside).expect("a value to remove");
                 inside.remove(&at);
             }
             What::Empty | What::Lost => {}
@@ -94,8 +94,8 @@ fn honest_priority_queue(n: u32) -> Vec<Call> {
     calls
 }
 
-/// Returns the calls on a correct set of `n / 4` elements. First, all elements are added. Then, all are seen, then all are
-/// removed, and finally none is found.
+/// Returns the calls on a correct set of `n / 4` elements. The calls come in four phases: add every element, find every
+/// element present, remove every element, and find every element absent.
 fn honest_set(n: u32) -> Vec<SetCall> {
     let mut rng = Pcg64Mcg::seed_from_u64(1);
     let step = n / 4;

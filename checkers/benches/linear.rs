@@ -1,5 +1,5 @@
-//! Measures how long it takes to judge whether registers are linearizable, and how much memory the process needs at most. The
-//! histories are in memory before the measurement begins.
+//! Measures the run time of the linearizability checker on register histories, and the peak memory of the process. Each history
+//! is already in memory when the timing begins.
 //!
 //! Run it with `cargo bench -p schism-checkers`. The program generates large histories from fixed seeds, and prints one row for
 //! each of them.

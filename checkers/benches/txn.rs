@@ -1,7 +1,6 @@
-//! Measures how long it takes to judge transactions that are already in memory. The histories are those of a store that runs
-//! one transaction at a time. The store has 20 clients, which use 10 keys at a time. After 32 writes, a new key takes the
-//! place of the old one, as in the histories of `examples/generate.rs`. `SCHISM_BENCH_TXNS=1000000` sets the number of
-//! transactions.
+//! Measures how long it takes to judge transactions that are already in memory. The histories come from a simulated store that
+//! runs one transaction at a time. The store has 20 clients, which use 10 keys at a time. Each key is replaced by a new one after
+//! 32 writes, as in the histories of `examples/generate.rs`. `SCHISM_BENCH_TXNS=1000000` sets the number of transactions.
 
 use std::{collections::BTreeMap, time::Instant};
 

@@ -11,11 +11,11 @@
 //! a new key takes its place.
 //!
 //! The options, with their defaults, are `ops=10000 clients=10 keys=1 values=0 info=0 plant=0 seed=1`. `values=0` makes all
-//! values distinct. `info` says how many of every thousand mutations have an unknown outcome. `plant=1` makes one read in the
-//! last tenth of the history so stale that no order explains it.
+//! values distinct. `info` says how many of every thousand mutations have an unknown outcome. `plant=1` changes one read in the
+//! last tenth of the history to return a stale value, which no valid order of the calls can explain.
 //!
-//! Each call takes effect on an object in memory, at one moment between its start and its end. If the outcome of a call is
-//! lost, the call may also never take effect.
+//! Each call takes effect on an object in memory, at one moment between its start and its end. However, a call with an
+//! unknown outcome may never take effect.
 
 use std::{
     cmp::Reverse,
@@ -75,8 +75,8 @@ enum Kind {
     Wr,
 }
 
-/// The calls, and the events in the order in which they happened. An event is the start or the end of a call: the position of
-/// the call in `ops`, and `true` for the end.
+/// The calls, and their events in the order in which they happened. `(i, false)` is the start of the call `ops[i]`, and
+/// `(i, true)` is its end.
 struct Record {
     ops: Vec<Op>,
     events: Vec<(usize, bool)>,
@@ -103,7 +103,7 @@ fn main() -> Result<(), Box<dyn Error>> {
     Ok(print(kind, keyed, &record)?)
 }
 
-/// Chooses the calls that clients make.
+/// The generator of the calls that clients make.
 struct Asker {
     kind: Kind,
     keys: Vec<i64>,
@@ -246,9 +246,11 @@ fn written(step: &Step) -> Option<(i64, i64)> {
     }
 }
 
-/// Makes one read stale: the read then returns a value that had certainly been replaced before the read began. This is certain
-/// if all writes of the value ended before another write began, and that write ended before the read began. Returns whether
-/// there was such a read.
+/// Changes one read so that it returns a stale value. Returns whether a suitable read was found.
+///
+/// A read of a register gets a value that had certainly been overwritten: all writes of the value ended before some write W
+/// began, and W ended before the read began. A read of a list loses its last element, if the append of that element ended before
+/// the read began.
 fn plant(kind: Kind, record: &mut Record) -> bool {
     let ops = &record.ops;
     let from = ops.len() * 9 / 10;

@@ -10,7 +10,7 @@
 //! - a value that no call wrote, or that was written only after the read.
 //!
 //! **Sound** (all reported violations are real) if no value is written twice to a table, and the system promises read atomic
-//! isolation or more. A finding about a failed write is also real if the system only promises read committed isolation.
+//! isolation or stronger. A finding about a failed write is real even if the system promises only read committed isolation.
 //! **Complete** (no violation is missed) for the anomalies above. O(n·r) for n calls and r rows. The checker follows Jepsen's
 //! `dirty-reads` test of Galera.
 
@@ -132,7 +132,7 @@ fn judge_whole(
     });
 }
 
-/// Checks that some write can have produced a value that was read.
+/// Checks that some write could have produced the `value` that a read returned.
 fn judge_value(
     history: &History<Rows>,
     key: Option<&Key>,
@@ -187,7 +187,7 @@ mod tests {
     };
 
     fn verdict(drawing: &str) -> Verdict {
-        let history = dsl::parse::<Rows>(drawing).expect("a drawing");
+        let history = dsl::parse::<Rows>(drawing).expect("the drawing is a valid history");
         AllOrNothing.check(&history, Budget::default())
     }
 
@@ -240,7 +240,7 @@ mod tests {
         assert_eq!(codes("p0: |-write _ 1-|"), ["unknown"]);
     }
 
-    /// Simulates a table. If it is `torn`, its rows are written one by one.
+    /// Simulates a table. If `torn`, a write sometimes changes only half of the rows.
     fn run(seed: u64, torn: bool) -> History<Rows> {
         let mut rng = Pcg64Mcg::seed_from_u64(seed);
         let (mut rows, mut fresh) = ([None; 4], 0);
@@ -282,6 +282,6 @@ mod tests {
                 caught += 1;
             }
         }
-        assert!(caught > 0, "none caught");
+        assert!(caught > 0, "no faulty run was caught");
     }
 }

@@ -1,5 +1,5 @@
-//! The checker `bank`: checks that every read of all accounts shows the same total. No account may be missing, unexpected or
-//! without a balance, and none may be overdrawn unless overdrafts are allowed.
+//! The checker `bank`: checks that every read of all accounts shows the same total. Each read must also show exactly the
+//! expected accounts, each with a balance. A balance may be negative only if overdrafts are allowed.
 //!
 //! **Sound** (all reported violations are real), whatever the outcomes of the transfers: each transfer moves money as a whole
 //! or not at all, so the total never changes. **Incomplete** for serializability: the checker misses every anomaly that leaves
@@ -41,7 +41,8 @@ impl Balances {
         }
     }
 
-    /// Returns a checker that compares all reads with the first one. If a read differs from it, one of the two is wrong.
+    /// Returns a checker that compares each read with the first read. If their accounts or totals differ, one of the two reads is
+    /// wrong.
     pub fn as_first_read(history: &History<Bank>) -> Self {
         let all = history.spans().iter().find_map(|span| match &span.outcome {
             Outcome::Ok(BankReturn::Balances(all)) => Some(all),
@@ -70,7 +71,7 @@ impl Right {
     /// Returns the latest correct read that had ended before the call at `at` began. If there is none, returns the first correct
     /// read.
     fn before(&self, history: &History<Bank>, at: usize) -> Option<usize> {
-        /// The largest number of reads that are expected to be open at once.
+        /// The number of recent reads that are searched. No more reads than this are expected to be in progress at once.
         const OPEN: usize = 64;
         let spans = history.spans();
         let began = spans[at].invoked;

@@ -3,15 +3,15 @@
 //! A message is *known* if a node acknowledged it or returned it in a read. Since messages may take some time to spread, a node
 //! may lack known messages during the run. The checker only looks for missing messages in the last read of each node, and only if
 //! this read began at least two seconds after the last message was sent. It reports
-//! - `forgotten-message`: the last read of a node lacks a message that an earlier read of this node had;
-//! - `missing-message`: a known message is in no read of a node;
-//! - `phantom-value` and `aborted-read`: a read, whether it is the last one or not, has a message that nobody sent, or whose
-//!   sends all failed.
+//! - `forgotten-message`: the last read of a node lacks a message that this node returned earlier;
+//! - `missing-message`: some node never returned a known message;
+//! - `phantom-value`: a read (not necessarily the last) contains a message that nobody sent;
+//! - `aborted-read`: a read (not necessarily the last) contains a message whose sends all failed.
 //!
 //! **Sound** (all reported violations are real) if messages spread within two seconds, and all faults were healed at least two
 //! seconds before the last reads. **Incomplete**: if a node is not read again at the end, its missing messages are not noticed.
-//! O(reads × messages). The workload follows `broadcast` of Maelstrom, by Kyle Kingsbury. Maelstrom's checker accepts that a
-//! node lacks a message if another node has it, and this checker does not.
+//! O(reads × messages). The workload follows `broadcast` of Maelstrom, by Kyle Kingsbury. Unlike this checker, Maelstrom's
+//! checker lets a node lack a message as long as another node has it.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -113,9 +113,9 @@ const NEVER_GOT: &str = " never got the message ";
 
 /// The messages of a history.
 struct Sent {
-    /// For each message that a node acknowledged or returned, the first call in which it did.
+    /// For each known message, the first call that acknowledged or returned it.
     known: BTreeMap<i64, usize>,
-    /// For each message, a call that tried to send it: one that may have succeeded, if there is any.
+    /// For each message, a call that tried to send it. A call that may have succeeded is preferred to one that failed.
     tried: BTreeMap<i64, usize>,
     /// The messages for which every attempt failed.
     failed: BTreeSet<i64>,
@@ -167,7 +167,7 @@ impl Sent {
         }
     }
 
-    /// Reports the messages in a read that nobody sent, or whose sends all failed.
+    /// Checks each message in a read, and reports it if nobody sent it or if all attempts to send it failed.
     fn judge_origin(
         &self,
         history: &History<Set>,

@@ -1,5 +1,5 @@
 //! The catalogue: the meaning of each code that a checker can give to a finding, or to the cause of an `unknown` verdict.
-//! `schism explain CODE` reads it, and `docs/reference/anomalies.md` is generated from it.
+//! `schism explain CODE` prints entries of the catalogue, and `docs/reference/anomalies.md` is generated from it.
 //!
 //! The rows for anomalies of transactions are in [`txn::Anomaly`](crate::txn::Anomaly), which also lists the isolation levels
 //! that exclude them. All other rows are here, grouped by topic. A code can have several rows. For example, a stale read of a
@@ -123,7 +123,7 @@ pub fn doubts() -> &'static [Doubt] {
 }
 
 impl Cause {
-    /// Returns the cause of an `unknown` verdict, in the words of the doubt with this code.
+    /// Returns the cause of an `unknown` verdict, with the description and the remedy that the catalogue has for `code`.
     pub(crate) fn of(code: &str) -> Self {
         let doubt = doubts().iter().find(|doubt| doubt.code == code);
         let doubt = doubt.expect("a test checks that the catalogue has every code");
@@ -156,7 +156,7 @@ pub fn explain(code: &str) -> Option<String> {
             text,
             "{gap}{code}: {name}\n{words}.\n  for example  {example}\n  excluded by  {excluded}\n  usual cause  {causes}\n  defined in   {source}\n"
         )
-        .expect("a string takes everything");
+        .expect("writing to a String cannot fail");
     }
     for Doubt {
         code,
@@ -168,7 +168,7 @@ pub fn explain(code: &str) -> Option<String> {
             text,
             "{code}: no verdict\n{words}.\n  what to do   {remedy}"
         )
-        .expect("as above");
+        .expect("writing to a String cannot fail");
     }
     (!text.is_empty()).then_some(text)
 }

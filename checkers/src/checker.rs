@@ -6,11 +6,11 @@ use crate::{Budget, Verdict};
 
 /// A judge of histories. It is a pure function: the same history always gets the same verdict.
 pub trait Checker<O: Operation>: Send + Sync {
-    /// Returns the name of the checker: `linearizable`.
+    /// Returns the name of the checker, such as `linearizable`.
     fn name(&self) -> &str;
-    /// Describes in one sentence what the checker decides, for people.
+    /// Tells the user in one sentence what the checker decides.
     fn decides(&self) -> String;
-    /// Describes the limits of the verdicts, for people: when the reported violations are real (soundness), and which
+    /// Tells the user the limits of the verdicts: when the reported violations are real (soundness), and which
     /// violations the checker misses (incompleteness).
     fn limits(&self) -> &'static str;
     /// Judges a history.

@@ -2,9 +2,10 @@
 //! node forgets a decision (integrity).
 //!
 //! - *Agreement*: no two answers name different values for one decision, whichever nodes gave the answers.
-//! - *Validity*: a decided value was proposed by a call that did not fail and was made before the answer came.
-//! - *Integrity*: a node that knew a decision does not later say that there is none. Another node may say so, since it may not
-//!   have learned the decision yet.
+//! - *Validity*: if an answer names a decided value, then some call proposed that value before the answer arrived, and that call
+//!   did not fail.
+//! - *Integrity*: once a node has reported a decision, it never says that nothing is decided. Other nodes may still say so, since
+//!   they may not have learned the decision yet.
 //! - *Termination* is not judged, since it is not a safety property. Decisions that no client ever learned are only counted. If
 //!   no decision was ever learned, the verdict is `unknown`.
 //!
@@ -25,14 +26,14 @@ use crate::{
     words::{Words, answered, capital, on_key},
 };
 
-/// A checker of decisions.
+/// The checker `consensus`.
 #[derive(Debug, Clone, Copy, Default)]
 pub struct Agreement;
 
 /// All calls about one decision.
 #[derive(Default)]
 struct Decision {
-    /// For each value: the first proposal that may have happened, and the first that failed.
+    /// For each value: the first proposal that may have taken effect, and the first proposal that failed.
     proposed: BTreeMap<i64, [Option<usize>; 2]>,
     /// For each value: the first answer that names it.
     decided: BTreeMap<i64, usize>,
@@ -67,7 +68,7 @@ impl Checker<Consensus> for Agreement {
             if let Outcome::Ok(ConsensusReturn::Decided(Some(value))) = span.outcome {
                 answers += 1;
                 let first = decision.decided.entry(value).or_insert(at);
-                // Prefer the answer that ended first, because the value must have been proposed before that.
+                // Prefer the answer that ended first, because the value must have been proposed before any answer named it.
                 if history.spans()[*first].completed > span.completed {
                     *first = at;
                 }
@@ -220,7 +221,7 @@ mod tests {
     };
 
     fn verdict(drawing: &str) -> Verdict {
-        let history = dsl::parse::<Consensus>(drawing).expect("a drawing");
+        let history = dsl::parse::<Consensus>(drawing).expect("the drawing is a valid history");
         Agreement.check(&history, Budget::default())
     }
 
@@ -301,7 +302,7 @@ mod tests {
             },
             |rng, call| {
                 let Some(Key::Int(key)) = call.key else {
-                    unreachable!("asked above")
+                    unreachable!("all keys are integers")
                 };
                 let held = &mut decided[key as usize];
                 if let ConsensusOp::Propose(value) = call.op
@@ -325,6 +326,6 @@ mod tests {
                 caught += 1;
             }
         }
-        assert!(caught > 0, "none caught");
+        assert!(caught > 0, "no faulty run was caught");
     }
 }

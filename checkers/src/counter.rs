@@ -1,13 +1,13 @@
 //! The checker `counter`: every value that was read from a counter must be explained by the additions and subtractions.
 //!
-//! The lower bound of a read is the sum of all additions that were acknowledged before it began, minus all subtractions that
-//! may have happened. The upper bound of a read is the sum of all additions that may have happened, minus all subtractions that
-//! were acknowledged before the read began. An addition of unknown outcome may have happened at any moment after its call. A
-//! failed addition did not happen.
+//! Each value must lie between two bounds. The lower bound is the sum of the additions acknowledged before the read began, minus
+//! all subtractions that may have happened. The upper bound is the sum of all additions that may have happened, minus the
+//! subtractions acknowledged before the read began. An addition of unknown outcome may have happened at any moment after its
+//! invocation. A failed addition did not happen.
 //!
 //! **Sound**: all reported violations are real. **Incomplete**: the checker only compares a value with the bounds. It does not
 //! check whether some of the additions add up to the value, nor whether the reads agree with each other. O(n log n). The checker
-//! follows Jepsen's `checker/counter`, by Kyle Kingsbury. That checker does not support subtractions.
+//! follows Jepsen's `checker/counter`, by Kyle Kingsbury. Jepsen's checker does not support subtractions.
 
 use std::{
     cmp::Reverse,
@@ -30,13 +30,13 @@ use crate::{
 #[derive(Debug, Clone, Copy, Default)]
 pub struct Bounds;
 
-/// A checker of counters that begin at zero, and whose reads may lack recent additions. An addition counts as lost only if
-/// every node was read after the last addition, and none of these reads included the lost one.
+/// A checker of counters that begin at zero, and whose reads may lack recent additions. It reports lost additions only if every
+/// node was read after the last addition, and even the highest value of these reads is too low.
 #[derive(Debug, Clone, Copy, Default)]
 pub struct EventualBounds;
 
-/// A checker of counters whose replicas may lag behind, but must all eventually have every addition. It checks the last read of
-/// each node like [`Bounds`], if this read began at least two seconds after the last addition.
+/// A checker of counters whose replicas may lag behind, but must all eventually have every addition. If the last read of a node
+/// began at least two seconds after the last addition, this read is checked as strictly as by [`Bounds`].
 #[derive(Debug, Clone, Copy, Default)]
 pub struct ConvergingBounds;
 
@@ -51,7 +51,7 @@ enum Current {
 /// The largest number of calls that a proof lists. If a proof needs more calls, the finding only states the sums.
 const LISTED: usize = 1000;
 
-/// For each position in the record, the sum of all amounts up to this position.
+/// Prefix sums: for each position in the history, the sum of all amounts up to this position.
 #[derive(Default)]
 struct Sums(Vec<(Index, i128)>);
 
@@ -70,8 +70,8 @@ impl Sums {
     }
 }
 
-/// The amounts that were added to one counter and subtracted from it. `up` and `down` each have the certain amounts first, and
-/// then all possible amounts, which include the certain ones.
+/// The additions (`up`), subtractions (`down`) and reads of one counter. In `up` and `down`, index 0 has the amounts that
+/// certainly took effect. Index 1 has all amounts that may have taken effect, including the certain ones.
 #[derive(Default)]
 struct One {
     up: [Sums; 2],
@@ -190,7 +190,8 @@ fn judge(history: &History<Counter>, current: Current) -> Verdict {
             };
             let high = one.up[1].before(end) + subtracted + own.min(0);
             let value = i128::from(value);
-            // Of the reads after the last addition, at least the one with the highest value must have all additions.
+            // A read that may lag has no lower bound. The exception is the highest read after the last addition, which must
+            // include all acknowledged additions.
             let low = match may_lag && highest != Some(at) {
                 true => i128::MIN,
                 false => low,
@@ -267,7 +268,7 @@ fn judge(history: &History<Counter>, current: Current) -> Verdict {
     })
 }
 
-/// Returns the last read of each node, if all additions had time to spread before it.
+/// Returns the last read of each node. Omits a read that began before all additions had time to replicate.
 fn settled(history: &History<Counter>, one: &One) -> BTreeSet<usize> {
     let spans = history.spans();
     let additions = spans.iter().filter(|span| span.call.op != CounterOp::Read);
@@ -308,7 +309,7 @@ fn highest(history: &History<Counter>, one: &One) -> Option<usize> {
 }
 
 /// Returns the calls that prove a value impossible: the read, all calls that could have moved the counter towards the value,
-/// and some calls that certainly moved the counter away from it. The proof has as few of the last kind as possible. O(n log n).
+/// and as few as possible of the calls that certainly moved the counter away from the value. O(n log n).
 fn proof(history: &History<Counter>, at: usize, value: i128) -> Vec<usize> {
     let read = &history.spans()[at];
     let own = match read.call.op {
@@ -512,8 +513,8 @@ mod tests {
         }
     }
 
-    /// Checks that the calls of a finding alone prove the violation, and that they prove nothing if one of the contradicting
-    /// calls is removed.
+    /// Checks that the witness of a finding proves the violation without the rest of the history. Also checks that the witness is
+    /// minimal: the finding disappears if one of the calls that contradict the value is removed.
     fn proves_alone(history: &History<Counter>, finding: &Finding) {
         let part = |calls: &[Index]| {
             let spans = history.spans().iter();

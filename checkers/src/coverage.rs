@@ -16,10 +16,10 @@ use history::{
 
 use crate::{Budget, Cause, Checker, Evidence, Verdict};
 
-/// A function that returns the periods in which a system did work in the background, such as a job. Each has a start and an end.
+/// A function that returns the start and the end of each period in which a system did background work, such as a job.
 pub type AtWork<O> = fn(&History<O>) -> Vec<(Nanos, Nanos)>;
 
-/// A checker of coverage, with the requirements for a history.
+/// The checker `coverage`, and the requirements that a history must meet to pass it.
 pub struct Coverage<O: Codec> {
     is_read: fn(&O::Call) -> bool,
     changes: Option<fn(&O::Call) -> bool>,
@@ -39,8 +39,8 @@ impl Coverage<Register> {
 }
 
 impl<O: Codec> Coverage<O> {
-    /// Returns a checker. The function `is_read` recognizes reads. It gets the call itself and not a text, because a history
-    /// can have millions of calls.
+    /// Returns a checker. The function `is_read` recognizes reads. It takes the call itself rather than a text form of the call,
+    /// because formatting millions of calls would be slow.
     pub fn new(is_read: fn(&O::Call) -> bool) -> Self {
         Self {
             is_read,
@@ -119,7 +119,7 @@ impl<O: Codec> Checker<O> for Coverage<O> {
     }
 }
 
-/// The evidence that is missing: the code of the cause of `unknown` without the prefix `coverage/`, and the details of this run.
+/// The reason for the verdict `unknown`: a code (without the prefix `coverage/`), and a text that says what this run lacks.
 type Gap = (&'static str, String);
 
 /// The start times and the end times of all reads, each sorted.

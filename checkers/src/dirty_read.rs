@@ -1,21 +1,21 @@
-//! The checker `dirty-read`: checks that a row that was read or acknowledged is still there in a later *strong read*, which is a
-//! read of all rows.
+//! The checker `dirty-read`. Once a row has been read or its write has been acknowledged, every later *strong read* must return
+//! that row. A strong read is a read of all rows.
 //!
 //! Each row is written once and never removed, and a strong read promises to return all committed rows. So each strong read
-//! must have every row that certainly existed when the read began. If a row is missing, the code depends on the evidence for
-//! the row:
+//! must return every row that certainly existed when the read began. If a row is missing, the code of the finding depends on the
+//! evidence that the row existed:
 //! - if its write was acknowledged, the row was lost: `lost-row`;
-//! - if its write was not acknowledged but a read of this row saw it, that read saw uncommitted data: `dirty-read`;
-//! - if only another strong read saw it, the two strong reads contradict each other: `divergent-reads`.
+//! - if its write was not acknowledged but a single-row read saw the row, that read saw uncommitted data: `dirty-read`;
+//! - if only another strong read saw the row, the two strong reads contradict each other: `divergent-reads`.
 //!
-//! In addition, no read may see a row that was never written (`phantom-value`), that only failed writes wrote (`G1a`), or that
-//! was only written later (`future-read`).
+//! In addition, no read may see a row that was never written (`phantom-value`), a row whose writes all failed (`G1a`), or a
+//! row that was only written after the read (`future-read`).
 //!
 //! **Sound** (all reported violations are real) for systems whose strong reads are linearizable. Strong reads that overlap may
 //! differ in rows whose writes have unknown outcomes, since these writes may take effect between the reads. **Complete** for
-//! violations that a single strong read and one earlier call can prove. O(s·r log r) for s strong reads and r rows. The checker
-//! follows Jepsen's `dirty-read` tests of Elasticsearch and Crate. Those tests expect that strong reads come last, and cannot
-//! judge other strong reads.
+//! violations that a single strong read and one earlier call can prove. The check takes O(s·r log r) time for s strong reads and r
+//! rows. The checker follows Jepsen's `dirty-read` tests of Elasticsearch and Crate. Those tests expect all strong reads at the
+//! end of the history, and cannot judge a strong read that comes earlier.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -37,7 +37,7 @@ pub struct CommittedReads;
 /// The calls about one row.
 #[derive(Default)]
 struct Row {
-    /// The first write that may have happened.
+    /// The first write that succeeded or may have taken effect.
     tried: Option<usize>,
     /// The first write that failed.
     failed: Option<usize>,
@@ -156,7 +156,7 @@ fn split(history: &History<Documents>) -> BTreeMap<Option<&Key>, Collection> {
     collections
 }
 
-/// Checks that some write can have produced a row that was seen.
+/// Checks that a row seen by a read could have come from some write.
 fn judge_source(
     history: &History<Documents>,
     key: Option<&Key>,
@@ -264,7 +264,7 @@ mod tests {
     };
 
     fn verdict(drawing: &str) -> Verdict {
-        let history = dsl::parse::<Documents>(drawing).expect("a drawing");
+        let history = dsl::parse::<Documents>(drawing).expect("the drawing is a valid history");
         CommittedReads.check(&history, Budget::default())
     }
 
@@ -349,7 +349,7 @@ mod tests {
         }
     }
 
-    /// Simulates reads of rows that are being written. A broken store shows rows before it accepts them, and loses some.
+    /// Simulates reads of rows that are being written. A broken store lets reads see some rows that it never commits.
     fn run(seed: u64, broken: bool) -> History<Documents> {
         let mut rng = Pcg64Mcg::seed_from_u64(seed);
         let (mut asked, mut rows, mut dirty) = (0, BTreeSet::new(), BTreeSet::new());

@@ -83,7 +83,7 @@ mod tests {
             p0@n1: |-echo "a" -> "b"-|
             p1@n1: |-echo "b" -> "b"-|"#;
         let Verdict::Fail(found) = verdict(mixed) else {
-            panic!("it passed");
+            panic!("the checker did not find the wrong answer");
         };
         assert_eq!((found.len(), found[0].code.as_str()), (1, "wrong-echo"));
         assert!(

@@ -5,11 +5,11 @@
 //! Ousterhout, "In Search of an Understandable Consensus Algorithm", 2014, section 5: election safety). It is not a violation if
 //! several nodes believe at the same moment that they lead, as long as they do so in different terms.
 //!
-//! A node's term only grows, and the node writes its term to disk before it tells any other node (ibid., figure 2). So a node
-//! has forgotten its term if it names one term, and then answers a later call with a lower term.
+//! A node's term only grows, and the node writes its term to disk before it tells any other node (ibid., figure 2). So if a node
+//! reports one term and then answers a later call with a lower term, the node has forgotten its term.
 //!
 //! **Sound** (all reported violations are real) for systems with terms. **Incomplete**: a leader that appears in no answer is
-//! not noticed. O(n log n).
+//! not noticed. The running time is O(n log n).
 
 use std::collections::BTreeMap;
 
@@ -86,7 +86,7 @@ impl Checker<Election> for OneLeaderPerTerm {
     }
 }
 
-/// An answer: the position of its end, its term, and its call.
+/// An answer: its position in the history, the term that it reports, and the index of its call.
 type Answer = (Index, i64, usize);
 
 /// Compares the term in each answer with the highest term that the same node had reported before the call began.
@@ -147,7 +147,7 @@ mod tests {
     };
 
     fn verdict(drawing: &str) -> Verdict {
-        let history = dsl::parse::<Election>(drawing).expect("a drawing");
+        let history = dsl::parse::<Election>(drawing).expect("the drawing is a valid history");
         OneLeaderPerTerm.check(&history, Budget::default())
     }
 
@@ -250,6 +250,6 @@ mod tests {
                 caught += 1;
             }
         }
-        assert!(caught > 0, "none caught");
+        assert!(caught > 0, "no run with two leaders in a term was caught");
     }
 }

@@ -1,4 +1,4 @@
-//! The checker `fencing`: no earlier owner of a lock writes to the protected resource after a later owner.
+//! The checker `fencing`: once a later owner of a lock has written to the protected resource, no earlier owner may write to it.
 //!
 //! If a system revokes locks after some time, two clients can believe that they own the same lock: one that was paused, and one
 //! that acquired the lock in the meantime. Fencing tokens protect the resource in this case. Each client gets a token when it
@@ -9,9 +9,9 @@
 //! in this list may be smaller than the one before it.
 //!
 //! **Sound** (all reported violations are real) if reads return the tokens in the order of the writes. **Incomplete**: two
-//! clients may own a lock at the same time. If the earlier owner does not write after the later one, this does no harm, and is
-//! not noticed. O(n log n), where n counts all calls and all tokens that reads returned. The idea is from Martin Kleppmann,
-//! "How to do distributed locking", 2016.
+//! clients may own a lock at the same time. The checker notices this overlap only if the earlier owner writes after the later
+//! one; otherwise the overlap is harmless. O(n log n), where n counts all calls and all tokens that reads returned. The idea is
+//! from Martin Kleppmann, "How to do distributed locking", 2016.
 
 use std::collections::BTreeMap;
 

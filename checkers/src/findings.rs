@@ -1,7 +1,7 @@
-//! Collects the violations that a checker finds. For each kind, it keeps the full description of the clearest one and counts the
-//! others.
+//! Collects the violations that a checker finds. For each kind of violation, only the clearest one is described in full, and
+//! the others are counted.
 //!
-//! The clearest violation is the one with the fewest calls. Among several such violations, it is the one that ended first. A
+//! The clearest violation is the one with the fewest calls. If there is a tie, the violation that ended first wins. A
 //! description is only written for a violation that is clearer than all earlier ones of its kind. A million violations
 //! therefore cost a million comparisons but only a few sentences.
 
@@ -46,7 +46,8 @@ impl<'a, O: Operation> Findings<'a, O> {
         }
     }
 
-    /// Adds a violation: its code, and the positions of its calls in the history.
+    /// Adds a violation. `code` names its kind, and `calls` has the positions of its calls in the history. `tell` is only called
+    /// if this violation is the clearest of its kind so far.
     pub(crate) fn add(&mut self, code: &'static str, calls: &[usize], tell: impl FnOnce() -> Told) {
         let spans = || calls.iter().map(|at| &self.history.spans()[*at]);
         let known = spans()

@@ -2,7 +2,7 @@
 //! input at least once or exactly once, whichever the system promises.
 //!
 //! Each finding is proved by the submission of a job and at most two reads of its output. The checker finds every violation that
-//! a read shows. A job may fail: that is not a violation. O(r log r) for r records in all outputs.
+//! a read shows. A failed job is not a violation. The check takes O(r log r) time, where r is the number of records in all outputs.
 
 use std::collections::BTreeMap;
 
@@ -17,7 +17,7 @@ use crate::{
     words::{Words, capital},
 };
 
-/// A checker of jobs, named after the promise that it checks. Each promise includes those before it.
+/// A checker of jobs. Each variant is named after the promise that it checks, and also checks the promises listed above it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Counted {
     /// A job that succeeded has counted every record of its input, and no other.
@@ -72,8 +72,8 @@ impl Checker<Job> for Counted {
 }
 
 impl Counted {
-    /// Returns the period in which each successful job was certainly running, with a part of its output still missing. Only a fault
-    /// in such a period shows whether a job recovers correctly.
+    /// Returns, for each successful job, the period in which the job was certainly running and its output was still incomplete.
+    /// Only a fault during one of these periods shows whether a job recovers correctly.
     pub fn periods_of_work(history: &History<Job>) -> Vec<(Nanos, Nanos)> {
         let period = |job: Calls<'_>| {
             let (_, size) = *job.submissions.first()?;
@@ -93,7 +93,7 @@ impl Counted {
         by_job(history).into_values().filter_map(period).collect()
     }
 
-    /// Adds the violations of one job. Each kind counts once for the job, however many reads show it.
+    /// Adds the violations of one job. Each kind of violation is reported once per job, however many reads show it.
     fn judge(
         self,
         history: &History<Job>,
@@ -191,7 +191,7 @@ impl Counted {
 }
 
 /// The differences between an output and its input: records that are not in the input, duplicated records, and missing records.
-/// Each field has the number of such records and the smallest of them.
+/// Each field holds the number of affected records and the smallest affected record, or `None` if there are none.
 struct Flaws {
     foreign: Option<(usize, i64)>,
     doubled: Option<(usize, i64)>,
@@ -289,7 +289,8 @@ mod tests {
 
     use super::*;
 
-    /// Returns the code of the verdict under each of the three promises, for a job whose output is read after its submissions.
+    /// Returns the code of the verdict under each of the three promises. In the history, the `submissions` come first, followed by
+    /// the `reads` of job 1's output.
     fn codes(submissions: &str, reads: &[(&str, &str)]) -> [String; 3] {
         let mut drawing = format!("p0: {submissions}\np1: {:60}", "");
         for (state, records) in reads {
@@ -299,7 +300,7 @@ mod tests {
     }
 
     fn of_drawing(drawing: &str) -> [String; 3] {
-        let history = dsl::parse::<Job>(drawing).expect("a drawing");
+        let history = dsl::parse::<Job>(drawing).expect("a valid drawing");
         [
             Counted::AtLeastOnce,
             Counted::ExactlyOnce,

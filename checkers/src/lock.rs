@@ -1,18 +1,17 @@
 //! The checker `lock`: checks that no two clients hold a lock at the same time, and that fencing tokens increase.
 //!
-//! A client *certainly* has a lock from the answer to its acquire until it sends the release. If the outcome of one of its
-//! calls is lost, this certainty ends when the client makes that call, since its session may have ended then. If a release
-//! fails, the client keeps the lock, unless the error says that the lock was already lost. With [`MutualExclusion::lease`], a
-//! client has the lock at most until its lease ends. The lease is counted from the moment when the acquire was sent, since the
-//! system may have started to count at that moment.
+//! A client *certainly* holds a lock from the moment its acquire returns until it sends the release. If any call of the client
+//! has an unknown outcome, the client's session may have ended during that call. The certainty therefore ends at the start of
+//! that call. If a release fails, the client keeps the lock, unless the error says that the lock was already lost. With
+//! [`MutualExclusion::lease`], a client holds the lock at most until its lease ends. The lease is counted from the moment when the
+//! acquire was sent, since the system may have started to count at that moment.
 //!
-//! It is a violation if one lock is certainly held twice at the same time. If the lock returns fencing tokens, the token of
-//! each acquire must be larger than the tokens of all acquires that ended before it began. No two acquires may return the same
-//! token.
+//! It is a violation if one lock is certainly held twice at the same time. If the lock returns fencing tokens, each acquire must
+//! return a larger token than every acquire that ended before it began. No two acquires may return the same token.
 //!
-//! **Sound** (all reported violations are real) for locks that are not reentrant. **Incomplete**: periods for which it is
-//! uncertain whether the client had the lock are ignored. O(n log n). On tokens: Martin Kleppmann, "How to do distributed
-//! locking", 2016.
+//! The checker is **sound** (all reported violations are real) for locks that are not reentrant. It is **incomplete**, because it
+//! ignores the periods in which a client may or may not have held the lock. It takes O(n log n) time. For fencing tokens, see
+//! Martin Kleppmann, "How to do distributed locking", 2016.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -39,7 +38,7 @@ pub struct MutualExclusion {
 }
 
 impl MutualExclusion {
-    /// Returns a checker for a system that revokes a lock after this time.
+    /// Returns a checker for a system that revokes a lock after the duration `lease`.
     pub fn lease(lease: Duration) -> Self {
         Self {
             lease: Some(lease),
@@ -155,8 +154,8 @@ impl Checker<Protected> for MutualExclusion {
             })
         });
         let events: Vec<Event<Lock>> = events.collect();
-        // A lock with tokens has a lease. If a release fails, the lease still ends by itself, and the owner has already stopped
-        // its work.
+        // A lock with tokens has a lease, so treat it as free after a failed release. The owner has already stopped its work, and
+        // the lease ends by itself.
         let leased = |event: &Event<Lock>| {
             matches!(
                 event.moment,
@@ -168,7 +167,7 @@ impl Checker<Protected> for MutualExclusion {
             ..*self
         };
         let alone = History::new(history.nodes().clone(), events);
-        lapses.check(&alone.expect("calls of a history are one"), budget)
+        lapses.check(&alone.expect("lock calls form a history"), budget)
     }
 }
 
@@ -218,8 +217,8 @@ impl MutualExclusion {
     }
 }
 
-/// Finds overlapping periods. It is enough to compare each period with the next one: if a period overlaps any later one, it also
-/// overlaps the next one.
+/// Finds overlapping periods. `held` is sorted by start, so it is enough to compare each period with the next one: if a period
+/// overlaps any later one, it also overlaps the next one.
 fn judge_overlaps(
     history: &History<Lock>,
     key: Option<&Key>,
@@ -336,7 +335,7 @@ mod tests {
         let found = verdict(MutualExclusion::default(), drawing);
         assert_eq!(found, Verdict::Fail(vec![expected]));
         let lease = MutualExclusion::lease(Duration::from_nanos(20));
-        assert_eq!(verdict(lease, drawing).word(), "pass", "it had lapsed");
+        assert_eq!(verdict(lease, drawing).word(), "pass", "the lease expired");
     }
 
     #[test]
@@ -371,7 +370,7 @@ mod tests {
                 },
                 ..event
             });
-            let history = History::new(Nodes::default(), events).expect("it was one");
+            let history = History::new(Nodes::default(), events).expect("a history");
             match MutualExclusion::default().check(&history, Budget::default()) {
                 Verdict::Fail(found) => found[0].explanation.clone(),
                 other => other.word().to_owned(),

@@ -1,19 +1,20 @@
-//! The checker `monotonic`: if two rows are inserted one after the other, the timestamps that the system gives them have the
-//! same order.
+//! The checker `monotonic`: if two rows are inserted one after the other, the system must give them timestamps in the same
+//! order.
 //!
 //! Each `add` call reads the largest value of a table, and inserts the next value with the timestamp of its transaction. This
 //! gives the following rules:
 //! - In every read, values grow with timestamps. A row with a later timestamp and a smaller value is `order-reversed`. Rows
 //!   with the same timestamp may be in any order.
-//! - No value occurs twice. If a value occurs twice, one of two adds did not see the row of the other: `duplicate-value`.
+//! - No value occurs twice. A `duplicate-value` means that an add did not see the row that an earlier add had inserted.
 //! - A row that was acknowledged before a read began is in the read. If the row is missing, it is a `lost-row`. If the row has a
 //!   different timestamp from the one that the add returned, it is a `changed-row`.
-//! - If an add began after another add was acknowledged, the later add has the larger value, and no smaller timestamp.
+//! - If an add began after another add was acknowledged, the later add has a larger value, and an equal or later timestamp.
 //!   Otherwise the finding is `timestamp-backwards`.
 //!
-//! **Sound** (all reported violations are real) for serializable systems whose timestamps are commit timestamps and respect
-//! real time (Corbett et al., "Spanner", OSDI 2012, section 4: external consistency). **Complete** (no violation is missed) for
-//! violations of these rules. O(n·r log r) for n reads of r rows. The checker follows Jepsen's `monotonic` test of CockroachDB.
+//! The checker is **sound** (all reported violations are real) for serializable systems whose timestamps are commit timestamps
+//! and respect real time (Corbett et al., "Spanner", OSDI 2012, section 4: external consistency). It is **complete** (no
+//! violation is missed) for these rules. It takes O(n·r log r) time for n reads of r rows, and follows Jepsen's `monotonic` test
+//! of CockroachDB.
 
 use std::collections::BTreeMap;
 
@@ -269,7 +270,7 @@ mod tests {
     };
 
     fn verdict(drawing: &str) -> Verdict {
-        let history = dsl::parse::<Monotonic>(drawing).expect("a drawing");
+        let history = dsl::parse::<Monotonic>(drawing).expect("a valid history diagram");
         TimestampOrder.check(&history, Budget::default())
     }
 
@@ -380,7 +381,7 @@ mod tests {
                 caught += 1;
             }
         }
-        assert!(caught > 100, "{caught} caught");
+        assert!(caught > 100, "only {caught} broken histories were caught");
     }
 
     /// Compares the checker with a brute-force check of all pairs of rows.

@@ -22,9 +22,9 @@ pub(crate) fn codes(verdict: Verdict) -> Vec<String> {
     }
 }
 
-/// Simulates workers that make `calls` calls to an object. `ask` returns the next call of a worker. `act` carries a call out, at
-/// one moment between its start and its end, and returns `None` to refuse it. If the answer to a call is lost, the call takes
-/// effect at any moment after its start, or never.
+/// Simulates workers that call an object `calls` times in total. `ask` returns the next call of a worker. `act` executes a call
+/// at one moment between the call's start and end, and returns the result, or `None` to refuse the call. If the answer to a call
+/// is lost, the call may take effect at any moment after its start, or never.
 pub(crate) fn play<O: Operation, R: Rng>(
     rng: &mut R,
     (workers, calls): (u32, usize),

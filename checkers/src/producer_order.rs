@@ -8,10 +8,10 @@
 //!   of them.
 //!
 //! **Sound** for queues that keep the order of each producer and deliver each message once. Some queues deliver a message again
-//! if they lose the connection to its consumer. Such a queue may have delivered the first of the two messages in time, to a call
-//! whose outcome is unknown, and later again. If the record has such a call, the finding says so. Values that were put in more
-//! than once are ignored. **Incomplete**: if two calls overlap, other calls may still show which of the two took effect first.
-//! The checker does not consider this. O(n log n).
+//! if they lose the connection to its consumer. Such a queue may have delivered the first message in the right order to a call
+//! whose outcome is unknown, and then redelivered it after the second. If the history has such a call, the finding says so. Values
+//! that were put in more than once are ignored. **Incomplete**: if two calls overlap, other calls may still show which of the two
+//! took effect first. The checker does not use such indirect evidence. O(n log n).
 
 use std::collections::BTreeMap;
 
@@ -30,7 +30,7 @@ use crate::{
 #[derive(Debug, Clone, Copy, Default)]
 pub struct ProducerOrder;
 
-/// A value that only one call put into the queue, with the calls that received it.
+/// A value that was enqueued exactly once, with the calls that received it.
 struct Message {
     value: i64,
     sent: usize,
@@ -138,8 +138,9 @@ fn split(history: &History<Queue>) -> BTreeMap<Option<&Key>, One> {
     queues
 }
 
-/// Compares each message of a producer with one earlier message of this producer: the one whose first receiving call began last.
-/// One comparison is enough: a message that overtook any earlier message also overtook that one.
+/// Checks whether a message of a producer overtook an earlier message of the same producer. Each message is compared only with
+/// the earlier message that came out last, judged by the start of the first call that received it. One comparison is enough: a
+/// message that overtook any earlier message also overtook the one that came out last.
 fn judge_calls(
     history: &History<Queue>,
     key: Option<&Key>,
@@ -151,7 +152,7 @@ fn judge_calls(
     let mut latest: Option<(usize, &Message)> = None;
     for message in messages {
         let ends = message.got.iter().map(|at| (spans[*at].completed, *at));
-        let (ended, got) = ends.min().expect("only those that came out");
+        let (ended, got) = ends.min().expect("only received messages are compared");
         // Calls are numbered in the order in which they began.
         if let Some((first, earlier)) = latest
             && ended < Some(spans[first].invoked)
@@ -251,7 +252,7 @@ mod tests {
     };
 
     fn verdict(drawing: &str) -> Verdict {
-        let history = dsl::parse::<Queue>(drawing).expect("a drawing");
+        let history = dsl::parse::<Queue>(drawing).expect("the drawing is a valid history");
         ProducerOrder.check(&history, Budget::default())
     }
 
@@ -288,7 +289,7 @@ mod tests {
     fn a_drain_has_an_order() {
         let sent = "p0: |-enqueue 1 7-| |-enqueue 1 8-|\np1:                                  ";
         let Verdict::Fail(found) = verdict(&format!("{sent}|-drain 1 -> [8,7]-|")) else {
-            panic!("not found")
+            panic!("no violation was found")
         };
         assert_eq!(
             found[0].explanation,
@@ -394,7 +395,7 @@ mod tests {
             .collect();
         let sent = |v| {
             let is = |span: &&history::Span<Queue>| span.call.op == QueueOp::Enqueue(v);
-            let span = spans.iter().find(is).expect("somebody put it in");
+            let span = spans.iter().find(is).expect("the value was enqueued");
             (span.process, span.invoked)
         };
         taken.iter().any(|(v, got, place)| {

@@ -1,10 +1,10 @@
 //! The checker `total-queue`: every message that was put into a queue comes out, and no other message does.
 //!
 //! **Violations** are:
-//! - A message came out that no call enqueued, that only failed calls enqueued, or that was enqueued only later.
+//! - A message came out although no call enqueued it, every enqueue of it failed, or it was enqueued only later.
 //! - An enqueue was acknowledged, and the message never came out, although the queue was later found empty.
-//! - With [`Delivery::exactly_once`], a message came out more often than it can have been put in. Otherwise, such messages are
-//!   only counted as *redelivered*.
+//! - With [`Delivery::exactly_once`], a message came out more often than it could have been enqueued. Without that setting, the
+//!   extra deliveries are only counted, as *redelivered*.
 //!
 //! **Sound** if the queue reports that it is empty only when it is. A dequeue of unknown outcome may have removed one message.
 //! If there are at least as many such calls as missing messages, the checker reports no message as lost. The verdict is then
@@ -45,7 +45,7 @@ impl Delivery {
     }
 }
 
-/// The calls about one value.
+/// The calls that enqueued or received one message.
 #[derive(Default)]
 struct Message {
     attempts: Vec<usize>,

@@ -1,23 +1,23 @@
 //! The checker `set-full`: finds lost elements and wrong elements in sets from which nothing is removed. It looks at all reads.
 //! The checker `set` does the same, but looks only at the last read.
 //!
-//! An element is *known* from the moment at which its add is acknowledged, or at which the first read that returned it ends.
-//! Every read that begins later should return it. An element is
-//! - *lost* if a read misses it, although this read began after the element was known and after all reads that returned the
-//!   element had ended;
+//! An element becomes *known* when its add is acknowledged or when a read returns it, whichever happens first. Every read that
+//! begins later should return the element. An element is
+//! - *lost* if a late read misses it. A read is late if it began after the element was known, and after the end of every read
+//!   that returned the element;
 //! - *stable* if it was read and is not lost;
-//! - *stale* if it is stable, but a read that began after it was known missed it;
+//! - *stale* if it is stable, but some read missed it although the element was known when that read began;
 //! - *never read* if no read returned it, and no read began after it was known (this is not an error);
 //! - *recovered* if it was read although its add was never acknowledged, which is legal.
 //!
 //! **Violations** are:
 //! - an element is lost;
 //! - a read returned an element twice;
-//! - a read returned an element that no call added, that only failed calls added, or that was added only later.
+//! - a read returned an element that cannot be there: no call added it, all its adds failed, or it was added only later.
 //!
 //! With [`SetFull::linearizable`], there are three more:
 //! - an element is stale;
-//! - there are two reads of which neither contains the other;
+//! - two reads are incomparable: each has an element that the other lacks;
 //! - a read has an element b and lacks an element a, although the add of a was acknowledged before the add of b was called. This
 //!   is called causal reverse. Strict serializability forbids it, and serializability allows it.
 //!
@@ -25,14 +25,14 @@
 //!
 //! **Sound** if no call removes elements. If the outcome of an add is unknown, its element may appear at any time, or never.
 //!
-//! **Complete** with `linearizable` if every element is added at most once. The proof: each read contains all smaller reads, so
-//! the reads form a chain. Every call belongs to the first step of this chain that shows its effect. A linearization exists iff
-//! no call of a later step ends before a call of an earlier step begins. The checker tests this for two reads, for two adds, and
-//! for a read and an add.
+//! **Complete** with `linearizable` if every element is added at most once. The proof: if no two reads are incomparable, the sets
+//! that they returned form a chain under inclusion. Assign each read to the set that it returned, and each add to the first set
+//! that has its element. A linearization exists iff no call of a later set ends before a call of an earlier set begins. The checker
+//! tests this condition for two reads, for two adds, and for a read and an add.
 //!
-//! O(e log e + n log n) for n calls, where e is the sum of the lengths of all reads. The checker follows `checker/set` and
-//! `checker/set-full` of Jepsen, by Kyle Kingsbury. Jepsen's checkers differ in three points: they never find duplicates, they
-//! ignore unexpected elements, and they accept two reads of which neither contains the other.
+//! The check takes O(e log e + n log n) time for n calls, where e is the sum of the lengths of all reads. The checker follows
+//! `checker/set` and `checker/set-full` of Jepsen, by Kyle Kingsbury. Jepsen's checkers differ in three points: they never find
+//! duplicates, they ignore unexpected elements, and they accept incomparable reads.
 
 use std::{cmp::Reverse, collections::BTreeMap, time::Duration};
 
@@ -56,11 +56,11 @@ pub struct SetFull {
 }
 
 impl SetFull {
-    /// Allows elements to appear late, but not to disappear permanently.
+    /// Returns a checker that allows elements to appear late, but not to disappear permanently.
     pub fn eventual() -> Self {
         Self::default()
     }
-    /// Requires that every read has every element that was known when it began.
+    /// Returns a checker that requires each read to have all elements that were known when the read began.
     pub fn linearizable() -> Self {
         Self {
             linearizable: true,
@@ -93,8 +93,8 @@ pub struct Timeline {
     pub lost: u64,
     /// The number of known elements that no read returned, because no read began after they were known.
     pub never_read: u64,
-    /// For each stable element: the time from the moment when it was known to the start of the last read that still missed it.
-    /// Sorted.
+    /// The visibility latencies of the stable elements, sorted. A latency begins when the element becomes known, and ends at the
+    /// start of the last read that still missed the element.
     pub latencies: Vec<Duration>,
 }
 
@@ -472,8 +472,7 @@ fn judge_elements(
     }
 }
 
-/// Finds pairs of reads of which neither contains the other, and reads that have the element of a later add but lack the element
-/// of an earlier one.
+/// Finds pairs of incomparable reads. Also finds reads that have the element of a later add but lack the element of an earlier add.
 fn judge_order(history: &History<Set>, set: &One<'_>, findings: &mut Findings<'_, Set>) {
     let words = Words(history);
     let told = |title: &str, explanation: String| Told {
@@ -516,8 +515,8 @@ fn judge_order(history: &History<Set>, set: &One<'_>, findings: &mut Findings<'_
             told("reads that disagree on the order of adds", text)
         });
     }
-    // Sort the elements by the acknowledgements of their adds. A read that has an element must also have all elements that were
-    // acknowledged before the add of this element was called.
+    // Sort the elements by the time at which their adds were acknowledged. If a read has an element b, it must also have every
+    // element that was acknowledged before the add of b was called.
     let mut acked: Vec<(Index, usize, i64)> = set
         .elements
         .iter()
@@ -540,7 +539,7 @@ fn judge_order(history: &History<Set>, set: &One<'_>, findings: &mut Findings<'_
         let missing = acked[..due]
             .iter()
             .max_by_key(|(index, _, v)| (values.binary_search(v).is_err(), Reverse(*index)));
-        let (_, add, missed) = missing.expect("fewer than are due were there");
+        let (_, add, missed) = missing.expect("the read lacks an element that is due");
         let later = set.elements[&v].first_add.expect("it was added");
         findings.add("causal-reverse", &[*add, later, *at], || {
             let text = format!(

@@ -1,5 +1,5 @@
-//! Tests the checkers `set` and `set-full` with histories that are drawn as diagrams, and with simulated sets, correct and
-//! broken ones. An oracle that tries every order of calls confirms the verdicts.
+//! Tests the checkers `set` and `set-full` with histories that are drawn as diagrams, and with both correct and broken
+//! simulated sets. An oracle that tries every order of calls confirms the verdicts.
 
 use std::{collections::BTreeSet, time::Duration};
 

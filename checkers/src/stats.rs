@@ -1,6 +1,6 @@
 //! The checker `stats`: counts the calls of each kind, such as reads and writes, by their outcomes. Its verdict is never `fail`.
-//! It is `unknown` if no call succeeded at all. It is also `unknown` if a kind had ten or more calls and none of them succeeded,
-//! because the run then shows nothing about this kind. O(n).
+//! The verdict is `unknown` if no call succeeded at all. It is also `unknown` if a kind had ten or more calls and none of them
+//! succeeded, because the run then shows nothing about this kind. The check takes O(n) time.
 //!
 //! The caller passes a function that returns the kind of a call. The encoded form of a call also contains its kind, but it would
 //! take too long to encode millions of calls.
@@ -11,8 +11,8 @@ use history::{History, Operation, Outcome, Register, RegisterCall, RegisterOp};
 
 use crate::{Budget, Cause, Checker, Evidence, Verdict};
 
-/// If a run made at least this many calls of one kind, at least one of them should succeed. If it made fewer, it may be chance
-/// that none succeeded. For example, a handful of compare-and-sets can all expect a wrong value.
+/// The number of calls of one kind at which the checker starts to expect a success. Fewer calls may all fail by chance. For
+/// example, a handful of compare-and-sets can all expect a wrong value.
 const FEW: u64 = 10;
 
 /// A checker that counts calls.

@@ -1,7 +1,7 @@
-//! The checker `unique-ids`: no id was returned twice.
+//! The checker `unique-ids`: checks that an id generator never returned the same id twice.
 //!
-//! Sound and complete for all ids that clients received. If the answer to a call was lost, its id is not judged. O(n log n). The
-//! checker follows `checker/unique-ids` of Jepsen, by Kyle Kingsbury.
+//! It is sound and complete for all ids that clients received. If the answer to a call was lost, its id is not judged. The check
+//! takes O(n log n) time, and follows `checker/unique-ids` of Jepsen, by Kyle Kingsbury.
 
 use history::{
     History, Key, Outcome,

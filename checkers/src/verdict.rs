@@ -21,7 +21,7 @@ pub enum Verdict {
 /// The evidence that a pass is based on.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 pub struct Evidence {
-    /// The names and numbers of the things that were counted: `("ok ops", 82114)`, `("keys", 32)`.
+    /// The counts of what was checked, each with its name: `("ok ops", 82114)`, `("keys", 32)`.
     pub counts: Vec<(String, u64)>,
     /// Limits and assumptions that a reader should know, in words.
     pub notes: Vec<String>,
@@ -32,7 +32,7 @@ pub struct Evidence {
 pub struct Finding {
     /// The name of the anomaly in the catalogue: `stale-read`, `phantom-value`, `lost-write`.
     pub code: String,
-    /// The anomaly in words, and the place: `stale read on key 17`.
+    /// The anomaly in words, and where it occurred: `stale read on key 17`.
     pub title: String,
     /// The property that is violated: `linearizable`.
     pub property: String,
@@ -46,7 +46,7 @@ pub struct Finding {
     pub from: Nanos,
     /// The moment at which the violation was complete.
     pub until: Nanos,
-    /// Whether the witness is minimal. If not, the budget ran out before it was fully reduced.
+    /// Whether the witness is minimal. If not, the budget ran out before the witness was fully reduced.
     pub minimal: bool,
     /// The confidence in this finding, in words. It is `certain` if the witness alone proves the violation.
     pub confidence: String,
@@ -63,7 +63,7 @@ pub struct Finding {
 pub struct Precedence {
     /// The call that comes first.
     pub before: Index,
-    /// The call that comes after it.
+    /// The call that comes second.
     pub after: Index,
     /// The kind of order between them.
     pub kind: Dependency,
@@ -132,7 +132,8 @@ impl Verdict {
         }
     }
 
-    /// Combines two verdicts into the worse one: `fail` outranks `unknown`, which outranks `pass`. Findings and counts add up.
+    /// Combines two verdicts into the worse one: `fail` outranks `unknown`, which outranks `pass`. Two failures merge their
+    /// findings, and two passes add up their counts.
     pub fn and(self, other: Self) -> Self {
         match (self, other) {
             (Self::Fail(mut a), Self::Fail(b)) => {
@@ -174,7 +175,7 @@ impl Default for Budget {
     }
 }
 
-/// A verdict, with the name of the checker and the duration of the check. Each file `checks/NAME.json` holds one.
+/// A verdict, with the name of the checker and the duration of the check. A run stores each check in `checks/NAME.json`.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Check {
     /// The name of the checker: `linearizable`, `coverage`, `stats`.

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use history::{Codec, History, Index, Outcome, Span};
 
-/// Describes the calls of one history, which are given by their positions.
+/// A helper that describes the calls of one history. Its methods take the position of a call in the history.
 pub(crate) struct Words<'a, O: Codec>(pub(crate) &'a History<O>);
 
 impl<O: Codec> Words<'_, O> {
@@ -71,8 +71,8 @@ impl<O: Codec> Words<'_, O> {
     }
 }
 
-/// Returns the position of a call's answer, if it was `ok`. Without such an answer, no other call is known to come after this
-/// call.
+/// Returns the position of a call's answer in the history, if the outcome was `ok`. Only an `ok` answer proves that the call
+/// has taken effect, and so orders it before later calls.
 pub(crate) fn answered<O: history::Operation>(span: &Span<O>) -> Option<Index> {
     match span.outcome {
         Outcome::Ok(_) => span.completed,

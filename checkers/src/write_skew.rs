@@ -1,13 +1,13 @@
 //! The checker `write-skew`: of all guarded inserts into one group, at most one succeeds.
 //!
-//! A guarded insert checks whether its group has a row, and inserts one if it has none, in one transaction. If two inserts into
-//! one group both succeed, neither saw the row of the other. This anomaly is called G2: a cycle of anti-dependencies on a
+//! A guarded insert is a transaction that inserts a row into a group only if it finds the group empty. If two inserts into the
+//! same group both succeed, neither saw the row of the other. This anomaly is called G2: a cycle of anti-dependencies on a
 //! predicate, in which each transaction missed a row that the other inserted (Adya, "Weak Consistency", 1999, section 3.2.3).
 //! Serializability excludes it, but repeatable read and snapshot isolation do not, because the two transactions write different
 //! rows.
 //!
-//! **Sound and complete** for this property. An insert of unknown outcome does not count as a success. O(n log n). The checker
-//! follows Jepsen's `adya` workload.
+//! The checker is **sound and complete** for this property, and takes O(n log n) time. An insert of unknown outcome does not
+//! count as a success. The checker follows Jepsen's `adya` workload.
 
 use std::collections::BTreeMap;
 
@@ -194,7 +194,7 @@ mod tests {
                 },
                 |rng, call| {
                     let Key::Int(key) = call.key else {
-                        unreachable!("asked above")
+                        unreachable!("the test generates only integer keys")
                     };
                     let was = full[key as usize] && !(skewed && rng.random_bool(0.3));
                     full[key as usize] = true;
@@ -209,6 +209,6 @@ mod tests {
             let broken = GuardedInserts.check(&run(seed, true), Budget::default());
             caught += u32::from(broken.word() == "fail");
         }
-        assert!(caught > 0, "none caught");
+        assert!(caught > 0, "the broken store was never caught");
     }
 }

@@ -1,5 +1,5 @@
-//! Tests that the catalogue of anomalies has a row for every code that the sources of the checkers use, and that the reference
-//! page matches the catalogue.
+//! Tests that the catalogue of anomalies has a row for every code, such as `lost-write`, that the checkers can report. Also
+//! tests that the reference page matches the catalogue.
 #![expect(
     clippy::disallowed_methods,
     reason = "a test that is asked to update what it compares with writes it"
@@ -59,7 +59,7 @@ fn sources(folder: &Path, all: &mut Vec<(String, String)>) {
     }
 }
 
-/// Returns the strings in a source that have the form of a code: `lost-write`, `coverage/no-reads`.
+/// Returns the strings in a source that have the form of a code, such as `lost-write` or `coverage/no-reads`.
 fn codes(text: &str) -> BTreeSet<&str> {
     let lines = text
         .lines()
@@ -112,14 +112,14 @@ fn every_code_of_a_checker_is_in_the_catalogue_and_the_other_way_round() {
     }
     assert!(
         unknown.is_empty(),
-        "these need a row in checkers/src/catalogue, or a place in NOT_CODES: {unknown:#?}"
+        "these need a row in checkers/src/catalogue, or an entry in NOT_CODES: {unknown:#?}"
     );
     let txn = schism_checkers::txn::Anomaly::ALL.map(|anomaly| anomaly.entry().code);
     let dead: Vec<&String> = known
         .iter()
         .filter(|code| !used.contains(*code) && !txn.contains(&code.as_str()))
         .collect();
-    assert!(dead.is_empty(), "nobody gives these codes: {dead:?}");
+    assert!(dead.is_empty(), "no checker reports these codes: {dead:?}");
 }
 
 #[test]
@@ -144,7 +144,7 @@ fn every_row_says_everything() {
         .iter()
         .map(|row| (row.code, &row.excluded_by))
         .collect();
-    assert_eq!(names.len(), rows.len(), "a code twice for one property");
+    assert_eq!(names.len(), rows.len(), "duplicate code for one property");
 }
 
 #[test]
@@ -177,6 +177,6 @@ fn the_reference_page_is_what_the_catalogue_says() {
     let there = fs::read_to_string(&path).unwrap_or_default();
     assert!(
         there == page,
-        "docs/reference/anomalies.md is not what the catalogue says; UPDATE_DOCS=1 cargo test -p schism-checkers --test catalogue writes it anew"
+        "docs/reference/anomalies.md is out of date; regenerate it with UPDATE_DOCS=1 cargo test -p schism-checkers --test catalogue"
     );
 }

@@ -9,7 +9,7 @@ use history::{
 };
 use schism_checkers::{Budget, Checker, Counted, Coverage, Stats, Verdict};
 
-/// Returns the history that is drawn in a text. Each column is a nanosecond.
+/// Parses a history that is drawn as a timeline in ASCII. Each column of the drawing is one nanosecond.
 fn history(drawing: &str) -> History<Register> {
     parse(drawing).expect("a drawing")
 }

@@ -1,5 +1,5 @@
-//! Tests the findings about registers that are not linearizable. Each textbook anomaly is drawn as a diagram, and its complete
-//! finding is compared with the expected one. Legal histories that look similar must pass.
+//! Tests what the checker reports about register histories that are not linearizable. Each textbook anomaly is drawn as a diagram,
+//! and the checker's finding is compared with the expected one. Legal histories that look similar must pass.
 
 use history::{
     Event, History, Index, Key, Moment, Nanos, Nodes, Outcome, Process, Register, RegisterCall,
@@ -123,7 +123,7 @@ fn an_unseen_write_that_was_overwritten_is_not_called_lost() {
 
 #[test]
 fn read_inversion() {
-    // Two reads, one after the other, see the new value and then the old one, while the write is still under way.
+    // While the write of 2 is still in progress, one read sees the new value, and the next read sees the old value.
     let finding = only_finding(
         "
         p0: |--write x 1--| |-----------------write x 2-----------------|
@@ -293,7 +293,7 @@ fn keys_are_independent() {
 
 #[test]
 fn the_witness_of_a_long_chain_is_short() {
-    // There are 20,000 compare-and-sets in a row, and then a read of the value before the last one.
+    // There are 20,000 compare-and-sets in a row, and then a read that returns the second-to-last value.
     let key = Key::Text("x".into());
     let call = |op| RegisterCall {
         key: key.clone(),

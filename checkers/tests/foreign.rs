@@ -1,5 +1,5 @@
-//! Tests the checkers with histories that other projects recorded. A table lists these histories. Each must get the verdict that
-//! its source states.
+//! Tests the checkers with histories that other projects recorded. The table `corpora.tsv` lists these histories. Each history
+//! must get the verdict that its source project states.
 #![expect(
     clippy::print_stderr,
     clippy::unwrap_used,
@@ -18,8 +18,8 @@ use schism_checkers::{
     txn::Level,
 };
 
-/// Returns the assumptions that a row of the table states in its model, such as `cas-register --initial 0 --nil unknown`.
-/// Assumptions that it does not state are taken from `otherwise`. Returns `None` if the model is not a `cas-register`.
+/// Parses the assumptions in the model cell of a table row, such as `cas-register --initial 0 --nil unknown`. Assumptions that
+/// the cell does not state are taken from `otherwise`. Returns `None` if the model is not a `cas-register`.
 fn assumptions(model: &str, otherwise: Assumptions) -> Option<Assumptions> {
     let mut words = model.split(' ');
     if words.next() != Some("cas-register") {
@@ -38,7 +38,8 @@ fn assumptions(model: &str, otherwise: Assumptions) -> Option<Assumptions> {
     Some(told)
 }
 
-/// Returns the directory of the recorded histories, and the text of their table. If they are missing, prints a message.
+/// Returns the directory of the recorded histories, and the text of their table. If the table is missing, prints a warning
+/// and returns `None`.
 fn corpora() -> Option<(PathBuf, String)> {
     let root = std::env::var_os("SCHISM_CORPORA")
         .map_or_else(|| PathBuf::from("../../shared/corpora"), PathBuf::from);
@@ -71,7 +72,7 @@ fn recorded_registers_get_the_verdicts_of_their_sources() {
         };
         assert_eq!(
             told, defaults,
-            "{path}: the defaults are what its source assumed"
+            "{path}: the format's defaults must match the assumptions in the table"
         );
         let imported = foreign::registers(ops, &told).unwrap_or_else(|e| panic!("{path}: {e}"));
         let checker = Linearizable::starting_with(told.initial);
@@ -89,7 +90,7 @@ fn recorded_registers_get_the_verdicts_of_their_sources() {
 }
 
 /// A visitor that judges the text of a recorded history with the checker of a model, such as `mutex`. The checker must give a
-/// certificate if and only if the history passes.
+/// certificate (a legal order of the calls) if and only if the history passes.
 struct Recorded<'a>(&'a [u8]);
 
 impl models::Visitor for Recorded<'_> {
@@ -195,7 +196,7 @@ fn recorded_sessions_get_the_strongest_weak_level_of_their_sources() {
             .starting(start)
             .without_real_time();
         let judgement = checker.judge(&imported.history, Budget::default());
-        // The levels in the table all keep the order of sessions, but their names do not say so.
+        // All levels in the table include session order, but the table omits the prefix `strong-session-` from their names.
         let named = judgement.strongest_weak().map_or("none", |level| {
             level.name().trim_start_matches("strong-session-")
         });
@@ -233,7 +234,7 @@ fn a_value_that_nobody_wrote_may_have_been_there_first_but_not_after_it_was_repl
     // The only process wrote 2, then read 3, and then read 2. Each value was written at most once, so 3 would have to be both
     // newer and older than 2. Therefore the history is not strict serializable, although elle-cli passes it.
     let [past, finding] = &found(Start::Unknown, Level::StrictSerializable)[..] else {
-        panic!("two findings");
+        panic!("expected two findings");
     };
     assert_eq!(
         (past.code.as_str(), &past.witness),
@@ -255,9 +256,9 @@ fn a_value_that_nobody_wrote_may_have_been_there_first_but_not_after_it_was_repl
          0:00.000 to 0:00.000. T1 came before T2: process 0 called T1 first. T2 came before T1: T2 read 3 from key :x, \
          which nobody wrote and so must be the initial value, and T1 wrote 2. So each of them would have to come before itself."
     );
-    // If the register has no initial value, no call can have written 3, and every level excludes a read of it.
+    // If the register starts empty, 3 is not the initial value. No call wrote 3 either, so reading it violates every level.
     let [finding] = &found(Start::Absent, Level::ReadUncommitted)[..] else {
-        panic!("one finding");
+        panic!("expected one finding");
     };
     assert_eq!(finding.code, "garbage-read");
 }

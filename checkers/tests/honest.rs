@@ -1,5 +1,6 @@
 //! Tests that the checker reports no violation in histories of an honest (correctly working) register. This must hold at any
-//! concurrency and with any share of lost calls, because users stop trusting a checker that raises false alarms.
+//! concurrency and with any share of lost calls (calls whose outcome is unknown). Users stop trusting a checker that raises
+//! false alarms.
 
 #[path = "support/honest.rs"]
 mod honest;
@@ -7,7 +8,7 @@ mod honest;
 use honest::{Case, history};
 use schism_checkers::{Budget, Checker, Linearizable, Verdict};
 
-/// Returns the number of histories to test. It is larger if `SCHISM_PROPERTY_CASES` asks for more.
+/// Returns the number of histories to test: `usual`, or `SCHISM_PROPERTY_CASES` divided by 50 if that is larger.
 fn cases(usual: u64) -> u64 {
     let more = std::env::var("SCHISM_PROPERTY_CASES").ok();
     more.and_then(|n| n.parse().ok())
@@ -81,7 +82,7 @@ fn lost_calls_with_few_values_are_judged_within_the_budget() {
             seed,
         );
         let Verdict::Fail(findings) = checker.check(&broken, Budget::default()) else {
-            panic!("seed {seed}: a read of nothing at the end was not seen");
+            panic!("seed {seed}: the checker missed the stale read near the end of the history");
         };
         assert_eq!(findings[0].code, "stale-read", "seed {seed}");
         assert!(findings[0].witness.len() <= 4, "seed {seed}: {findings:#?}");

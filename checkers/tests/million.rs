@@ -1,5 +1,5 @@
-//! Tests the checker of linearizability with a million calls on one key: the stack does not overflow, the memory is in
-//! proportion to the number of calls, and the verdict is right.
+//! Tests the linearizability checker with a million calls on one key: the stack does not overflow, memory use is
+//! proportional to the number of calls, and the verdict is right.
 
 #[path = "support/honest.rs"]
 mod honest;
@@ -15,7 +15,7 @@ fn most_memory() -> u64 {
     let line = status.lines().find(|line| line.starts_with("VmHWM:"));
     let kibibytes: u64 = line
         .and_then(|line| line.split_whitespace().nth(1)?.parse().ok())
-        .expect("VmHWM: 1234 kB");
+        .expect("a line such as `VmHWM: 1234 kB`");
     kibibytes * 1024
 }
 
@@ -31,8 +31,8 @@ fn check(case: Case) -> (Verdict, u64) {
     (verdict.expect("no overflow"), more / case.ops as u64)
 }
 
-/// Tests all cases in one function, because the measured memory is the highest use of the whole process so far. The case that
-/// needs the least memory comes first.
+/// Tests all cases in one function, because only the peak memory of the whole process can be measured. The case that needs the
+/// least memory comes first, so that the peak of a larger case does not hide it.
 #[test]
 fn a_million_calls_on_one_key() {
     let distinct = Case {

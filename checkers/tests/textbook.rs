@@ -1,9 +1,9 @@
-//! Tests that the isolation checker finds each anomaly of transactions, and reports it under the right name. For each anomaly, a
-//! file has a history and everything that the checker finds in it, word for word.
+//! Tests that the isolation checker finds each transaction anomaly, and reports it under the right name. Each anomaly has a
+//! file with an example history and the exact text of the checker's findings for that history.
 //!
-//! The files are `tests/textbook/CODE.txt`. Each begins with a comment that explains and draws the events. Then comes the
-//! history, and after a line `---` the findings. `UPDATE_DOCS=1 cargo test -p schism-checkers --test textbook` replaces the
-//! findings by the current ones. Check them before you commit them.
+//! The files are `tests/textbook/CODE.txt`. Each begins with a comment that explains and draws the events. The history comes
+//! next, then a line `---`, then the findings. `UPDATE_DOCS=1 cargo test -p schism-checkers --test textbook` replaces the
+//! findings with the checker's current output. Review the changes before you commit them.
 #![expect(
     clippy::disallowed_methods,
     reason = "a test that is asked to update what it compares with writes it"
@@ -59,7 +59,7 @@ fn page(judgement: &Judgement) -> String {
         page,
         "the weakest violated: {violated}\nno violation found: {unviolated}\n"
     )
-    .expect("a string takes everything");
+    .expect("writing to a String cannot fail");
     page
 }
 
@@ -86,7 +86,7 @@ fn read() -> Vec<(String, String, String)> {
         let found = page(&judge(&history));
         let expected = if update { &found } else { expected };
         if update {
-            fs::write(&path, format!("{drawing}\n---\n{found}")).expect("it can be written");
+            fs::write(&path, format!("{drawing}\n---\n{found}")).expect("a writable file");
         }
         all.push((name, drawing.to_owned(), expected.to_owned()));
     }
@@ -105,7 +105,10 @@ fn each_is_found_by_its_name_and_told_word_for_word() {
 fn every_anomaly_has_a_drawing_in_which_it_is_found() {
     let names: BTreeSet<&str> = all().iter().map(|(name, ..)| name.as_str()).collect();
     for anomaly in Anomaly::ALL {
-        assert!(names.contains(anomaly.entry().code), "{anomaly:?} has none");
+        assert!(
+            names.contains(anomaly.entry().code),
+            "{anomaly:?} has no file"
+        );
     }
     for (name, drawing, _) in all() {
         let judgement = judge(&dsl::parse::<Txn>(drawing).expect("a drawing"));

@@ -1,6 +1,7 @@
-"""Registers and counters in Couchbase, through its query service over HTTP. Needs nothing but Python.
+"""A schism adapter for registers and counters in Couchbase. It calls the query service over HTTP, and needs nothing but Python.
 
-There is no bank: it would read many documents at once, and Couchbase's transactions promise no more than read committed.
+The workload `bank` is not supported. It needs a consistent read of many documents at once, and Couchbase's transactions promise
+no more than read committed.
 """
 import base64
 import http.client
@@ -25,17 +26,19 @@ class Refused(Exception):
 
 
 def never_began(code, transaction):
-    """Says whether an error means that nothing was changed and never will be. The codes are Couchbase's SQL++ error codes.
+    """Says whether an error proves that the statement had no effect and never will. The codes are Couchbase's SQL++ error codes.
 
-    Every other error may come after a change. 12009 may, although it says that somebody else changed the document: the service
-    repeats a write whose answer it lost, and can then meet its own change. 1080 is a time limit. 17007, 17010, 17018 and 17019 can
-    come from a commit.
+    After any other error, the statement may have taken effect. For example:
+    - 12009 says that somebody else changed the document. But the service retries a write if the answer is lost, and the retry can
+      conflict with the first attempt.
+    - 1080 is a timeout.
+    - 17007, 17010, 17018 and 17019 can come from a commit.
     """
     return (
-        1000 <= code <= 1070  # the request is refused: read-only, or a parameter is wrong
+        1000 <= code <= 1070  # the request is refused, because only reads are allowed or a parameter is wrong
         or 3000 <= code <= 4999  # the statement cannot be parsed (3…) or planned (4…)
         or code in (10000, 13014)  # the user may not do this
-        or transaction and code in (17006, 17020)  # no transaction began, or a change could not be staged: there is no commit
+        or transaction and code in (17006, 17020)  # no transaction began, or a change could not be staged, so nothing commits
     )
 
 
@@ -44,7 +47,7 @@ def ask(statement, *args, transaction=False):
     global connection
     limit = f"{call['deadline_ms']}ms"
     request = {"statement": statement, "args": args, "durability_level": "majority", "timeout": limit}
-    if transaction:  # it has its own time limit
+    if transaction:  # a transaction has its own time limit
         request.update(tximplicit=True, txtimeout=limit)
     if connection is None or connection.sock is None:
         opened = http.client.HTTPConnection(host.strip("[]"), int(port), timeout=call["deadline_ms"] / 2000)
@@ -91,7 +94,7 @@ def counter(f, name, value):
             try:
                 ask(CREATE, f"{space}-{key}", 0)
             except Exception:
-                if not ask(READ, f"{space}-{key}"):  # if it is there, another client was faster
+                if not ask(READ, f"{space}-{key}"):  # if the counter exists, another client created it first
                     raise
     elif f == "read":
         return ask(READ, name)[0]
@@ -103,7 +106,7 @@ def counter(f, name, value):
 
 
 hello, connection = json.loads(sys.stdin.readline())["hello"], None
-space = f"{hello['space']}-{hello['workload']}"  # the beginning of all keys
+space = f"{hello['space']}-{hello['workload']}"  # the prefix of all keys
 host, _, port = hello["addr"].rpartition(":")
 print(json.dumps({"ready": {"v": 2, "ops": ["register", "counter"]}}), flush=True)
 for call in map(json.loads, sys.stdin):

@@ -1,8 +1,9 @@
-# Couchbase through its query service: registers, and counters in transactions. Tested against its documentation, never against
-# Couchbase itself. The bucket must exist; COUCHBASE_KEYSPACE names it, and is `schism` if it is not set.
+# An adapter for Couchbase's query service. It supports registers and counters; the counters use transactions. It was tested only
+# against a mock built from Couchbase's documentation, never against Couchbase itself.
+# The bucket must already exist. Set COUCHBASE_KEYSPACE to its name (default: `schism`).
 #   export COUCHBASE_USER=… COUCHBASE_PASSWORD=…
 #   schism adapter test examples/adapters/couchbase.yaml --at db1.example:8093
 #   schism run examples/adapters/couchbase.yaml --at db1.example:8093 --at db2.example:8093 --workload counter
 adapter: couchbase
 port: 8093
-stdio: python3 couchbase.py     # `ops` would not see errors, because they come inside an answer with status 200
+stdio: python3 couchbase.py     # HTTP requests under `ops:` would miss errors, which Couchbase returns with status 200

@@ -1,9 +1,9 @@
-"""Banks and lists in Redis: each call is a Lua script, which Redis runs atomically. Needs nothing but Python."""
+"""Adapter for the workloads bank and list-append on Redis. Each call is one atomic Lua script. Needs nothing but Python."""
 import json
 import socket
 import sys
 
-SCRIPTS = {  # S is the name that belongs to this run, V is the value of the call.
+SCRIPTS = {  # S is this run's own Redis key (or key prefix), and V is the value of the call.
     ("bank", "prepare"): "for i = 0, V.accounts - 1 do redis.call('hsetnx', S, i, V.balance) end",
     ("bank", "read"): """local all, list = {}, redis.call('hgetall', S)
         for i = 1, #list, 2 do all[list[i]] = tonumber(list[i + 1]) end return cjson.encode(all)""",

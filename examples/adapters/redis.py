@@ -1,4 +1,7 @@
-"""An adapter for Redis that needs nothing but Python. The important part is how it reports errors, at the end."""
+"""An adapter that lets schism call Redis, using only Python's standard library.
+
+The important part is the error reporting at the end of the file.
+"""
 import json
 import socket
 import sys
@@ -15,7 +18,7 @@ class NotSent(Exception):
 
 
 class Refused(Exception):
-    """The server said no."""
+    """The server answered with an error."""
 
 
 class Redis:
@@ -54,7 +57,7 @@ class Redis:
 
 
 hello = json.loads(sys.stdin.readline())["hello"]
-# Wait for half of the deadline, so that this program can report a missing answer before schism ends it.
+# Time out after half of the deadline, so that this adapter can report the timeout before schism kills the adapter.
 redis = Redis(hello["addr"], hello["deadline_ms"] / 1000 / 2)
 say(ready={"v": 1, "ops": ["read", "write", "cas"]})
 for line in sys.stdin:

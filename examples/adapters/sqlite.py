@@ -1,4 +1,4 @@
-"""SQLite, a database in a file, through Python's own library. `schism new --workload` copies the part for one workload."""
+"""Adapter for SQLite that uses Python's sqlite3 module. `schism new --workload` copies the part that serves one workload."""
 import json
 import sqlite3
 import sys
@@ -148,7 +148,7 @@ def drain(sql, key, value):
 def answer(database, call):
     """Makes a call in a transaction. If the transaction fails, nothing happened, because SQLite runs in this process.
 
-    If your database is a server, an error of COMMIT can come after the change. Return `info` then, not `fail`.
+    If your database is a server, COMMIT can report an error although the change took effect. In that case return `info`, not `fail`.
     """
     function = FUNCTIONS.get((hello["workload"], call["f"].replace("-", "_")))
     if function is None:

@@ -1,4 +1,4 @@
-# A database in a file, through a program of your own. It serves seven workloads.
+# An example adapter that tests SQLite through a custom client program, sqlite.py. The adapter serves seven workloads.
 #   schism adapter test examples/adapters/sqlite.yaml
 #   schism run examples/adapters/sqlite.yaml --workload bank
 adapter: sqlite

@@ -1,5 +1,5 @@
-# A nightly run on GitLab: four jobs share the cases of schism.yaml, and one page shows all of their runs.
-# The image needs `schism`. Include this file, or copy it to .gitlab-ci.yml.
+# A nightly run on GitLab CI: four jobs split the test cases of schism.yaml, and a last job lists all their runs on one page.
+# The jobs' image must contain `schism`. Include this file, or copy it to .gitlab-ci.yml.
 stages: [run, index]
 run:
   stage: run
@@ -14,7 +14,8 @@ run:
     expire_in: 30 days
     paths: [shards]
     reports:
-      # The levels are the shard, the case, the faults and the run. With `**`, the link `latest` would add one run twice.
+      # The four `*` match the shard, the case, the faults and the run. `**` would also match the symlink `latest`, so one run
+      # would be reported twice.
       junit: shards/*/*/*/*/junit.xml
 index:
   stage: index

@@ -1,7 +1,8 @@
 # A nightly run on Kubernetes 1.33 or newer: four pods share the cases of schism.yaml, and a fifth merges their runs.
-# 1. Replace `schism:latest` by an image that has schism; `.ci/packages` prepares one. 2. Put your file where the pods find it:
+# 1. Replace `schism:latest` with an image that contains schism. `.ci/packages` writes a Containerfile for such an image.
+# 2. Make your schism.yaml available to the pods:
 #      kubectl create configmap schism-config --from-file=schism.yaml
-# 3. kubectl create -f kubernetes.yaml. The merged runs, with index.html, are in the folder `runs` of the volume.
+# 3. Run `kubectl create -f kubernetes.yaml`. The merged runs and their index.html end up in the folder `runs` of the volume.
 apiVersion: v1
 kind: PersistentVolumeClaim
 metadata:
@@ -20,7 +21,7 @@ spec:
   completionMode: Indexed
   completions: 4
   parallelism: 4
-  # Exit code 4 means that the infrastructure failed: only then is another try of use. A violation is a result.
+  # Exit code 4 means that the infrastructure failed. Only this code leads to a retry: a violation is a valid result.
   backoffLimitPerIndex: 2
   podFailurePolicy:
     rules:
@@ -35,10 +36,10 @@ spec:
         - name: schism
           image: schism:latest
           env:
-            # The same number as `completions` above. Kubernetes only tells a pod its own index.
+            # The same number as `completions` above. Kubernetes tells a pod its index, but not the total.
             - name: SHARD_TOTAL
               value: "4"
-            # All shards need one seed: change it every night.
+            # All shards must use the same seed. Change the seed every night.
             - name: SEED
               value: "1"
           workingDir: /volume
@@ -70,7 +71,8 @@ metadata:
   name: schism-merge
 spec:
   backoffLimit: 0
-  # If all three tries of a shard fail, its file `ended` never appears. This job then waits until its deadline and merges nothing.
+  # If all three tries of a shard exit with code 4, the shard's file `ended` never appears. This job then waits until its deadline
+  # and merges nothing.
   activeDeadlineSeconds: 43200
   template:
     spec:

@@ -1,4 +1,4 @@
-# Three etcd members, as nodes of schism: sudo schism run etcd --compose docker-compose.yml
+# Three etcd members for schism to test. Usage: sudo schism run etcd --compose docker-compose.yml
 x-etcd: &etcd
   image: ${ETCD_IMAGE:-quay.io/coreos/etcd:v3.5.21}
   command: etcd

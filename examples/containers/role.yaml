@@ -1,4 +1,4 @@
-# An account with the permissions that schism needs for all faults on the pods of one namespace.
+# A Kubernetes service account for schism, with the permissions to inject all faults into the pods of one namespace.
 apiVersion: v1
 kind: ServiceAccount
 metadata: { name: schism }

@@ -1,5 +1,6 @@
-# ActiveMQ Artemis: the primary of a replicated pair is cut off from its backup and from all clients. A pair alone then has two active
-# brokers, and the messages of one of them are lost. With two more brokers that vote, the primary stops in time.
+# ActiveMQ Artemis: the primary of a replicated pair is cut off from its backup and from all clients. If there are no other brokers,
+# both primary and backup end up active, and the messages of one of them are lost. If two more brokers vote on which may be active,
+# the primary stops in time.
 #   sudo schism run examples/nightly/artemis.yaml
 target: artemis
 workload: queue
@@ -17,7 +18,7 @@ cases:
     cluster: { lab: 4 }
     published: null
   - { name: cluster, cluster: { lab: 4 }, faults: none }
-  # A pair survives one fault at a time, if the brokers have time to copy the messages in between.
+  # A pair survives one fault at a time, if the brokers have time to copy the messages between one fault and the next.
   - name: cluster
     cluster: { lab: 4 }
     run: { time: 80s }

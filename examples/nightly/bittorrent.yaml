@@ -1,6 +1,6 @@
-# Transmission, a BitTorrent client, is killed again and again. By default, version 3 writes down which files it has only every few
-# minutes. A killed daemon forgets the others, although they are on its disk. If nobody has downloaded such a file yet, nobody ever
-# gets it.
+# Kills Transmission, a BitTorrent client, again and again. By default, version 3 saves its list of files only every few minutes. A
+# killed daemon forgets the files that were added since the last save, although they are on its disk. If no other node has
+# downloaded a forgotten file yet, no node ever gets that file.
 #   sudo schism run examples/nightly/bittorrent.yaml
 target: bittorrent
 cluster: { lab: 4 }

@@ -1,4 +1,4 @@
-# Cassandra: cases whose settings may lose something. After each comes the same case with a safe setting.
+# Cassandra: cases whose settings allow stale reads or lost writes. Each is followed by the same case with a safe setting.
 #   sudo schism run examples/nightly/cassandra.yaml
 target: cassandra
 cluster: { lab: 3 }
@@ -23,7 +23,7 @@ cases:
     target: { consistency: quorum, commitlog_sync: periodic }
     schedule:
       script:
-        # No node answers during this fault. It is so short that schism does not expect reads in the meantime.
+        # No node answers during this fault. The fault is so short that schism does not expect any read to succeed during it.
         - { at: 8s, inject: lose-unsynced@all, for: 100ms }
     published: documented (commitlog_sync)
   - name: synced-at-once

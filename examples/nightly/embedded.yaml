@@ -1,4 +1,5 @@
-# The embedded store: each way to replicate breaks as its theory says, and keeps what it promises. docs/theory.md explains them.
+# Nightly tests of the embedded store, schism's built-in target. Each replication mode should keep its promises, and show the
+# violations that theory predicts for it. docs/theory.md explains the modes.
 #   schism run examples/nightly/embedded.yaml --repeat 20
 target: embedded
 run: { time: 12s, op_timeout: 2s, rate: 100/s }
@@ -61,7 +62,7 @@ cases:
     workload: queue
     faults: none
     target: { delivery: at-most-once }
-    # A call that times out ends its consumer, as a fault would.
+    # The timeout is long because a call that times out ends its consumer. That would lose messages, just as a fault does.
     run: { op_timeout: 30s }
   - name: single
     workload: list-append
@@ -132,7 +133,8 @@ cases:
     faults: none
     target: { mode: sharded, commits: synchronous }
     run: { concurrency: 1n, rate: 50/s }
-  # A read of the bank needs every shard, so none succeeds during a fault. Transactions on a few lists do.
+  # This case uses lists instead of the bank. A read of the bank needs every shard, so it always fails during a fault. A
+  # transaction on a few lists can still succeed.
   - name: sharded-two-phase-lists
     workload: list-append
     faults: partition+kill

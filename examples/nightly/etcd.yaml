@@ -1,4 +1,4 @@
-# etcd: anomalies that some settings allow, and the same cases with settings that prevent them.
+# Nightly cases for etcd. They come in pairs: one case uses a setting that allows an anomaly, and the next uses the safe setting.
 #   sudo schism run examples/nightly/etcd.yaml
 target: etcd
 cluster: { lab: 5 }
@@ -13,7 +13,7 @@ cases:
   - name: linearizable-reads
     workload: register
     faults: partition
-  # A lock is a lease. A client that sleeps for longer than the lease still believes that it holds the lock.
+  # A lock is a lease. A client that sleeps until after its lease has expired still believes that it holds the lock.
   - name: lock-without-fencing
     workload: lock
     faults: pause

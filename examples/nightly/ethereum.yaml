@@ -1,16 +1,16 @@
-# A private Ethereum chain of three geth nodes, which all pay from the same account. A payment is lost if its block is replaced after a
-# partition, and another payment has taken its place in the account. If payments count at once, this happens soon. With four
-# confirmations, no loss was seen.
+# Looks for lost payments on a private Ethereum chain of three geth nodes. In all cases but the last, the nodes pay from the same
+# account. A payment is lost if its block is replaced after a partition, and another payment has used the same nonce (sequence
+# number). If payments are acknowledged without confirmations, a run soon loses one. With four confirmations, no loss was seen.
 #
-# The last two cases kill all nodes at once. By default, geth writes balances to its disk only when it ends normally. So the nodes go
-# back to an old block, and use the places of later payments for others.
+# The two `balances-` cases kill all nodes at once. With `gcmode: full` (geth's own default), a node writes balances to disk only on
+# a clean exit and about once an hour. So the killed nodes go back to an old block, and reuse the nonces of later payments.
 #   sudo schism run examples/nightly/ethereum.yaml
 target: ethereum
 cluster: { lab: 3 }
 workload: set
 run: { time: 40s, op_timeout: 10s }
 fault_sets:
-  # No node answers during this fault. It is so short that schism does not expect reads in the meantime.
+  # No node answers during this fault. The fault is so short that schism does not require a read to succeed while it lasts.
   crash: { kill: { at: all, every: 15s, for: 100ms } }
 cases:
   - name: unconfirmed

@@ -1,5 +1,5 @@
-# HBase: the power of all DataNodes fails at once. By default, acknowledged changes are lost, because the log of changes was not on the
-# disks yet.
+# Tests HBase when all DataNodes lose power at once, and under partitions, kills and pauses. With HBase's default settings, the power
+# loss destroys acknowledged changes, because the write-ahead log has not reached the disks yet.
 #   sudo schism run examples/nightly/hbase.yaml
 target: hbase
 cluster: { lab: 4 }

@@ -1,4 +1,5 @@
-# HDFS: the power of all DataNodes fails at once. By default, closed files are lost, because their blocks were not on the disks yet.
+# Tests HDFS. The first two cases cut the power of all DataNodes at once. With the default settings of HDFS, even closed files are
+# lost, because their blocks have not been synced to disk yet.
 #   sudo schism run examples/nightly/hdfs.yaml
 target: hdfs
 cluster: { lab: 4 }
@@ -18,8 +19,8 @@ cases:
   - { name: cluster-register, workload: register, faults: none }
   - { name: cluster-log, workload: log, faults: none }
   - { name: cluster-unique-ids, workload: unique-ids, faults: none }
-  # Each fault hits a DataNode, and then the NameNode. Random faults can keep the only NameNode down for the whole run, which then
-  # has no verdict.
+  # Each kind of fault hits a DataNode first, and the NameNode later. The schedule is fixed because random faults can keep the only
+  # NameNode down for the whole run, which leaves the run without a verdict.
   - &each
     name: cluster
     run: { time: 42s }

@@ -1,5 +1,6 @@
-# Kafka: with acks=1 a leader that is cut off acknowledges messages that nobody else gets; with acks=all, the default, it does not.
-# With isolation.level=read_uncommitted consumers get messages of aborted transactions; with read_committed, the default, they do not.
+# Nightly cases for Kafka. With acks=1, a leader that is cut off acknowledges messages that no other broker gets. With acks=all
+# (the default), it does not. With isolation.level=read_uncommitted, consumers get messages of aborted transactions. With
+# read_committed (the default), they do not.
 #   sudo schism run examples/nightly/kafka.yaml
 target: kafka
 cluster: { lab: 3 }
@@ -33,5 +34,5 @@ cases:
     faults: [none, partition+kill+pause]
   - { name: cluster-queue, workload: queue, faults: [none, partition+kill+pause] }
   - { name: cluster-set, workload: set, faults: [none, partition+kill+pause] }
-  # All ids come from one partition. In a shorter run, it may have no leader during every fault.
+  # All IDs come from one Kafka partition. In a shorter run, every fault might leave this partition without a leader.
   - { name: cluster-unique-ids, workload: unique-ids, faults: [none, partition+kill+pause], run: { time: 60s } }

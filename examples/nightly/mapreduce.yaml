@@ -1,5 +1,5 @@
-# MapReduce: workers are killed during a job. Tasks that write their records by themselves then write some of them twice. Output that
-# is committed at the end of the job has each record once.
+# Kills MapReduce workers during a job. If tasks write their output directly, some records are written twice. If the output is
+# committed at the end of the job, each record appears exactly once.
 #   sudo schism run examples/nightly/mapreduce.yaml
 target: mapreduce
 cluster: { lab: 3 }

@@ -1,11 +1,11 @@
-# MariaDB: what it loses with some settings, and the same cases with settings that prevent this.
+# Shows anomalies and lost writes that MariaDB allows with some settings, and repeats each case with settings that prevent them.
 #   sudo schism run examples/nightly/mariadb.yaml
 target: mariadb
 cluster: { lab: 1 }
 run: { time: 15s, concurrency: 20 }
 workloads: { list-append: { keys: 6, writes: 8 } }
 fault_sets:
-  # The only server is down during this fault. It is so short that schism does not expect reads in the meantime.
+  # The only server is down during this fault. The fault is kept so short that schism does not require any reads during it.
   crash: { kill: { every: 3s, for: 200ms } }
 cases:
   - name: repeatable-read
@@ -21,7 +21,7 @@ cases:
     workload: list-append
     faults: none
     target: { isolation: serializable }
-  # Each node of a Galera cluster answers reads from what it has already applied.
+  # Each node of a Galera cluster answers reads from the commits that it has applied so far, so reads can be stale.
   - name: galera
     workload: register
     faults: none
@@ -33,7 +33,7 @@ cases:
     faults: none
     cluster: { lab: 3 }
     target: { sync_wait: true }
-  # Commits that reach the disk later are lost with the process.
+  # With lazy flushing, commits are acknowledged before they are written to disk. Killing the server loses the unwritten commits.
   - name: lazy-flush
     workload: set
     faults: crash

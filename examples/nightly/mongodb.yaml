@@ -1,4 +1,4 @@
-# MongoDB: what it loses if only the primary must have a change, and beside it the setting that keeps it.
+# MongoDB: with `write_concern: 1`, a failover loses acknowledged writes. The same case with `write_concern: majority` keeps them.
 #   sudo schism run examples/nightly/mongodb.yaml
 target: mongodb
 cluster: { lab: 3 }

@@ -1,14 +1,14 @@
-# NATS with JetStream: it acknowledges messages before they are on the disk, unless `sync_interval` says otherwise. Versions
-# before 2.10 do not know this setting. The first case loses messages because the power fails. The second one has the same load,
-# but its faults only kill the server, and nothing is lost.
+# Nightly tests of NATS with JetStream. NATS acknowledges messages before they are on the disk, unless `sync_interval` says
+# otherwise. Versions before 2.10 do not have this setting. The first case loses messages in a simulated power failure. The second
+# case has the same workload, but its faults only kill the server, and nothing is lost.
 #   sudo schism run examples/nightly/nats.yaml
-# The last two need NATS 2.12.1:
+# The last two cases need NATS 2.12.1:
 #   GOBIN=/opt/nats go install github.com/nats-io/nats-server/v2@v2.12.1
 target: nats
 cluster: { lab: 1 }
 run: { time: 10s }
 fault_sets:
-  # The only server is down during this fault. It is so short that schism does not expect reads in the meantime.
+  # The only server is down during these faults. They are so short that schism does not expect a read to succeed during them.
   crash: { kill: { every: 3s, for: 200ms } }
   power: { lose-unsynced: { every: 3s, for: 200ms } }
 cases:

@@ -1,4 +1,4 @@
-# Patroni: transfers of money and appends to lists during failovers, which Patroni starts by itself.
+# Tests Patroni with bank transfers and list appends while the leader is killed and Patroni fails over automatically.
 #   sudo schism run examples/nightly/patroni.yaml
 target: patroni
 cluster: { lab: 3 }

@@ -1,4 +1,5 @@
-# PostgreSQL: what it loses with some settings, and the same cases with settings that prevent this.
+# Nightly cases for PostgreSQL. Some use weak settings, which allow anomalies or lost writes. Others repeat such a case with a
+# safe setting.
 #   sudo schism run examples/nightly/postgres.yaml
 target: postgres
 cluster: { lab: 1 }

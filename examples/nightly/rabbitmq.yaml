@@ -1,4 +1,5 @@
-# RabbitMQ: mirrored queues lose messages when the cluster is cut and then heals itself. Quorum queues keep them.
+# A nightly test of RabbitMQ. Mirrored queues lose messages when the cluster is partitioned and then recovers with `autoheal`.
+# Quorum queues keep their messages.
 #   sudo schism run examples/nightly/rabbitmq.yaml
 target: rabbitmq
 cluster: { lab: 3 }

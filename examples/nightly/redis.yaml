@@ -1,11 +1,11 @@
-# Redis: what it loses, and when. Replication is asynchronous, and no setting changes that. After the case in which the primary is
-# cut off comes the same load without the fault.
+# Shows what Redis loses, and when. Replication is asynchronous, and no setting changes that. The first case cuts off the primary.
+# For comparison, the second case runs the same workload without the fault.
 #   sudo schism run examples/nightly/redis.yaml
 target: redis
 cluster: { lab: 3 }
 run: { time: 20s }
 fault_sets:
-  # The only server is down during this fault. It is so short that schism does not expect reads in the meantime.
+  # The only server is down during this fault. The outage is so short that schism does not expect any read to succeed during it.
   crash: { kill: { every: 3s, for: 200ms } }
 cases:
   - name: primary-cut-off

@@ -1,5 +1,5 @@
-# Spark: workers are killed during a job. Tasks that write their records by themselves then write some of them twice. Output that
-# is committed at the end of the job has each record once.
+# Kills Spark workers during a job, so that some tasks run again. If tasks write their records directly, some records are written
+# twice. If the output is committed at the end of the job, it contains each record once.
 #   sudo schism run examples/nightly/spark.yaml
 target: spark
 cluster: { lab: 3 }

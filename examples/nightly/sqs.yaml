@@ -1,13 +1,14 @@
-# ElasticMQ, a server with the interface of Amazon SQS, is killed again and again. By default, it has its messages in memory only, and
-# loses all of them. If it is only told to store them, it writes them up to half a second later, and loses the last ones.
+# Repeatedly kills ElasticMQ, a server with the interface of Amazon SQS. By default, ElasticMQ keeps its messages only in memory,
+# so it loses all of them. If storage is enabled without further settings, ElasticMQ writes messages to disk up to half a second
+# after acknowledging them, so it loses the most recent ones.
 #   sudo schism run examples/nightly/sqs.yaml
 target: sqs
 cluster: { lab: 1 }
 workload: queue
 run: { time: 40s, rate: 50/s }
 fault_sets:
-  # The only server is down during this fault, and then needs some seconds to start. The fault is so short that schism does not
-  # expect reads in the meantime.
+  # No read can succeed during this fault, because the only server is down and then needs some seconds to start. schism normally
+  # expects successful reads during faults, but it exempts faults as short as this one.
   crash: { kill: { every: 12s, for: 200ms } }
 cases:
   - name: in-memory

@@ -1,5 +1,5 @@
-# Storm: workers are killed during a job. With ackers, no record is lost, but some are counted twice. Without ackers, the records
-# for a dead worker are lost.
+# Tests Storm by killing workers during a job that counts records. With ackers (Storm's tasks that track each record), no record is
+# lost, but some are counted twice. Without ackers, the records that were sent to a dead worker are lost.
 #   sudo schism run examples/nightly/storm.yaml
 target: storm
 cluster: { lab: 3 }

@@ -1,5 +1,5 @@
-# ZooKeeper: a read is answered by the node that was asked, which may be behind. The next case makes the same reads after a
-# `sync`.
+# ZooKeeper: cases that show known anomalies, and similar cases that avoid them. A node answers reads from its own data, which may
+# be stale. The first case shows these stale reads, and the second case prevents them with a `sync` before each read.
 #   sudo schism run examples/nightly/zookeeper.yaml
 target: zookeeper
 cluster: { lab: 3 }
@@ -17,8 +17,8 @@ cases:
   - name: locks
     workload: lock
     faults: partition+pause
-  # Versions up to 3.9.1 can lose acknowledged changes after a server has missed its leader. No setting prevents that, so the next
-  # case has the same load without faults.
+  # Versions up to 3.9.1 can lose acknowledged changes after a server loses contact with its leader. No setting prevents this
+  # loss, so the control case `no-leader-missed` runs the same workload without faults instead.
   - name: leaders-missed
     workload: set
     faults: partition+kill+pause

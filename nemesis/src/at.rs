@@ -67,7 +67,8 @@ impl Shape {
     ];
 }
 
-/// The common interface of [`Aim`] and [`Shape`]: a place is either a word from a list, or names of nodes.
+/// The common interface of [`Aim`] and [`Shape`]. A *place* says where a fault strikes: it is either a word such as `leader`, or a
+/// list of node names.
 pub trait Place: Clone + PartialEq + 'static {
     /// Returns the words that users can write, each with its meaning.
     fn words() -> &'static [(&'static str, Self)];

@@ -1,6 +1,6 @@
-//! Reads and writes the YAML map of a track, which is a fault with its times: `every` and `for` belong to the track, and all
-//! other keys to the fault. The map is not read into an intermediate value first, so that errors name the exact position in the
-//! file.
+//! Reads and writes the YAML map of a track. A track is a fault together with its timing: the keys `every` and `for` give the
+//! timing, and all other keys configure the fault. The map is deserialized directly, without an intermediate value, so that
+//! errors name the exact position in the file.
 
 use std::marker::PhantomData;
 
@@ -67,7 +67,7 @@ impl<'de, F: Deserialize<'de>> Deserialize<'de> for Body<F> {
     }
 }
 
-/// A map that hides the keys of the track: it reads `every` and `for` itself, and passes only the other keys to the fault.
+/// A wrapper around the map of a track. It reads `every` and `for` itself, and passes only the other keys to the fault.
 struct Own<'t, A> {
     map: A,
     timing: &'t mut Timing,

@@ -1,8 +1,9 @@
 //! Mounts schism's own filesystem (`schism node fuse`) over the data directories of the system under test. Faults can then make
-//! the system's reads and writes there fail. The mounts are made before the system starts, and only if a fault of the run needs
-//! it. All mounts are removed when the run ends, for whatever reason. Before each mount, the command that removes it is written
-//! to the ledger, which is the run's journal of such commands. A timer on the node also gets the command, and runs it if schism
-//! dies.
+//! the system's reads and writes there fail. The mounts are made before the system starts, and only if a fault needs them.
+//!
+//! All mounts are removed when the run ends, however it ends. Before anything is mounted, the command that removes a node's mounts
+//! is written to the ledger, which is the run's journal of undo commands. A timer on the node also gets the command, and runs it
+//! if schism dies.
 
 use control::{Cluster, Command, DataFiles, Node, Processes, RemoteExt, System};
 
@@ -11,8 +12,8 @@ use crate::{
     faults::on_node::{chain, line, same_login},
 };
 
-/// Runs the shell script `$3` if one of the directories in the further arguments has a mount of the run `$2`. Otherwise does
-/// nothing. `$1` is the path of this program.
+/// Runs the shell script `$3` only if the run `$2` still has a filesystem mounted on one of the directories `$4`, `$5` and so on.
+/// `$1` is the path of schism on the node.
 const LOOKS: &str = r#"
 helper=$1 run=$2 script=$3
 shift 3
@@ -29,8 +30,8 @@ pub struct Disks {
 }
 
 impl Disks {
-    /// Mounts the filesystems on every node if a fault of this run needs them. The system must not run yet. The name `run`
-    /// separates our mounts from those of other runs.
+    /// Mounts the filesystems on every node if a fault of this run needs them. Call this before the system starts. The name
+    /// `run` distinguishes this run's mounts from those of other runs.
     pub fn mount(
         faults: &Faults,
         cluster: &Cluster,
@@ -77,7 +78,7 @@ impl Disks {
         }
     }
 
-    /// Unmounts the filesystems. The system can use its open files until it ends, and none of its data is lost.
+    /// Unmounts the filesystems. The system can keep using its open files until it exits, and none of its data is lost.
     pub fn unmount(&self) -> Result<(), String> {
         self.each(&self.unmounts)
     }

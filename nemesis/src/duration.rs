@@ -1,5 +1,5 @@
-//! Durations and ranges of durations, as users write them: `500ms`, `1m30s`, `5s..15s`. A unit is required, because some readers
-//! take a bare `90` for seconds and others for milliseconds.
+//! Durations and ranges of durations, as users write them: `500ms`, `1m30s`, `5s..15s`. A unit is required, because some people
+//! would read a bare `90` as seconds and others as milliseconds.
 
 use std::{fmt, str::FromStr, time::Duration};
 
@@ -154,7 +154,8 @@ impl TimeRange {
     }
 }
 
-/// A visitor that reads text. For a number, it returns the error [`BadTime::NoUnit`] instead of "invalid type".
+/// A serde visitor that parses a duration or a range from a string. Given a bare number, it returns the error [`BadTime::NoUnit`]
+/// instead of serde's "invalid type".
 struct Written<T>(std::marker::PhantomData<T>);
 
 impl<T: FromStr<Err = BadTime>> de::Visitor<'_> for Written<T> {

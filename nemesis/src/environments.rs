@@ -1,6 +1,6 @@
-//! Creates files with environment variables, which make the processes of the system under test load libfaketime. This library
+//! Creates files with environment variables that make the processes of the system under test load libfaketime. This library
 //! can show a process a wrong time. It is used if the clocks of the processes cannot be changed in another way, or if the user
-//! asks for it. The files are created before the system starts and removed when the run ends, for whatever reason. Before each
+//! asks for it. The files are created before the system starts, and are removed no matter how the run ends. Before each
 //! file is created, the command that removes it is written to the ledger, which is the run's journal of undo commands. A timer
 //! on the node also gets the command, and runs it if schism dies.
 
@@ -18,14 +18,14 @@ grep -qxF "run $run" "$file" 2>/dev/null || exit 0
 exec /bin/sh -c "$script"
 "#;
 
-/// The files with environment variables that a run has created on the nodes, called environments below. [`Environments::remove`]
-/// removes them.
+/// The *environments* of a run: the files with environment variables that the run has created on the nodes.
+/// [`Environments::remove`] removes them.
 pub struct Environments {
     cluster: Cluster,
     laid: Vec<Laid>,
 }
 
-/// The environment on one node: its path (`file`), the path of this program there (`helper`), and the pid file of the system.
+/// The environment on one node: its path (`file`), the path of schism on the node (`helper`), and the pid file of the system.
 struct Laid {
     node: String,
     helper: String,
@@ -34,8 +34,8 @@ struct Laid {
 }
 
 impl Environments {
-    /// Creates environments on the nodes where the preflight found that a fault of this run needs them. The system must not run
-    /// yet. The name `run` separates our environments from those of other runs.
+    /// Creates an environment on each node that needs libfaketime, according to the preflight checks. The system must not be
+    /// running yet. The name `run` distinguishes the environments of this run from those of other runs.
     pub fn lay(
         faults: &Faults,
         cluster: &Cluster,
@@ -73,7 +73,7 @@ impl Environments {
             let lay = laid.command(["lay", &laid.file, run]);
             environments.laid.push(laid);
             if let Err(why) = environments.run(&node.name, &lay) {
-                // If the removal fails, the ledger still has the undo.
+                // If the removal fails, the ledger still has the undo command.
                 let _ = environments.remove();
                 return Err(why);
             }
@@ -92,13 +92,13 @@ impl Environments {
     }
 
     /// Returns a possible reason why the system does not start: some programs hang with libfaketime. Returns `None` if no node
-    /// has an environment with it.
+    /// has an environment.
     pub fn suspect(&self) -> Option<&'static str> {
         let suspect = "it was started with libfaketime, under which some programs hang, such as Redis with jemalloc";
         (!self.laid.is_empty()).then_some(suspect)
     }
 
-    /// Removes the environments. Processes that were started with them continue, with the right time.
+    /// Removes the environments. Processes that were started with them keep running, and see the correct time.
     pub fn remove(&self) -> Result<(), String> {
         let each = self.laid.iter();
         each.map(|laid| self.run(&laid.node, &laid.command(["remove", &laid.file])))

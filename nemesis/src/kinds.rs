@@ -96,7 +96,7 @@ faults! {
     Partition = "partition",
     /// Processes are killed and started again.
     Kill = "kill",
-    /// Processes are stopped and continue later.
+    /// Processes are paused and later resumed.
     Pause = "pause",
     /// Processes are asked to end, and started again.
     Terminate = "terminate",
@@ -116,7 +116,7 @@ faults! {
     ReadOnly = "read-only",
     /// Processes are frozen and thawed.
     Freeze = "freeze",
-    /// Nodes lose their power and boot again.
+    /// Nodes lose power and boot again.
     Power = "power",
     /// Clocks are wrong.
     #[serde(rename = "clock")]
@@ -129,11 +129,11 @@ faults! {
     Membership = "membership",
     /// Disks fail, are full or are slow.
     Disk = "disk",
-    /// Nodes lose their power, and with it all unsynced data.
+    /// Nodes lose power, and all unsynced data is lost.
     LoseUnsynced = "lose-unsynced",
     /// Packets are delayed, lost, duplicated, reordered, corrupted or slowed down.
     Packets = "packets",
-    /// Nodes are far apart.
+    /// Packets are delayed as if the nodes were far apart.
     Wan = "wan",
     /// There is no free space for data.
     Fill = "fill",

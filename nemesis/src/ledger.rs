@@ -1,6 +1,6 @@
-//! The ledger: a journal of undos, which are the commands that heal faults. It is in the run directory, on the machine where
-//! schism runs. An undo is written to the ledger, and synced to disk, before its fault is applied. The ledger also records that
-//! the undo has run. If schism dies, `schism heal` needs only this file to heal all faults.
+//! The ledger is a journal of undos, which are the commands that heal faults. The file is in the run directory, on the machine where
+//! schism runs. An undo is written to the ledger, and synced to disk, before its fault is applied. After the undo has run, the
+//! ledger records that too. If schism dies, `schism heal` needs only this file to heal all faults.
 //!
 //! The format is JSON Lines. Lines are only appended, and each is synced before the call returns. For each fault, the journal
 //! has the whole plan, and the [`Order`] that led to it. So the faults of a run can be repeated from this file.
@@ -51,7 +51,7 @@ pub enum LedgerError {
         /// The error of the operating system.
         reason: io::Error,
     },
-    /// A line is invalid, and it is not the last one.
+    /// A complete line is invalid. A last line without a newline is ignored instead.
     #[error("{path}, line {line}: not a ledger entry: {reason}")]
     Malformed {
         /// The path of the ledger.
@@ -72,7 +72,7 @@ enum Entry {
         order: Order,
         plan: Box<Plan>,
     },
-    /// The undo of one node has run, or its fault was never applied.
+    /// The undo has run on this node, or the fault was never applied there.
     Undone { fault: FaultId, node: String },
     /// A timer runs on the node, and undoes the faults there if schism dies. The command `stop` ends the timer.
     Timer { node: String, stop: Command },
@@ -131,8 +131,8 @@ impl Account {
 }
 
 impl Ledger {
-    /// Opens the ledger at this path, or creates it. If a crash has cut off the last line, drops this line: its fault was not
-    /// applied, because a fault is only applied when its whole line is on disk.
+    /// Opens the ledger at this path, or creates it. Drops the last line if a crash has cut it off. This is safe, because a
+    /// fault is only applied after its whole line is on disk.
     pub fn open(path: &Path) -> Result<Self, LedgerError> {
         let io = |reason| LedgerError::Io {
             path: path.to_owned(),

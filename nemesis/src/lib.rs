@@ -2,11 +2,15 @@
 //! written to disk before anything is applied. Probes verify that a fault takes effect, and that it is gone after healing.
 //!
 //! The user requests faults (`spec`), and the schedule decides when each starts and ends (`schedule`). The schedule gives orders
-//! to inject and heal them (`order`). The scheduler that drives the clients also drives this schedule. The faults of a run can
-//! be read back as a script for the next run (`recorded`). Each order becomes a [`Plan`] (`plan`, `faults`). Only `inject`
-//! changes nodes: it first writes the undo of the fault to a journal on disk (`ledger`). It also gives the undo to a timer on
-//! the node, which runs it if schism dies (`deadman`). Then it applies the fault and probes its effect, and later heals the
-//! fault and probes again. `preflight` refuses impossible faults before anything is deployed.
+//! to inject and heal the faults (`order`). The scheduler that drives the clients also drives this schedule. Each order to
+//! inject a fault becomes a [`Plan`] (`plan`, `faults`).
+//!
+//! Only `inject` changes nodes. It first writes the undo commands of the fault to a journal on disk (`ledger`). It also gives
+//! these commands to a timer on the node, and the timer runs them if schism dies (`deadman`). Then `inject` applies the fault
+//! and probes its effect. Later it heals the fault and probes again.
+//!
+//! `preflight` refuses impossible faults before anything is deployed. `recorded` turns the faults of a run into a script for
+//! the next run.
 
 mod at;
 mod body;

@@ -1,8 +1,8 @@
 //! The orders (commands) that the fault schedule gives to the nemesis, the part of schism that injects and heals faults. Orders
-//! and their results are the calls and returns of an [`Operation`], so that the scheduler of the clients also drives the faults.
+//! and their results are the calls and returns of an [`Operation`], so that the clients' scheduler can also drive the faults.
 //!
-//! An order can also watch for an event ([`Order::Watch`]) and return what was seen. So the decisions of a schedule depend only
-//! on its seed and on the results of its orders, in real and in virtual time.
+//! An order can also watch for an event ([`Order::Watch`]) and return what was seen. A schedule therefore never needs to look at
+//! the cluster itself. Its decisions depend only on its seed and on the results of its orders, both in real and in virtual time.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -37,8 +37,8 @@ pub enum Order {
         /// The seed of all other choices.
         seed: u64,
     },
-    /// Repeat a fault of an earlier run. With the same seed and the same other faults, it affects the same nodes. Only the leader
-    /// is looked up again.
+    /// Repeat a fault of an earlier run. Given the same `seed` and `among`, the fault affects the same nodes. Only the leader is
+    /// looked up again.
     Repeat {
         /// The number of the fault, unique in this run.
         fault: FaultId,
@@ -46,10 +46,10 @@ pub enum Order {
         spec: FaultSpec,
         /// The seed of all other choices.
         seed: u64,
-        /// The other faults that were in force.
+        /// The effects of the other faults that were in force in the earlier run.
         among: Among,
     },
-    /// Wait briefly for an event. If it does not happen, the order fails and can be repeated.
+    /// Wait briefly for an event. If the event does not happen, the order fails and can be repeated.
     Watch {
         /// The number of the fault that will follow.
         fault: FaultId,
@@ -75,12 +75,12 @@ impl Order {
     }
 }
 
-/// What the other faults in force had done to the cluster when a fault was planned. The choices of a plan depend only on this
-/// state, the seed and the leader.
+/// The state in which other active faults had left the cluster when a new fault was planned. The plan for the new fault depends
+/// only on this state, the seed and the leader.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Among {
-    /// The nodes whose process was affected by another fault (killed or paused, for example), each with this fault.
+    /// The nodes whose process was affected by another fault (killed or paused, for example), each with that fault's ID.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub busy: BTreeMap<String, FaultId>,
     /// The nodes that were cut off from a majority.
@@ -194,7 +194,7 @@ pub enum Carried {
         /// Whether a probe verified that the effect is gone.
         verified: bool,
     },
-    /// The event has happened: these nodes lead.
+    /// The event has happened: these nodes are the leaders.
     Leads(Vec<String>),
     /// The event has happened: this number of calls has ended.
     Ops(u64),

@@ -1,9 +1,9 @@
 //! Decides which faults cannot be in force on a node at the same time. All other faults can overlap in any way and heal in any
-//! order. Each fault marks everything that it creates on a node with its own name, so that no undo affects another fault.
+//! order. Each fault marks everything that it creates on a node with its own name, so that undoing one fault never affects another.
 //!
-//! Two faults never affect the same process, because the second one chooses other nodes (see the module `choice`). Other
-//! resources that exist only once on a node are named in the plan ([`Plan::sole`]). If a second fault needs such a resource, it
-//! is skipped, with the reason.
+//! Two faults never affect the same process, because the second fault chooses other nodes (see the module `choice`). A node has
+//! other resources that faults cannot share, such as its clock. The plan of a fault lists those that it needs ([`Plan::sole`]).
+//! If one of them is in use, the fault is skipped, and the reason is reported.
 
 use std::fmt;
 
@@ -15,7 +15,7 @@ use crate::plan::{Action, Plan, Role};
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Sole {
-    /// The clock that the system follows. If two faults set it, the wrong time of the second would replace that of the first.
+    /// The clock that the system follows. If two faults set it, the second would overwrite the time that the first had set.
     Clock,
     /// The limit on open files of the system's processes.
     OpenFiles,
@@ -38,8 +38,8 @@ impl fmt::Display for Sole {
 }
 
 impl Plan {
-    /// Returns the resource that this plan and another one both need but cannot share: `the clock of n2`. Returns `None` if they
-    /// may overlap.
+    /// Returns a resource that both plans need but cannot share, such as `the clock of n2`. Returns `None` if the plans may
+    /// overlap.
     pub fn both_want(&self, other: &Self) -> Option<String> {
         let process = self
             .processes()

@@ -1,6 +1,6 @@
-//! A plan: the actions of a fault, as data. A plan can be shown before it is carried out. It is written to the ledger (a journal
-//! on disk) with everything that is needed to undo it, and can be replayed from a file. Planning runs no commands: only the
-//! module `inject` does.
+//! A plan describes the actions of a fault as data, so it can be shown before it is carried out, and replayed from a file. Each plan
+//! is written to the ledger (a journal on disk), together with everything that is needed to undo the fault. Planning runs no
+//! commands: only the module `inject` does.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -22,7 +22,7 @@ pub struct Plan {
     pub what: String,
     /// The target nodes.
     pub nodes: Vec<String>,
-    /// The groups of nodes that can still reach each other, for a partition.
+    /// The sides of a partition. The nodes within a side can still reach each other.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub sides: Vec<Vec<String>>,
     /// The directed links `(from, to)` that a partition cuts. Schism's clients appear under the name [`CLIENTS`].
@@ -31,7 +31,8 @@ pub struct Plan {
     /// The directed links on which packets are delayed, lost or corrupted.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub shaped: Vec<(String, String)>,
-    /// The resources that this plan cannot share, as `(node, resource)`. The processes whose state it changes are not listed.
+    /// The resources that this fault needs exclusively, as `(node, resource)`. The list omits the processes whose state the fault
+    /// changes.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub sole: Vec<(String, Sole)>,
     /// The actions, at most one for each node.
@@ -74,7 +75,8 @@ pub struct Probe {
     /// The link `(from, to)` that the probe tests. If another fault cuts the same link, the answer proves nothing.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub link: Option<(String, String)>,
-    /// The nodes whose process must run to give an answer, for example because the system itself controls its links.
+    /// The nodes whose process must be running for the probe to get an answer. For example, a system that cuts its own links can
+    /// only report on them while it runs.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub needs: Vec<String>,
 }
@@ -125,20 +127,20 @@ pub enum Ask {
 pub enum Expect {
     /// The answer is exit status zero, or a connection.
     Succeeds,
-    /// The answer is another exit status, or no connection.
+    /// The answer is a non-zero exit status, or a failure to connect.
     Fails,
     /// The answer is exactly this text.
     Prints(String),
-    /// The answer has several lines, including this one.
+    /// The answer contains this line.
     Lists(String),
-    /// The answer has several lines, but not this one.
+    /// The answer does not contain this line.
     Lacks(String),
     /// The answer is a number above zero.
     Positive,
     /// The answer is a line that begins with a whole number in this range, including both ends: `51 ms`.
     Between(i64, i64),
-    /// Any answer. Such a probe proves nothing itself. It only runs while another probe still waits for a number above zero,
-    /// because that probe may be counting the packets that this one sends.
+    /// Any answer. A probe that accepts any answer proves nothing, but it may send packets that a `Positive` probe counts. So it
+    /// only runs while a `Positive` probe is still waiting for its number.
     Anything,
 }
 
@@ -158,19 +160,19 @@ pub struct View<'a> {
     pub own_links: bool,
     /// The means of killing and pausing processes.
     pub processes: Option<&'a dyn Processes>,
-    /// The system, for its other capabilities.
+    /// The system under test, for faults that need its other capabilities, such as its data files.
     pub system: &'a dyn System,
-    /// The capabilities of the cluster that go beyond those of the system.
+    /// The fault-injection tools that come from the cluster and not from the system, such as the traffic shaper.
     pub capabilities: &'a Capabilities,
     /// Whether this system can report its leader.
     pub has_leader: bool,
     /// The leaders, if the system was asked for them.
     pub leaders: &'a Leaders,
-    /// The nodes whose process is already affected by another fault (killed or paused, for example), each with this fault.
+    /// The nodes whose process is already affected by another fault (killed or paused, for example), each with that fault's ID.
     pub busy: &'a BTreeMap<String, FaultId>,
-    /// The nodes that a fault in force has cut off from a majority.
+    /// The nodes that an active fault has cut off from a majority.
     pub apart: &'a BTreeSet<String>,
-    /// Whether a partition in force lets each node reach only a bare majority, as a ring does.
+    /// Whether an active partition lets each node reach only a bare majority, as a ring does.
     pub tight: bool,
 }
 
@@ -196,7 +198,7 @@ impl View<'_> {
         }
         (self.nodes.len().saturating_sub(1) / 2).saturating_sub(self.impaired().len())
     }
-    /// Returns the path of this program on a node, for faults that need it there ([`Case::helper`]).
+    /// Returns the path of the schism executable on a node, for faults that need it there ([`Case::helper`]).
     pub fn helper(&self, node: &Node) -> Result<&str, Skip> {
         let path = self.capabilities.helper.get(&node.name);
         path.map(String::as_str)
@@ -216,7 +218,7 @@ impl View<'_> {
 pub enum Leaders {
     /// The system was not asked, or it has no leader.
     NotAsked,
-    /// The nodes that claim to lead, in the cluster's order. If there are none, the text has the reason, if it is known.
+    /// The nodes that claim to lead, in the cluster's order. If the list is empty, the string may explain why.
     Said(Vec<String>, String),
 }
 

@@ -1,5 +1,5 @@
-//! Refuses impossible faults before anything is deployed, with the reason and advice. Only requirements of the requested faults
-//! are checked, so a run without partitions needs no packet filter.
+//! Checks that the requested faults are possible on the cluster, before anything is deployed. An impossible fault is refused
+//! with a reason and advice. Only the requested faults are checked: for example, a run needs a packet filter only for partitions.
 
 use std::{collections::BTreeMap, fmt, path::Path, sync::Arc, time::Duration};
 
@@ -12,14 +12,14 @@ use crate::{
     upload::{self, Uploads},
 };
 
-/// The capabilities of the cluster that go beyond those of the system.
+/// The cluster's fault-injection tools. They supplement the tools that the system under test provides itself.
 #[derive(Clone, Default)]
 pub struct Capabilities {
-    /// The nodes' packet filters. They are set if there are partitions and the system does not cut its links itself.
+    /// The nodes' packet filters. They are set if the run has partitions, unless the system has its own way to cut links.
     pub net: Option<Arc<dyn Net>>,
-    /// The means of shaping packets, if a fault needs them.
+    /// The traffic shaper, if a fault needs one.
     pub shaper: Option<Arc<Shaper>>,
-    /// The path of this program on each node, if a fault needs it there.
+    /// The path of the schism executable on each node, if a fault needs it there.
     pub helper: BTreeMap<String, String>,
     /// The nodes whose processes will be started with libfaketime, each with the reason.
     pub faketime: BTreeMap<String, Faketime>,
@@ -32,7 +32,7 @@ pub struct Capabilities {
 pub enum Faketime {
     /// A fault explicitly asks for libfaketime. Other faults do not use it.
     Asked,
-    /// The clocks of running processes cannot be changed.
+    /// There is no other way to change the clocks of the node's running processes.
     Needed,
 }
 
@@ -43,7 +43,7 @@ pub struct Prepared {
     pub faults: Faults,
     /// The capabilities that were found.
     pub capabilities: Capabilities,
-    /// The impossible faults that are left out of the run. They do not stop it, because they are optional
+    /// The impossible faults that are left out of the run. The run goes ahead without them, because they are optional
     /// (`TrackSpec::optional`).
     pub left_out: Vec<Refusal>,
 }
@@ -68,8 +68,8 @@ impl fmt::Display for Refusal {
 /// The port to which probes connect to test a link. It is the SSH port, since SSH listens on every node.
 pub const PROBE_PORT: u16 = 22;
 
-/// Checks whether all faults are possible on this cluster with this system, and finds the means for them. Returns all refusals
-/// together. `exe` is this program, for faults that need it on the nodes.
+/// Checks whether all faults are possible on this cluster with this system, and finds the tools to inject them. On failure,
+/// returns all refusals together. `exe` is the path of the schism executable, which some faults need on the nodes.
 pub fn preflight(
     faults: &Faults,
     cluster: &Cluster,
@@ -123,7 +123,7 @@ pub fn preflight(
     })
 }
 
-/// The faults that can affect a container and nothing else on its machine.
+/// The faults that can be confined to one container, without affecting the rest of its host.
 const IN_CONTAINERS: &[Kind] = &[
     Kind::Partition,
     Kind::Kill,
@@ -151,7 +151,7 @@ pub struct Case<'a> {
 }
 
 impl Case<'_> {
-    /// Returns whether this fault would affect a whole machine, although a node is only a container on it.
+    /// Returns whether this fault would reach beyond a node's container and affect the whole host.
     fn strikes_machine(&self) -> bool {
         let container = |node: &Node| self.cluster.remote(&node.name).container().is_some();
         !IN_CONTAINERS.contains(&self.kind) && self.cluster.nodes().iter().any(container)
@@ -166,7 +166,7 @@ impl Case<'_> {
         });
     }
 
-    /// Makes sure that every node can run this program, and copies it to nodes that do not have it.
+    /// Makes sure that every node can run schism, and copies the executable to nodes that do not have it.
     pub fn helper(&mut self) {
         for node in self.cluster.nodes() {
             if self.capabilities.helper.contains_key(&node.name) {
@@ -184,7 +184,7 @@ impl Case<'_> {
         }
     }
 
-    /// Refuses shapes that this cluster does not allow.
+    /// Refuses partition shapes that this cluster does not allow.
     pub fn shapes(&mut self, at: &[Shape]) {
         let size = self.cluster.nodes().len();
         if size < 2 {
@@ -274,7 +274,7 @@ impl Case<'_> {
         }
     }
 
-    /// Refuses a system that cannot be administered from here, and nodes without the necessary programs.
+    /// Refuses the fault if schism cannot administer the system, or if a node lacks one of the administration programs.
     pub fn administration(&mut self) {
         let Some(administration) = self.system.administration() else {
             self.refuse(
@@ -300,7 +300,7 @@ impl Case<'_> {
         }
     }
 
-    /// Refuses nodes on which schism's own filesystem cannot be mounted over the data directories.
+    /// Refuses the fault if a node cannot mount schism's FUSE filesystem over its data directories.
     pub fn fuse(&mut self) {
         self.data_files();
         self.helper();
@@ -344,7 +344,7 @@ impl Case<'_> {
         }
     }
 
-    /// Refuses nodes on which we cannot become root.
+    /// Refuses the fault unless schism can become root on every node.
     pub fn root(&mut self) {
         let nothing = Command::new(["true"])
             .root()
@@ -419,7 +419,7 @@ impl Case<'_> {
         }
     }
 
-    /// Finds the means of shaping packets on the nodes, unless this is already done.
+    /// Finds a traffic shaper for the nodes, unless this is already done.
     pub fn shaper(&mut self) {
         if self.capabilities.shaper.is_some() {
             return;
@@ -454,7 +454,8 @@ impl Case<'_> {
         }
     }
 
-    /// Checks that each node reaches its neighbour now. Otherwise, a probe that fails later would prove nothing.
+    /// Checks that each node can reach the next node while all links are still intact. Without this check, a probe that fails
+    /// later would not prove that a cut worked.
     fn probes(&mut self, net: &dyn Net) {
         let nodes = self.cluster.nodes();
         let size = nodes.len();

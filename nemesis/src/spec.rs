@@ -8,8 +8,8 @@
 //!   pause:
 //! ```
 //!
-//! `at` lists the possible targets, and each injection chooses one. Any word that is not known here is the name of a node.
-//! `[n1, n2]` inside the list, or `n1+n2`, means several nodes at once.
+//! `at` lists the possible targets, and each injection chooses one. A target is a keyword, such as `leader`, or else the name of
+//! a node. To target several nodes at once, write `n1+n2` or the nested list `[n1, n2]`.
 
 use std::{fmt, str::FromStr, time::Duration};
 
@@ -34,7 +34,7 @@ pub enum BadSpec {
     /// There is no target after `kill@`.
     #[error("{0}@ names no node: write {0}@leader or {0}@n1+n2")]
     Nowhere(Kind),
-    /// The fault has no targets, so `@leader` is not allowed.
+    /// A target such as `@leader` was given for a fault that takes no target.
     #[error("{0} cannot be aimed at particular nodes: write {0} without @")]
     NoPlaces(Kind),
     /// The timing is impossible.
@@ -87,7 +87,7 @@ pub struct TrackSpec {
     pub every: Option<TimeRange>,
     /// How long each injection lasts. The default depends on `every`.
     pub lasting: Option<TimeRange>,
-    /// Whether the fault is left out if it is impossible. Otherwise the run is refused.
+    /// Whether the run may go ahead without this fault if the fault is impossible on the cluster.
     pub optional: bool,
 }
 
@@ -119,9 +119,9 @@ impl TrackSpec {
         }
     }
 
-    /// Returns the timing in a run of this length: the time between injections, and the time in force. By default, a fault is
-    /// injected about five times in a run, and every 30 seconds in a long run. Each time, it is in force for a third to a half
-    /// of the time between injections, so that the cluster can recover.
+    /// Returns the time between injections and the duration of each injection, for a run of length `run`. By default, a fault is
+    /// injected about five times per run, but at least every 30 seconds. Each injection lasts a third to a half of the time
+    /// between injections, so that the cluster can recover.
     ///
     /// If the user sets neither `every` nor `for`, injections are at least two seconds apart, because the probe that verifies a
     /// cut link needs up to a second to time out.
@@ -192,8 +192,8 @@ impl Faults {
         let words: Vec<_> = self.kinds().iter().map(|kind| kind.word()).collect();
         words.join("+")
     }
-    /// Splits names of faults at `+`. Nodes are also joined by `+`, as in `kill@n1+n2`, so a part that is not a fault belongs to
-    /// the nodes before it.
+    /// Splits a list of faults at `+`. Node names are also joined by `+`, so after an `@`, a part that names no fault counts as
+    /// one more node. For example, `kill@n1+n2+pause` gives `kill@n1+n2` and `pause`.
     pub fn words(text: &str) -> Vec<String> {
         let mut words: Vec<String> = Vec::new();
         for part in text.split('+').map(str::trim) {

@@ -1,4 +1,5 @@
-//! Explains why a node cannot run the schism executable, which some faults need there, and what the user can do about it.
+//! Explains why a node cannot run the schism executable, and what the user can do about the problem. Some faults need to run
+//! this executable on the node.
 
 /// The reason why a node cannot run this program.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -15,7 +16,8 @@ impl Unfit {
     /// Returns the reason why a copy of the program did not start, although the file is known to exist. `said` is the node's
     /// error message.
     pub(crate) fn of_start(said: &str) -> Self {
-        // The kernel reports a missing loader as a missing program. The other strings come from the loaders of glibc and musl.
+        // If the dynamic loader is missing, the kernel reports "No such file", as if the program itself were missing. The other
+        // strings come from the loaders of glibc and musl.
         const OF_LOADERS: [&str; 3] = ["No such file", "not found", "shared librar"];
         let first = said.lines().next().unwrap_or_default();
         match OF_LOADERS.iter().any(|words| first.contains(words)) {

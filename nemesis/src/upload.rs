@@ -1,12 +1,13 @@
 //! Copies the schism executable to the nodes, for faults that need it there. A node that already has exactly the same file gets
 //! no copy. Nodes on this machine see the file itself, and the nodes of a lab (a cluster of namespaces on this machine) have it
-//! at the path [`LAB`]. All other nodes get a copy in `/var/tmp`, for this run only. Other files that already exist on a node are
-//! never run, not even at the path of this program, because they may be another program or version.
+//! at the path [`LAB`]. All other nodes get a copy in `/var/tmp`, for this run only. schism never runs any other file that it
+//! finds on a node, even one at the same path as this executable, because that file may be another program or version.
 //!
-//! The copy is removed when the run ends, for whatever reason. Before the copy is sent, a separate timer on the node gets the
-//! command that removes it, in case schism dies. Later, the run's own timer on the node takes over. If schism dies, this timer
-//! first undoes all faults, which may need the copy, and then removes the copy. The removal is also in the ledger (the run's
-//! journal of undos), for `schism heal`.
+//! The copy is removed when the run ends, for whatever reason. If schism dies, a *timer* on the node removes the copy. A timer
+//! is a dead man's switch that runs cleanup commands. At first the copy has a separate timer, which is armed before the upload.
+//! Later, the run's own timer on the node takes over. That timer removes the copy only after it has undone all faults, because
+//! the undo commands (*undos*) may need the copy. The removal is also recorded in the ledger (the run's journal of undos), for
+//! `schism heal`.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -24,11 +25,11 @@ use control::{Cluster, Command, Local, Node, Remote, RemoteExt};
 
 use crate::{DeadMan, Ledger, LedgerError, unfit::Unfit};
 
-/// The path of this program on the nodes of a lab. `harness/lab/src/root.rs` must have the same path.
+/// The path of this program on the nodes of a lab. `harness/lab/src/root.rs` must use the same value.
 const LAB: &str = "/usr/lib/schism/schism";
 /// The longest time for a command that runs, checks or removes the copy. The time for sending it is limited elsewhere.
 const PATIENCE: Duration = Duration::from_secs(10);
-/// The time for which a node keeps an unused copy, until the run's own timer takes over.
+/// The timeout of a copy's separate timer: how long the node keeps the copy if schism dies before the run's own timer takes over.
 const LEASE: Duration = Duration::from_secs(30);
 const BOOT_ID: &str = "/proc/sys/kernel/random/boot_id";
 
@@ -36,7 +37,7 @@ const BOOT_ID: &str = "/proc/sys/kernel/random/boot_id";
 #[derive(Default)]
 pub struct Uploads {
     files: Mutex<Vec<Copy>>,
-    /// The nodes that cannot run the program. They get no second copy for the next fault.
+    /// The nodes that cannot run the program. The upload to these nodes is not retried for later faults.
     unfit: Mutex<BTreeMap<String, Unfit>>,
 }
 
@@ -50,7 +51,7 @@ struct Copy {
 }
 
 impl Uploads {
-    /// Gives the commands that remove the copies to the run's timers, and ends the separate timers. Call this before the run's
+    /// Makes the run's timers responsible for removing the copies, and stops the separate timers. Call this before the run's
     /// timers get any undo that needs the program.
     pub fn guard(&self, deadman: &DeadMan) -> Result<(), String> {
         if deadman.is_none() {
@@ -58,16 +59,16 @@ impl Uploads {
         }
         let mut files = self.files.lock().unwrap_or_else(PoisonError::into_inner);
         for copy in files.iter_mut() {
-            // Remove the copy as root, because the undos that need it also run as root. Root has its own timer on a node, so the
-            // same timer runs all these commands, in the right order.
+            // Remove the copy as root, like the undos that need it. All root commands on a node share one timer, so that timer
+            // can run the undos first and the removal last.
             deadman.arm_last(&copy.node, &remove(&copy.path))?;
             std::mem::replace(&mut copy.timer, DeadMan::none()).stop(&BTreeSet::new());
         }
         Ok(())
     }
 
-    /// Records the removals in the ledger, for `heal`. Call this after everything else that is recorded there for the whole run,
-    /// because `heal` keeps this order and must remove the copies last.
+    /// Records the removals in the ledger, for `heal`. Call this after recording all other entries that last for the whole run,
+    /// because `heal` follows the order of these entries and must remove the copies last.
     pub(crate) fn note(&self, ledger: &Ledger) -> Result<(), LedgerError> {
         let files = self.files.lock().unwrap_or_else(PoisonError::into_inner);
         files.iter().try_for_each(|copy| {
@@ -76,8 +77,8 @@ impl Uploads {
         })
     }
 
-    /// Keeps the copies on nodes with pending undos. The undos need the copies. Whatever runs the undos later, the node's timer
-    /// or `schism heal`, removes the copies afterwards.
+    /// Keeps the copies on nodes with pending undos, because the undos need them. The node's timer or `schism heal` will later
+    /// run the undos and then remove the copies.
     pub(crate) fn leave(&self, owing: &BTreeSet<String>) {
         let mut files = self.files.lock().unwrap_or_else(PoisonError::into_inner);
         files.retain(|copy| !owing.contains(&copy.node));
@@ -163,8 +164,8 @@ fn same_architecture(remote: &dyn Remote) -> Result<(), Unfit> {
     }
 }
 
-/// Copies this program to the path that the undos expect. Only `schism heal` needs this function: it runs the undos in the
-/// ledger, although the node's own timer may already have run them and removed the copy.
+/// Copies this program to the path that the undos expect. Only `schism heal` needs this function. That command runs the undos in
+/// the ledger even if the node's own timer has already run them and removed the copy.
 pub(crate) fn restore(remote: &dyn Remote, path: &str) -> Result<(), String> {
     if runs(remote, path).is_ok() {
         return Ok(());
@@ -176,7 +177,7 @@ pub(crate) fn restore(remote: &dyn Remote, path: &str) -> Result<(), String> {
         .map_err(|e| e.to_string())
 }
 
-/// Returns a name that no other run has, on any machine: other runs may use the same nodes.
+/// Returns a name that no other run has, on any machine. The name must be unique because runs may share nodes.
 fn unique() -> String {
     static COUNT: AtomicU32 = AtomicU32::new(0);
     let since = SystemTime::now().duration_since(UNIX_EPOCH);

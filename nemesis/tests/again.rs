@@ -1,5 +1,5 @@
-//! Tests two kinds of `Order`, the commands that the fault injector carries out: those that repeat earlier faults, and those that
-//! watch for events. The tests use a toy system whose state is kept in files.
+//! Tests two orders (commands) of the fault injector: `Order::Repeat` repeats an earlier fault, and `Order::Watch` waits for an
+//! event. The tests use a toy system whose state is kept in files.
 #![expect(clippy::unwrap_used, reason = "a test that cannot go on has failed")]
 
 mod support;
@@ -62,7 +62,7 @@ fn a_fault_meets_the_same_node_although_the_others_are_not_there() {
     }
     assert_ne!(
         before[0].0, before[1].0,
-        "one seed, another state, another node"
+        "the same seed must pick another node while the first node is paused"
     );
     drop(first);
 
@@ -75,7 +75,7 @@ fn a_fault_meets_the_same_node_although_the_others_are_not_there() {
         among: among.clone(),
     };
     assert_eq!(met(again.injector.carry_out(&repeat(0))), what);
-    // A node that is still under a fault is not affected again, whatever was in force in the earlier run.
+    // The node is paused now, so a second repetition is skipped, even though the node was free in the earlier run.
     let node = what.rsplit(' ').next().unwrap();
     assert_eq!(
         met(again.injector.carry_out(&repeat(1))),

@@ -20,7 +20,7 @@ use schism_nemesis::{
 };
 use support::nodes;
 
-/// A database with its own clocks, or with known processes.
+/// A mock database. It may be able to set its own clocks, and it may have pid files that identify its processes.
 struct Db {
     own_clocks: bool,
     pid_files: bool,
@@ -158,7 +158,7 @@ fn processes_are_struck_by_this_program_and_mended_by_the_same_name() {
     let plan = plan(&fault, &STRUCK, 7).unwrap();
     assert_eq!(plan.to_string(), "clock n2 1m30s behind");
     let [action] = &plan.actions[..] else {
-        panic!("one node, one action")
+        panic!("a fault on one node must have exactly one action")
     };
     assert_eq!(
         words(&action.apply),
@@ -206,7 +206,7 @@ fn a_library_makes_clocks_jump_where_it_is_needed_or_asked_for() {
             let plan = plan_with(&fault(with), &STRUCK, seed, &faketime).unwrap();
             let action = &plan.actions[0];
             let set = |by: i64| format!("{library} set /var/lib/environment/db {by}");
-            assert_eq!(words(&action.apply), set(-90_000), "only jumps are drawn");
+            assert_eq!(words(&action.apply), set(-90_000), "the clock must jump");
             assert_eq!(words(&action.undo), set(0));
             assert!(action.undo.root && action.undo.idempotent);
             assert_eq!(
@@ -220,7 +220,7 @@ fn a_library_makes_clocks_jump_where_it_is_needed_or_asked_for() {
     // If the fault does not ask for libfaketime, only nodes that need the library use it.
     let plan = plan_with(&fault(None), &STRUCK, 1, &asked).unwrap();
     assert!(words(&plan.actions[0].apply).contains("clock apply"));
-    // With libfaketime, some errors are impossible, such as a drift.
+    // libfaketime cannot produce some kinds of clock error, such as drift.
     let drift = WrongClock {
         how: vec![Wrong::Drift],
         ..fault(None)
@@ -236,7 +236,7 @@ impl Asked for Action {
     fn probe_command(&self) -> Command {
         match &self.probe.ask {
             schism_nemesis::Ask::On { command, .. } => command.clone(),
-            schism_nemesis::Ask::Connect { .. } => panic!("a clock is read on its node"),
+            schism_nemesis::Ask::Connect { .. } => panic!("a clock probe must be a node command"),
         }
     }
 }
@@ -270,7 +270,7 @@ proptest! {
                 both => prop_assert!(false, "{both:?}"),
             }
         }
-        prop_assert_eq!(names.len(), 5, "each node's clock has a keeper of its own");
+        prop_assert_eq!(names.len(), 5, "each node must get a different --name");
     }
 }
 

@@ -1,4 +1,5 @@
-//! Tests the plans of disk faults and power losses: the commands on a node, the probes, and the refusals.
+//! Tests how disk faults and power losses are planned: which commands run on a node, which probes verify the fault, and when a
+//! fault is refused.
 #![expect(clippy::unwrap_used, reason = "a test that cannot go on has failed")]
 
 mod support;
@@ -141,7 +142,7 @@ fn a_disk_fails_as_was_said_and_a_file_of_ours_fails_with_it() {
     ] {
         assert!(said.contains(part), "{part} is not in {said}");
     }
-    assert_eq!(failing.probes.len(), 2, "one a directory");
+    assert_eq!(failing.probes.len(), 2, "one probe per directory");
     for probe in &failing.probes {
         assert_eq!(probe.during, Expect::Prints("eio".into()));
         assert_eq!(probe.after, Expect::Prints("well".into()));

@@ -1,5 +1,5 @@
-//! Tests the freezing of processes with the kernel's real control groups. The processes belong to the test and are in the control
-//! group of the fault. Their use of processor time shows whether they are frozen.
+//! Tests the freezing of processes with the kernel's real control groups. The test starts busy processes, and the fault moves them
+//! into a control group that it freezes. Their use of processor time shows whether they are frozen.
 //!
 //! The test needs root and writable control groups. Without these, it prints a message and is skipped, or fails if
 //! `SCHISM_REQUIRE_ROOT=1`.
@@ -102,7 +102,7 @@ fn a_frozen_process_uses_no_time_nor_do_its_children_and_thaws_where_it_was() {
             .remote(&node.name)
             .run(&Processes::start(&*busy, &node))
             .unwrap();
-        eventually("it has a child", || busy.pid(&node.name, "child") != 0);
+        eventually("a child is started", || busy.pid(&node.name, "child") != 0);
     }
     let all = [
         ("n1", "pid"),
@@ -149,19 +149,19 @@ fn a_frozen_process_uses_no_time_nor_do_its_children_and_thaws_where_it_was() {
     inject(FaultId(0));
     let frozen = [busy.ticks("n1", "pid"), busy.ticks("n1", "child")];
     let other = busy.ticks("n2", "child");
-    eventually("n2 is not concerned", || {
+    eventually("n2 is still running", || {
         busy.ticks("n2", "child") > other + 20
     });
     assert_eq!([busy.ticks("n1", "pid"), busy.ticks("n1", "child")], frozen);
 
     heal(FaultId(0));
-    eventually("both go on", || {
+    eventually("both processes of n1 run again", || {
         busy.ticks("n1", "pid") > frozen[0] && busy.ticks("n1", "child") > frozen[1]
     });
     assert_eq!(all.map(|(node, kind)| busy.groups(node, kind)), before);
 
     // A frozen process is moved to the control group of the fault. Its old group may be gone when the fault is healed: systemd
-    // removes the group of a login as soon as it has no processes. The test simulates this by removing the old group.
+    // removes the group of a login session as soon as the group is empty. The test simulates this by removing the old group.
     let scope = Scope::new();
     for kind in ["pid", "child"] {
         fs::write(
@@ -174,7 +174,7 @@ fn a_frozen_process_uses_no_time_nor_do_its_children_and_thaws_where_it_was() {
     drop(scope);
     heal(FaultId(1));
     let ticks = ["pid", "child"].map(|kind| busy.ticks("n1", kind));
-    eventually("both go on without their group", || {
+    eventually("both processes run again without their old group", || {
         busy.ticks("n1", "pid") > ticks[0] && busy.ticks("n1", "child") > ticks[1]
     });
 }
@@ -199,6 +199,6 @@ impl Scope {
 
 impl Drop for Scope {
     fn drop(&mut self) {
-        fs::remove_dir(&self.0).expect("nobody is in it");
+        fs::remove_dir(&self.0).expect("the control group is empty");
     }
 }

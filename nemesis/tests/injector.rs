@@ -1,5 +1,5 @@
-//! Tests the fault injector against a mock system whose state is a set of files. Checks that every step of a fault is carried
-//! out, recorded and undone, and that an undo that fails stays pending.
+//! Tests the fault injector against a mock system whose state is a set of files. Checks that each fault is applied and undone,
+//! that every step is recorded, and that a failed undo stays pending.
 #![expect(clippy::unwrap_used, reason = "a test that cannot go on has failed")]
 
 mod support;
@@ -133,8 +133,8 @@ fn a_one_way_cut_is_proved_by_what_was_dropped() {
 #[test]
 fn faults_that_overlap_are_judged_and_healed_apart() {
     let b = bench();
-    // In this mock system, the nodes themselves answer the probes of their links. So a probe of a killed node's links proves
-    // nothing.
+    // In this mock system, the probe of a link succeeds only if both nodes are running. So a failed probe to or from a killed
+    // node does not prove that the link is cut.
     assert!(verified(&b.injector.carry_out(&inject(0, "kill@n1"))));
     assert!(verified(
         &b.injector.carry_out(&inject(1, "partition@n1+n2"))
@@ -357,7 +357,8 @@ fn timer_dir(run: &str) -> std::path::PathBuf {
 }
 
 fn timer_dir_of(run: &str, node: &str) -> std::path::PathBuf {
-    // Compute the directory that place.sh chooses for undo commands that do not need root.
+    // Compute the same directory as place.sh does for the current user. The directory belongs to the node's dead-man's timer,
+    // which undoes the faults if schism dies.
     let uid = std::process::Command::new("id").arg("-u").output().unwrap();
     let uid = String::from_utf8(uid.stdout).unwrap().trim().to_owned();
     if uid == "0" && std::path::Path::new("/run").is_dir() {
@@ -400,7 +401,7 @@ fn when_we_die_the_node_undoes_newest_first_and_once() {
     assert_eq!(undone("n3"), ["heal n3 f1"]);
     assert_eq!(toy.state("n1"), "running");
 
-    // `heal` still runs every node's undo, and sees which nodes were already healed.
+    // The timers have undone the faults. `heal_ledger` still runs each pending undo, and reports which nodes were already healed.
     let path = dir.path().join("ledger.jsonl");
     let report = heal_ledger(&path, &cluster(5), Duration::from_secs(5)).unwrap();
     assert!(report.left.is_empty());
@@ -430,9 +431,9 @@ fn the_lease_is_renewed_while_we_live() {
     assert!(verified(&b.injector.carry_out(&inject(0, "kill@n1"))));
     let beat = timer_dir(&run).join("beat");
     let first = std::fs::read_to_string(&beat).unwrap();
-    // Wait for six seconds of uptime, which is three lease periods.
+    // Each heartbeat writes the node's uptime to `beat`. Wait until that value has grown by six seconds, or three lease periods.
     let later = first.trim().parse::<u64>().unwrap() + 6;
-    eventually("beats go on", || {
+    eventually("the heartbeats continue", || {
         std::fs::read_to_string(&beat)
             .is_ok_and(|b| b.trim().parse::<u64>().is_ok_and(|b| b >= later))
     });

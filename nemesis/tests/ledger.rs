@@ -1,5 +1,5 @@
-//! Tests that the ledger, the file that records how to undo each fault, survives a crash at any time. An incomplete last line is
-//! dropped, and all complete lines are kept.
+//! Tests the ledger, which is the file that records how to undo each fault. The ledger must survive a crash at any time: an
+//! incomplete last line is dropped, and all complete lines are kept.
 #![expect(clippy::unwrap_used, reason = "a test that cannot go on has failed")]
 
 mod support;

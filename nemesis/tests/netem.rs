@@ -1,5 +1,5 @@
-//! Runs the commands of tc netem on a device in a network namespace, and tests two things: which packets they affect, and whether
-//! the old settings are restored.
+//! Tests the `tc netem` commands of the fault `packets` on a device in a network namespace. Checks which packets the commands
+//! affect, and whether undoing the fault restores the device's old settings.
 //!
 //! The tests need root, `unshare`, `nsenter`, `ip`, `tc` and `ping`. Without these, they print a message and are skipped, or fail
 //! if `SCHISM_REQUIRE_ROOT=1`.
@@ -15,9 +15,9 @@ use support::{
     world::{World, four, six},
 };
 
-/// The test also works on kernels without netem, because it replaces netem in the commands of `tc`. The replacement is a token
-/// bucket that is smaller than any packet, so it loses all packets that reach it. These losses show which packets netem would
-/// get. The rest is the kernel's real traffic control.
+/// Replaces netem with a token bucket filter in the `tc` commands, so that the test also works on kernels without netem. The
+/// bucket is smaller than any packet, so the filter drops every packet that it gets. These losses show which packets netem would
+/// get. Everything else uses the kernel's real traffic control.
 #[test]
 #[ignore = "long"]
 fn the_qdiscs_of_netem_catch_what_goes_to_the_peers_and_are_put_back() {
@@ -61,7 +61,7 @@ exec /usr/sbin/tc "$@"
     };
     let qdiscs = || world.run(2, &Command::new(["tc", "qdisc", "show", "dev", "eth0"]));
     let Ask::On { command: state, .. } = &action.probe.ask else {
-        panic!("a node is asked");
+        panic!("the probe must be a command on a node");
     };
     for own in [None, Some("handle 7: pfifo limit 77")] {
         if let Some(own) = own {
@@ -86,7 +86,7 @@ exec /usr/sbin/tc "$@"
             "{refused:?}"
         );
         world.run(2, &second.undo);
-        assert!(lost(four(1)), "the other's undo leaves it alone");
+        assert!(lost(four(1)), "undoing fault 4 must not remove fault 3");
         for _ in 0..2 {
             world.run(2, &action.undo);
             assert_eq!(qdiscs(), before, "{own:?}");
@@ -97,7 +97,7 @@ exec /usr/sbin/tc "$@"
             world.spaces[1].run("tc qdisc del dev eth0 root");
         }
     }
-    // The fault refuses a device whose qdisc has classes, because it could not restore them.
+    // The fault refuses a device whose qdisc has classes, because undoing the fault could not restore the classes.
     world.spaces[1].run("tc qdisc add dev eth0 root handle 9: htb");
     world.spaces[1].run("tc class add dev eth0 parent 9: classid 9:1 htb rate 1gbit");
     let before = qdiscs();

@@ -1,9 +1,9 @@
-//! Tests the commands of the packet filters between real network namespaces, which exist only for one test. The commands cut
-//! links in one and in both directions, and heal them in any order. The host's own namespace is never entered: even the nodes'
-//! bridge is in another namespace.
+//! Tests the nftables and iptables commands that partition nodes. Each test creates its own real network namespaces. The commands
+//! cut links in one or both directions, and heal them in any order. The tests never touch the host's own namespace: even the
+//! nodes' bridge is in another namespace.
 //!
-//! The tests need root, `unshare`, `nsenter`, `ip`, `nft` and `iptables`. Without these, they print a message and are skipped, or
-//! fail if `SCHISM_REQUIRE_ROOT=1`.
+//! The tests need root, `unshare`, `nsenter`, `ip`, `nft` and `iptables`. If any of these is missing, the tests print a message and
+//! are skipped. With `SCHISM_REQUIRE_ROOT=1`, they fail instead.
 #![expect(clippy::unwrap_used, reason = "a test that cannot go on has failed")]
 
 mod support;
@@ -45,12 +45,12 @@ fn cuts_bite_and_heal_in_any_order() {
             assert!(!world.reaches(&net, 1, 2) && !world.reaches(&net, 3, 1));
             assert!(
                 world.reaches(&net, 2, 3),
-                "{filter}: n2 and n3 are not concerned"
+                "{filter}: the cuts must not affect the link from n2 to n3"
             );
 
             world.run(1, &net.heal("f1", &n1));
             assert!(world.reaches(&net, 3, 1));
-            assert!(!world.reaches(&net, 2, 1), "{filter}: f0 cuts still");
+            assert!(!world.reaches(&net, 2, 1), "{filter}: f0 must still apply");
             world.run(1, &net.heal("f0", &n1));
             assert!(world.reaches(&net, 2, 1));
             assert_eq!(world.run(1, &net.remaining(&n1)), "");
@@ -98,7 +98,7 @@ except OSError: print('silence')";
             let told = world.run(1, &net.dropped("f0", &n1));
             assert!(
                 told.parse::<u64>().unwrap() > 0,
-                "{filter}: it was the filter"
+                "{filter}: the refusal must come from the packet filter"
             );
             world.run(1, &net.heal("f0", &n1));
             assert_eq!(world.run(1, &net.remaining(&n1)), "");
@@ -123,8 +123,8 @@ fn probes_work_with_whatever_a_node_has() {
         &["perl"],
         &["ping"],
     ] {
-        // Look for the programs in the system's own directories. The first match in `PATH` may be a wrapper, which would not
-        // work alone.
+        // Look for the programs in the system's own directories. The first match in `PATH` may be a wrapper script, which
+        // would fail under the restricted `PATH` below.
         let found: Vec<String> = tools
             .iter()
             .filter_map(|tool| {
@@ -158,7 +158,7 @@ fn probes_work_with_whatever_a_node_has() {
 
 #[test]
 fn a_one_way_cut_lets_the_other_way_through() {
-    // The kernel counts datagrams that arrive at a UDP port without a listener, so no answer is needed.
+    // The kernel counts datagrams that arrive at a UDP port without a listener, so the test can detect arrivals without replies.
     let arrived = |world: &World, i: usize| -> u64 {
         let count = Command::script::<&str>(
             "while read -r name a b more; do [ $name = Udp: ] && echo $b; done </proc/self/net/snmp; exit 0",
@@ -277,7 +277,7 @@ nft 'table ip published { chain in { type nat hook prerouting priority dstnat; t
         track();
         world.run(1, &ssh.cut_as("f0", &n1, &from, &ports).unwrap());
         assert!(!world.reaches(&store, 2, 1), "{filter}");
-        assert!(world.reaches(&ssh, 2, 1), "{filter}: only that port");
+        assert!(world.reaches(&ssh, 2, 1), "{filter}: only 7000 is cut");
         let said = world.run(2, &both);
         assert_eq!(said, "port 22 answers", "{filter}");
 
@@ -288,7 +288,7 @@ nft 'table ip published { chain in { type nat hook prerouting priority dstnat; t
         track();
         world.run(1, &ssh.cut("f0", &n1, &[clients]));
         assert!(!world.clients_reach(&store, 1), "{filter}");
-        assert!(world.clients_reach(&ssh, 1), "{filter}: never SSH");
+        assert!(world.clients_reach(&ssh, 1), "{filter}: SSH is not cut");
         world.run(1, &ssh.heal("f0", &n1));
         assert!(reaches(), "{filter}");
     }
@@ -303,8 +303,8 @@ fn rules_of_others_stay_as_they_were() {
     let list = |command: &str| world.run(1, &Command::new(command.split_whitespace()));
     world.spaces[0].run("nft add table inet firewall");
     world.spaces[0].run("iptables -w -N mine");
-    // iptables creates the chains `INPUT` and `FORWARD` at their first use, and they stay when they are empty. So use them
-    // before the comparison.
+    // iptables creates the chains `INPUT` and `FORWARD` at their first use, and keeps them even when they are empty. So use
+    // both chains before recording the initial rules.
     for chain in ["INPUT", "FORWARD"] {
         world.spaces[0].run(&format!("iptables -w -A {chain} -s 192.0.2.1 -j mine"));
     }
@@ -332,7 +332,7 @@ fn what_a_node_has_is_found_out() {
     toy.with_net = false;
     assert_eq!(detect(&world.cluster(), 22).unwrap().means(), "nftables");
     let left = Command::new(["nft", "list", "ruleset"]);
-    assert_eq!(world.run(1, &left), "", "looking leaves nothing behind");
+    assert_eq!(world.run(1, &left), "", "detection must leave no rules");
     let faults: Faults = "partition".parse().unwrap();
     eventually("every node reaches the next", || {
         preflight(
@@ -387,8 +387,8 @@ fn partitions_between_real_nodes_are_verified() {
             steps.keep(),
         )
         .limits(limits());
-        // Only the faults that name their nodes can overlap here. The others, such as `ring`, must leave a majority, so they
-        // would be skipped while another fault is in force.
+        // Only the faults that name their nodes can overlap here. The others, such as `ring`, would be skipped while another
+        // fault is in force, because the two faults together could leave no working majority.
         let specs = [
             "partition@n1+n2",
             "partition@n3",

@@ -1,9 +1,9 @@
-//! Tests two overlapping faults on one node, for every pair of kinds of fault. The real injector carries them out on fake nodes,
+//! Tests two overlapping faults on one node, for every pair of fault kinds. The real injector injects the faults into fake nodes,
 //! which record the commands and do nothing.
 //!
-//! Each fault marks what it creates on a node with its own name. Some things, such as a clock, cannot have a mark, so only one
-//! fault may use them at a time. So the test models a node as a set of marks and one process. Healing one fault must leave
-//! exactly what the other has created, in either order.
+//! A fault puts its own name, such as `f1`, on everything that it creates on a node. This name is called a mark. Some things, such
+//! as a clock or the database process, cannot carry a mark, so only one fault may use them at a time. The test models a node as a
+//! set of marks and one process. Whichever fault is healed first, exactly what the other fault has created must remain.
 #![expect(clippy::unwrap_used, reason = "a test that cannot go on has failed")]
 
 mod support;
@@ -239,7 +239,8 @@ fn has_the_process(kind: Kind) -> bool {
     )
 }
 
-/// Returns a part of the message that explains why the second fault cannot start while the first is in force; `None` if it can.
+/// Returns a part of the expected error message if the second fault cannot start while the first is active. Returns `None` if the
+/// two faults can overlap.
 fn excluded(first: &FaultSpec, second: &FaultSpec, setting: Setting) -> Option<&'static str> {
     let kinds = [first.kind(), second.kind()];
     let both = |these: [Kind; 2]| kinds.iter().all(|kind| these.contains(kind));
@@ -371,7 +372,7 @@ impl Bench {
         own
     }
 
-    /// Heals the fault. Returns the commands that the nodes received, without probes.
+    /// Heals the fault. Returns the undo commands of `actions` that the nodes received.
     fn heal(&self, fault: u32, actions: &[Action]) -> Vec<(String, Command)> {
         self.told.lock().unwrap().clear();
         let order = Order::Heal {
@@ -404,7 +405,7 @@ fn text(command: &Command) -> String {
     )
 }
 
-/// Returns the marks of a fault in a command: `f1`, `f1-n2`, `f1-1-000000ab`. They must not be part of a longer word.
+/// Returns the marks of a fault in a command, such as `f1`, `f1-n2` or `f1-1-000000ab`. Ignores a match inside a longer word.
 fn marks(command: &Command, fault: u32) -> BTreeSet<String> {
     let name = format!("f{fault}");
     let text = text(command);
@@ -424,7 +425,7 @@ fn marks(command: &Command, fault: u32) -> BTreeSet<String> {
     found
 }
 
-/// A model of the nodes: the marks on each, and the fault that controls its process.
+/// A model of the nodes. For each node, it holds the marks and the fault that controls the node's process.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 struct Model {
     marks: BTreeSet<(String, String)>,
@@ -439,11 +440,11 @@ impl Model {
                 .extend(marks(&action.apply, fault).into_iter().map(on));
             if action.probe.role == Role::State {
                 let had = self.processes.insert(action.node.clone(), fault);
-                assert_eq!(had, None, "two faults have the process of {}", action.node);
+                assert_eq!(had, None, "two faults control {}'s process", action.node);
             }
         }
     }
-    /// Applies undo commands to the model. All marks in them are removed, whichever fault created them.
+    /// Applies undo commands to the model. Removes every mark that the commands name, whichever fault created the mark.
     fn undo(&mut self, told: &[(String, Command)], actions: &[Action], faults: &[u32]) {
         for (node, command) in told {
             for fault in faults {
@@ -465,31 +466,31 @@ fn well_marked(kind: Kind, fault: u32, other: u32, actions: &[Action], setting: 
         let (apply, undo) = (marks(&action.apply, fault), marks(&action.undo, fault));
         assert!(
             apply.is_subset(&undo),
-            "{kind}: {apply:?} is made, and {undo:?} is removed"
+            "{kind} creates the marks {apply:?}, but removes only {undo:?}"
         );
         for command in [&action.apply, &action.undo] {
             assert_eq!(
                 marks(command, other),
                 BTreeSet::new(),
-                "{kind} names what is another fault's: {command:?}"
+                "{kind} uses a mark of another fault: {command:?}"
             );
             let text = text(command);
             let says = PROCESS.iter().find(|word| text.contains(**word));
             assert!(
                 says.is_none() || action.probe.role == Role::State,
-                "{kind} does {says:?} to a process that it does not have"
+                "{kind} runs {says:?} on a process that it does not control"
             );
         }
         let nothing_to_undo = action.undo.argv == ["true"];
         let own_state = action.probe.role == Role::State;
-        // A clock exists only once and keeps its last setting, so a clock fault needs no mark: it has exclusive use of the clock.
+        // A node has only one clock, which keeps its last setting. A clock fault has exclusive use of it, and so needs no mark.
         let own_clock = kind == Kind::WrongClock;
         assert!(
             !apply.is_empty() || nothing_to_undo || own_state || own_clock,
-            "{kind} does what nobody could tell from another fault's: {:?}, {setting:?}",
+            "{kind} makes a change without marking it as its own: {:?}, {setting:?}",
             action.apply
         );
-        assert_ne!(action.probe.during, Expect::Fails, "paper never fails");
+        assert_ne!(action.probe.during, Expect::Fails, "fake nodes never fail");
     }
 }
 
@@ -514,7 +515,8 @@ fn spec(kind: Kind, way: prop::sample::Index) -> FaultSpec {
     faults.0[0].fault.clone()
 }
 
-/// Injects the first fault, and the second if possible. Heals them in either order.
+/// Injects the first fault, and the second if possible. Heals them in the order that `second_first` selects. Returns whether the
+/// faults overlapped.
 fn overlap(specs: [&FaultSpec; 2], seeds: [u64; 2], setting: Setting, second_first: bool) -> bool {
     let bench = Bench::new(setting);
     let kinds = specs.map(FaultSpec::kind);
@@ -535,19 +537,19 @@ fn overlap(specs: [&FaultSpec; 2], seeds: [u64; 2], setting: Setting, second_fir
             assert_eq!(
                 bench.told.lock().unwrap().len(),
                 told,
-                "a skipped fault does nothing"
+                "a skipped fault must send no commands"
             );
             let gone = bench.heal(1, &first);
             model.undo(&gone, &first, &[1, 2]);
             assert_eq!(model, Model::default(), "{kinds:?}");
-            // When the resource is free again, the second fault can have it.
+            // Now that the first fault is healed, the second fault can be injected.
             assert!(bench.inject(3, specs[1], seeds[1]).is_ok(), "{kinds:?}");
             return false;
         }
-        (met, expected) => panic!("{kinds:?}: expected {expected:?}, met {met:?}"),
+        (met, expected) => panic!("{kinds:?}: expected {expected:?}, got {met:?}"),
     };
     well_marked(kinds[1], 2, 1, &second, setting);
-    assert_eq!(bench.actions(1), first, "the first is owed as it was");
+    assert_eq!(bench.actions(1), first, "the first fault's actions changed");
     model.apply(2, &second);
     let mut two = Model::default();
     two.apply(2, &second);
@@ -561,7 +563,7 @@ fn overlap(specs: [&FaultSpec; 2], seeds: [u64; 2], setting: Setting, second_fir
     model.undo(&gone, goes.1, &[1, 2]);
     assert_eq!(
         model, left,
-        "{kinds:?}: healing f{} touched more than its own",
+        "{kinds:?}: healing f{} did not leave exactly the other fault's changes",
         goes.0
     );
     assert_eq!(&bench.actions(stays.0), stays.1, "{kinds:?}");
@@ -605,5 +607,5 @@ fn two_faults_of_any_sorts_on_one_node_heal_alone_in_either_order_or_never_meet(
         }
     }
     let (met, never) = (met.get(), never.get());
-    assert!(met > never && never > 100, "{met} met, {never} did not");
+    assert!(met > never && never > 100, "{met} overlaps, {never} skips");
 }

@@ -47,7 +47,7 @@ fn a_seed_decides_the_effect_and_every_effect_is_measured() {
     }
 }
 
-/// Returns the reasons why these faults are refused on three nodes that cannot be reached.
+/// Returns the reasons for which `preflight` refuses these faults. The cluster has three nodes, none of which can be reached.
 fn refusals(faults: &str) -> Vec<String> {
     let dir = tempfile::tempdir().unwrap();
     // `Toy` simulates its links with files, so no network is used.

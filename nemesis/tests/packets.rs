@@ -1,8 +1,8 @@
-//! Tests faults that delay, lose, duplicate, reorder, corrupt and slow down packets between real network namespaces. `ping`,
-//! which is independent of schism, measures the target links and the others before, during and after each fault.
+//! Tests faults that delay, lose, duplicate, reorder, corrupt and slow down packets between real network namespaces. The tests
+//! use `ping` as an independent check: it measures both the targeted links and the other links before, during and after each fault.
 //!
-//! The tests need root, `unshare`, `nsenter`, `ip`, `nft`, `iptables`, `tc` and `ping`. Without these, they print a message and
-//! are skipped, or fail if `SCHISM_REQUIRE_ROOT=1`.
+//! The tests need root, `unshare`, `nsenter`, `ip`, `nft`, `iptables`, `tc` and `ping`. If any of these is missing, the tests print a
+//! message and are skipped. With `SCHISM_REQUIRE_ROOT=1`, they fail instead.
 #![expect(clippy::unwrap_used, reason = "a test that cannot go on has failed")]
 
 mod support;
@@ -174,7 +174,7 @@ struct Ping {
 impl World {
     /// Runs ping. Returns `None` if its output cannot be parsed.
     fn pings(&self, from: usize, to: usize, options: &str) -> Option<Ping> {
-        // Measure in user space, because the kernel stamps incoming packets before they are delayed.
+        // Measure in user space, because the kernel timestamps incoming packets before the fault delays them.
         let words = ["ping", "-n", "-U"].into_iter().chain(options.split(' '));
         let to = (self.address)(to);
         let command = Command::new(words.chain([to.as_str()]));
@@ -230,7 +230,7 @@ fn every_effect_bites_where_it_was_aimed_and_heals() {
     ];
     for address in [four as fn(usize) -> String, six] {
         // For IPv6, it is enough to test every third effect. IPv6 differs from IPv4 only in the positions of addresses and
-        // checksums, and in how copies are sent.
+        // checksums, and in how duplicates are sent.
         let some = if address(1) == four(1) { 1 } else { 3 };
         for (effect, bites) in effects.iter().step_by(some) {
             let line = format!("packets: {{ at: [[n1]], {effect} }}");
@@ -246,7 +246,7 @@ fn every_effect_bites_where_it_was_aimed_and_heals() {
             assert!(quiet(&healthy), "{effect}: before: {healthy:?}");
 
             scene.inject(0);
-            // A single series of a hundred packets may differ from the average, so repeat it.
+            // A single series of a hundred packets may miss the expected range by chance, so retry.
             eventually(effect, || {
                 let struck = world.pings(1, 2, MANY).unwrap();
                 let spared = world.pings(2, 3, MANY).unwrap();
@@ -254,7 +254,7 @@ fn every_effect_bites_where_it_was_aimed_and_heals() {
             });
 
             scene.heal(0);
-            eventually("it is as it was", || {
+            eventually("the link is healthy again", || {
                 quiet(&world.pings(1, 2, MANY).unwrap())
             });
             for i in 1..=3 {
@@ -334,14 +334,14 @@ fn a_killed_delayer_heals_at_once_and_its_undo_does_no_harm() {
             .status();
         assert!(dead.unwrap().success());
     }
-    eventually("packets pass by the rules without a delayer", || {
+    eventually("packets flow at full speed without a delayer", || {
         world
             .pings(1, 2, "-c3 -i0.02 -W1")
             .unwrap()
             .average
             .is_some_and(|a| a < 20.0)
     });
-    assert_ne!(scene.traces(1), before, "its rules are there still");
+    assert_ne!(scene.traces(1), before, "the fault's rules remain");
     let owed = scene.steps.all();
     assert!(!owed.is_empty());
     scene.heal(0);
@@ -379,7 +379,7 @@ fn packets_and_a_partition_heal_in_either_order() {
             assert!(late(), "the delay is still there");
         }
         scene.heal(1 - first);
-        eventually("both are gone", well);
+        eventually("both faults are healed", well);
         assert_eq!(scene.traces(1), before);
     }
 }
@@ -411,9 +411,9 @@ fn regions_are_as_far_apart_as_they_should_be_and_packets_add_to_that() {
     assert!((69.0..95.0).contains(&trip(1, 2)), "{}", trip(1, 2));
     assert!((69.0..95.0).contains(&trip(2, 3)), "{}", trip(2, 3));
     assert!(trip(1, 3) < 15.0, "{}", trip(1, 3));
-    // Links that another fault shapes are not measured, but the remaining links are.
+    // To verify the second fault, the injector skips the links that the first fault already shapes, and measures the rest.
     scene.inject(1);
-    eventually("copies come as late as what they double", || {
+    eventually("duplicates are delayed like the originals", || {
         let ping = world.pings(1, 2, MANY).unwrap();
         ping.twice > 20 && ping.average.is_some_and(|a| a > 69.0)
     });
@@ -424,7 +424,8 @@ fn regions_are_as_far_apart_as_they_should_be_and_packets_add_to_that() {
     assert_eq!(scene.traces(1), before);
 }
 
-/// Returns the result of a TCP connection to a port without a listener: `refused` by the node or by its filter, or `silence`.
+/// Tries a TCP connection to a port without a listener. Returns `refused` if the node or its packet filter refuses the connection,
+/// and `silence` otherwise.
 fn connection(world: &World, from: usize, to: usize, port: u16) -> String {
     let text = r#"
 import socket, sys
@@ -486,7 +487,7 @@ fn links_that_flap_are_cut_and_whole_in_turn() {
     let world = &scene.world;
     let before = scene.traces(1);
     scene.inject(0);
-    eventually("some get through and some do not, in turn", || {
+    eventually("the link loses some of the pings", || {
         let ping = world.pings(2, 1, "-c100 -i0.02 -W1").unwrap();
         (20..80).contains(&ping.lost)
     });

@@ -1,5 +1,5 @@
-//! Tests the plans of faults: the exact plan that a given seed produces, and that every partition has the shape that its name
-//! says, for every seed and cluster size.
+//! Tests fault plans, which list the commands that apply, verify and undo a fault. Some tests check the exact plan for a given
+//! seed. Property tests check, for example, that a partition has the requested shape for any seed and cluster size.
 #![expect(clippy::unwrap_used, reason = "a test that cannot go on has failed")]
 
 mod support;
@@ -210,7 +210,7 @@ fn a_partition_says_what_each_node_drops() {
 fn clients_whose_connections_are_refused_prove_nothing_alone() {
     let plan = |how| {
         let FaultSpec::Partition(cut) = partition(Shape::One, true) else {
-            unreachable!("it is one")
+            unreachable!("`partition` returns a partition")
         };
         let spec = FaultSpec::Partition(Partition { how, ..cut });
         setting(3).plan(&spec, 4).unwrap()
@@ -219,8 +219,8 @@ fn clients_whose_connections_are_refused_prove_nothing_alone() {
         let mut probes = plan.probes.iter().filter(move |p| p.role == role);
         probes.next().map(|probe| probe.during.clone())
     };
-    // A node without a server refuses connections as well. So a refused connection proves nothing, and only the packet filter
-    // can tell how many packets it has refused.
+    // A node whose server is down also refuses connections, so a refused connection does not prove that the cut works. The proof
+    // is the packet filter's count of rejected packets.
     let refused = plan(How::Reject);
     assert_eq!(during(&refused, Role::Client), Some(Expect::Anything));
     assert_eq!(during(&refused, Role::Dropped), Some(Expect::Positive));
@@ -273,7 +273,7 @@ fn impossible_shapes_are_skipped_with_a_reason() {
     );
 }
 
-/// A shorthand for parsing an `Aim`: the nodes whose processes a fault affects.
+/// A shorthand for parsing an `Aim`, which selects the nodes whose processes a fault affects.
 trait Read {
     fn read_(text: &str) -> Self;
 }
@@ -284,7 +284,8 @@ impl Read for Aim {
     }
 }
 
-/// A model of a packet filter: the nodes that each node ignores, by fault. The model recognises commands by their words.
+/// A model of a packet filter. For each fault and node, it holds the senders whose packets the node drops. The model interprets
+/// the `cut` and `heal` commands of `ModelNet`.
 #[derive(Default, Clone, PartialEq, Debug)]
 struct Model(BTreeMap<(String, String), BTreeSet<String>>);
 
@@ -422,7 +423,7 @@ proptest! {
                 prop_assert!(plan.probes.iter().any(|p| p.role == Role::Dropped));
             }
             Shape::Leader => prop_assert_eq!(&plan.nodes, &names(&["n2"])),
-            Shape::Nodes(_) => unreachable!("not among the shapes drawn"),
+            Shape::Nodes(_) => unreachable!("`shape()` never generates `Nodes`"),
         }
         let cut_off = alone();
         match shape {
@@ -449,7 +450,7 @@ proptest! {
         for (i, (shape, seed)) in seeds.into_iter().enumerate() {
             let mut plan = setting.plan_with(&partition(shape, true), seed, &ModelNet).unwrap();
             for action in &mut plan.actions {
-                // `plan_with` makes every plan for the fault f3, but here each fault needs its own name.
+                // `plan_with` always names the fault f3, but here each fault needs its own name.
                 action.apply.argv[1] = format!("f{i}");
                 action.undo.argv[1] = format!("f{i}");
             }
@@ -550,7 +551,7 @@ proptest! {
             FaultSpec::Kill(Kill::default()),
             FaultSpec::Pause(Pause::default()),
         ] {
-            // Without a leader, exactly the plans that need one fail.
+            // No node is the leader, so planning must fail if and only if the fault needs a leader.
             let wanted = spec.fault().wants_leader(size, true, seed);
             prop_assert_eq!(setting.plan(&spec, seed).is_err(), wanted);
         }

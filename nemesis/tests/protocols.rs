@@ -19,7 +19,7 @@ use support::{
     world::{World, four, six},
 };
 
-/// Answers datagrams at two ports for the length of a test.
+/// Echoes UDP datagrams on two ports for the duration of a test.
 const ECHO: &str = r#"
 import os, socket, sys, threading
 child = os.fork()
@@ -77,7 +77,7 @@ impl Drop for Echo {
 
 const ALL: &str = "tcp 7001, tcp 7002, udp 7001, udp 7002, icmp";
 
-/// The options of each cut, the protocols that still work, and the plan's description.
+/// The cuts to test. Each entry has the options of the partition, the protocols that still work, and the expected description.
 const CUTS: [(&str, &str, &str); 5] = [
     (
         "protocol: tcp",
@@ -184,10 +184,10 @@ fn cuts_are_of_their_protocol(filter: Filter, address: fn(usize) -> String) {
         for (from, to) in [(1, 2), (2, 1), (3, 1)] {
             assert_eq!(reached(from, to), *left, "{case}: n{from} to n{to}");
         }
-        assert_eq!(reached(2, 3), ALL, "{case}: beside it");
+        assert_eq!(reached(2, 3), ALL, "{case}: the uncut link n2 to n3");
         // Flush the neighbour cache, so that the kernel must look up the addresses again, as it does during a long cut.
         world.run(2, &Command::new(["ip", "neigh", "flush", "all"]).root());
-        assert_eq!(reached(2, 1), *left, "{case}: with no neighbour known");
+        assert_eq!(reached(2, 1), *left, "{case}: after the cache flush");
 
         let healed = injector.carry_out(&Order::Heal { fault });
         assert_eq!(

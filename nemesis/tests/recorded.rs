@@ -1,5 +1,4 @@
-//! Tests the fault schedule (the script) that replays the faults of an earlier run. The script is made from the record of that
-//! run.
+//! Tests how the record of an earlier run is turned into a script, which is a fixed schedule that replays the run's faults.
 #![expect(clippy::unwrap_used, reason = "a test that cannot go on has failed")]
 
 use history::{
@@ -57,7 +56,7 @@ fn what_was_planned_is_repeated_at_the_same_times_and_says_what_it_was() {
     let steps = [
         step(0, FaultStep::Plan, 1_000),
         step(0, FaultStep::Inject, 1_010),
-        // This fault was skipped, so it is not in the ledger.
+        // This fault was skipped, so it is not in the ledger (the run's journal of planned faults).
         step(1, FaultStep::Plan, 1_500),
         step(2, FaultStep::Plan, 2_000),
         step(2, FaultStep::Heal, 3_250),
@@ -71,7 +70,7 @@ fn what_was_planned_is_repeated_at_the_same_times_and_says_what_it_was() {
          - at: 2s\n  inject:\n    kill:\n      at:\n      - leader\n  for: 1s250ms\n  seed: 18446744073709551613\n  \
          among:\n    busy:\n      n2: 0\n  was: kill -9 n3 (leader)\n"
     );
-    // The script is the same after reading it back, and can be carried out.
+    // The script survives a round trip through YAML, and is a valid schedule.
     let read: Vec<Line> = serde_yaml::from_str(&yaml).unwrap();
     assert_eq!(read, lines);
     let spec = ScheduleSpec::script(read);

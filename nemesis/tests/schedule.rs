@@ -1,5 +1,5 @@
-//! Tests the schedule of faults in virtual time: the exact sequences of its orders (such as to inject or heal a fault), and
-//! properties that hold for every seed.
+//! Tests the schedule of faults in virtual time. A schedule issues orders, which are commands such as "inject this fault" or "heal
+//! this fault". The tests check exact sequences of orders, and properties that hold for every seed.
 #![expect(clippy::unwrap_used, reason = "a test that cannot go on has failed")]
 
 use std::{
@@ -76,7 +76,7 @@ fn one_track_strikes_every_so_often_for_so_long() {
     let schedule = Schedule::new(&faults, Nanos::from_secs(40), 1).unwrap();
     let dealt = simulate(&schedule, |_| Nanos::from_millis(500), fine);
     let Some((first, _)) = dealt.first() else {
-        panic!("nothing was dealt")
+        panic!("the schedule issued no orders")
     };
     assert!(*first >= Nanos::from_secs(2) && *first <= Nanos::from_secs(8));
     let since: Vec<(u128, FaultId)> = dealt
@@ -148,14 +148,14 @@ fn a_slow_step_shifts_times_and_changes_no_decision() {
         assert_eq!(slow[&kind], quick[&kind][..slow[&kind].len()]);
         assert!(slow[&kind].len() > 3);
     }
-    // The decisions of a track also do not depend on the other tracks.
+    // Each kind of fault has its own track in the schedule. Removing the other tracks does not change a track's decisions either.
     let alone = {
         let faults: Faults = serde_yaml::from_str("pause: { every: 7s, for: 1s..3s }").unwrap();
         let schedule = Schedule::new(&faults, Nanos::from_secs(60), 5).unwrap();
         simulate(&schedule, |_| Nanos::from_millis(10), fine)
     };
     let Order::Inject { seed, .. } = alone[0].1 else {
-        panic!("the first order injects")
+        panic!("the first order must be an injection")
     };
     assert_eq!(seed, quick[&Kind::Pause][0]);
 }
@@ -173,7 +173,7 @@ fn what_was_skipped_is_not_healed_and_what_is_unclear_is_healed_at_once() {
             .iter()
             .all(|(_, o)| matches!(o, Order::Inject { .. }))
     );
-    // The fault is tried again at the time when it would have ended.
+    // A skipped fault is tried again at the time when it would have ended.
     assert!(skipped.len() > 3);
     for pair in skipped.windows(2) {
         assert_eq!(pair[1].0.since(pair[0].0).as_secs(), 4);
@@ -221,7 +221,7 @@ fn a_fault_that_others_leave_no_room_for_comes_when_they_are_gone() {
     }
 }
 
-/// Returns the orders of a `schedule:` in a run of this many seconds. Each step takes 200 ms.
+/// Returns the orders that the `schedule:` setting `spec` produces in a run of this many seconds. Each order takes 200 ms.
 fn arranged(defined: &str, spec: &str, seconds: u64) -> Vec<String> {
     told(&deal(
         defined,
@@ -545,21 +545,21 @@ proptest! {
         for (time, order) in dealt {
             match order {
                 Order::Inject { fault, spec, .. } => {
-                    prop_assert!(time < end, "begun after the end");
+                    prop_assert!(time < end, "a fault was injected after the end of the run");
                     let kind = FaultSpec::kind(&spec);
-                    prop_assert!(open.values().all(|(_, k)| *k != kind), "two of a sort at once");
-                    prop_assert!(open.insert(fault, (time, kind)).is_none(), "a number twice");
+                    prop_assert!(open.values().all(|(_, k)| *k != kind), "two faults of the same kind overlap");
+                    prop_assert!(open.insert(fault, (time, kind)).is_none(), "two active faults have the same ID");
                 }
                 Order::Repeat { .. } | Order::Watch { .. } => {
-                    prop_assert!(false, "nobody asked for it");
+                    prop_assert!(false, "this schedule must only inject and heal");
                 }
                 Order::Heal { fault } => {
-                    let (began, _) = open.remove(&fault).expect("only what is in force is healed");
+                    let (began, _) = open.remove(&fault).expect("only an active fault is healed");
                     prop_assert!(time >= began);
                     prop_assert!(time <= Nanos(end.0.max(began.0 + slow * 1_000_000) + slow * 1_000_000));
                 }
             }
         }
-        prop_assert!(open.is_empty(), "everything is healed");
+        prop_assert!(open.is_empty(), "some faults were never healed");
     }
 }

@@ -1,4 +1,4 @@
-//! Measures how long it takes to write the page of a run with many calls, and the index page of many runs.
+//! Measures how long it takes to generate two HTML pages: the report of a run with many calls, and the index of many runs.
 //!
 //! Run it with `cargo bench -p schism-reports`. It uses no benchmark framework. Each printed time is the shortest of
 //! three attempts.
@@ -70,7 +70,7 @@ fn best<T>(mut work: impl FnMut() -> T) -> (Duration, T) {
     (took, made)
 }
 
-/// Returns a history of `n` writes by fifty processes to five nodes. It is a minute long.
+/// Returns a one-minute history in which fifty processes make a total of `n` writes to five nodes.
 fn history(n: u32) -> History<Register> {
     let names: Vec<String> = (1..=5).map(|i| format!("n{i}")).collect();
     let nodes = Nodes::new(names.iter().map(String::as_str));
@@ -92,7 +92,7 @@ fn history(n: u32) -> History<Register> {
             event(1, Moment::Complete(Outcome::Ok(RegisterReturn::Done))),
         ]
     });
-    History::new(nodes, events.collect::<Vec<_>>()).expect("calls and their ends")
+    History::new(nodes, events.collect::<Vec<_>>()).expect("the events form a valid history")
 }
 
 /// Returns the entry of a run for the index. Every fiftieth run has a finding.
@@ -115,11 +115,11 @@ fn entry(n: u32) -> Entry {
         id: &id,
         case: &case,
         faults: "partition+kill",
-        started: started.expect("a time of this century"),
+        started: started.expect("the timestamp is in range"),
         verdict: &verdict,
         meta: RunMeta::default(),
         spans: &[],
         brief: None,
     })
-    .expect("a verdict is a line")
+    .expect("the verdict can be turned into an index entry")
 }

@@ -10,13 +10,14 @@ use crate::{
     sides::{ROLES, Share},
 };
 
+/// The height of a lane, in pixels. A lane is one row of the chart: it shows either the reads or the writes on one kind of side,
+/// such as `minority`.
 const LANE: u32 = 36;
-/// The share of a lane's height that the bars take. The rest is for the percentage above the bars. A lane is one row of the
-/// chart: it shows either the reads or the writes on one kind of side, such as `minority`.
+/// The share of a lane's height that the bars take. The rest is for the percentage above the bars.
 const BAR: f64 = 0.58;
 const BOTTOM: u32 = 26;
 
-/// Returns the drawing, or `None` if there were no reads and writes on any side of a partition.
+/// Returns the chart as SVG, or `None` if no side of any partition had a read or a write.
 pub(crate) fn drawing(report: &Report) -> Option<String> {
     let mut lanes: Vec<(&str, &str)> = Vec::new();
     for role in ROLES {

@@ -8,7 +8,7 @@ use crate::{
     number::{count, list},
 };
 
-/// At most this many reasons to doubt a finding are named.
+/// The maximum number of doubts that the text lists. A doubt is a reason why a finding could be wrong.
 const MAX_DOUBTS: usize = 3;
 
 /// Returns the meanings of the violated properties, in plain words. If none is violated, returns the meaning of the expected

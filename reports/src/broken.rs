@@ -1,6 +1,6 @@
-//! Builds the HTML page of a run that broke before it could be judged, because of a problem with schism, with the cluster, or
-//! with the access to the cluster. The page says nothing about the system under test. It says what failed, where, what was
-//! recorded until then, and which commands to run next. It looks like `report.html`, but has no script.
+//! Builds the HTML page of a run that broke before it could be judged. The cause is a problem with schism, with the cluster, or
+//! with access to the cluster, so the page says nothing about the system under test. The page shows what failed and where, what
+//! was recorded until then, and which commands to run next. It looks like `report.html`, but has no script.
 
 use askama::Template;
 use history::Nanos;
@@ -15,7 +15,7 @@ use crate::{
 
 /// The number of lines that are shown from the end of each log.
 const TAIL: usize = 40;
-/// The largest number of nodes' logs that are shown.
+/// The largest number of node logs that the page shows.
 const MAX_NODES: usize = 12;
 
 /// A run that broke, with everything that was recorded until then.
@@ -33,11 +33,11 @@ pub struct Aftermath {
     pub in_force: Vec<String>,
     /// The lines of `log.txt`.
     pub log: Vec<String>,
-    /// The logs of the nodes, as far as they could be fetched.
+    /// The node logs that could be fetched.
     pub logs: Vec<NodeLog>,
 }
 
-/// The meaning of a kind of failure, and what helps.
+/// An explanation of one kind of failure, and what the user can do about it.
 struct Advice {
     /// The phrases in schism's own error messages that identify this kind of failure.
     signs: &'static [&'static str],

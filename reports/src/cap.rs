@@ -1,5 +1,5 @@
 //! The CAP card: the section of a report that says how available and how consistent each side of each network partition was. All
-//! text in it is sanitized for display (see [`escape`](crate::escape)).
+//! text in the card is sanitized for display (see [`escape`](crate::escape)).
 
 use checkers::cap::{Access, Availability, Card, Choice, Consistency, Partition, Recovery, Role};
 

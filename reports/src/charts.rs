@@ -1,5 +1,5 @@
-//! Draws the throughput and the latencies of a run as SVG text, with the crate `plotters`. The drawing of
-//! [`lanes`](crate::lanes) has the same time axis.
+//! Draws the throughput and the latencies of a run as SVG text, with the crate `plotters`. The module
+//! [`lanes`](crate::lanes) draws its chart on the same time axis.
 //!
 //! The colours that plotters writes are only placeholders. [`themed`] replaces them by CSS variables, so that the light and dark
 //! palettes of the page apply. All dots of an outcome form one SVG path, which is fifty times smaller than one element per call.
@@ -109,7 +109,7 @@ pub(crate) fn throughput(report: &Report) -> String {
     themed(&svg, "Calls that ended per second, by outcome", "")
 }
 
-/// Returns the chart of the latencies of single calls on a logarithmic axis, with the median and the 99th percentile of
+/// Returns the chart of the latencies of individual calls on a logarithmic axis, with the median and the 99th percentile of
 /// `ok` calls.
 pub(crate) fn latency(report: &Report) -> String {
     let series = &report.series;
@@ -253,8 +253,8 @@ pub(crate) fn bands_of<'f, Y>(
     }
 }
 
-/// Returns the lines of a latency chart. A line connects the values of neighbouring intervals of time, and ends before an
-/// interval without a value.
+/// Returns the lines that show one quantile in the latency chart: the median if `rank` is 0, the 99th percentile if it is 1. A
+/// line connects the values of neighbouring time intervals, and ends before an interval without a value.
 fn quantile_runs(series: &Series, rank: usize) -> Vec<Vec<(f64, Nanos)>> {
     let width = series.width.as_secs_f64();
     let mut runs = vec![Vec::new()];

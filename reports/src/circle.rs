@@ -2,10 +2,10 @@
 //! before the first, which is impossible. The layout is computed here, without Graphviz.
 //!
 //! Each process has a lane. The horizontal axis is real time with long idle times cut out, as in [`timeline`](crate::timeline). A
-//! transaction is a box that lists its steps, as wide as its words need. A bar below the box shows when the transaction really
-//! happened. An arrow goes from each transaction to the one that must come after it. Two letters, such as `ww`, and the dash
-//! pattern of the arrow show the kind of dependency, so that readers need not rely on colour (Adya 1999; Elle, Kingsbury & Alvaro
-//! 2020, figure 3).
+//! transaction is a box that lists its steps. The width of the box depends on its text, so a bar below the box shows when the
+//! transaction really ran. An arrow goes from each transaction to the one that must come after it. The arrow's dash pattern and
+//! its two-letter label, such as `ww`, show the kind of dependency, so that readers need not rely on colour (Adya 1999; Elle,
+//! Kingsbury & Alvaro 2020, figure 3).
 
 use checkers::{Dependency, Precedence};
 use history::Index;
@@ -24,8 +24,8 @@ const LINE: f64 = 16.0;
 const MAX_STEPS: usize = 6;
 const GAP: f64 = 58.0;
 
-/// Returns a drawing of the circle of a finding. Returns `None` if there is no circle, or if it is too large or not
-/// complete.
+/// Returns a drawing of the circle of a finding. Returns `None` if there is no circle, if it is too large, or if some of
+/// its calls are missing from `view`.
 pub(crate) fn drawing(view: &FindingView) -> Option<String> {
     let names = names(view);
     if view.finding.order.len() < 2 || names.len() > MAX_BOXES || view.missing > 0 {
@@ -45,7 +45,7 @@ pub(crate) fn drawing(view: &FindingView) -> Option<String> {
         })
         .collect();
     let number = view.number;
-    // An arrow between two boxes of the lowest lane hangs below the lane, so the drawing must be higher.
+    // An arrow between two boxes of the lowest lane hangs below the lane, so the drawing must be taller.
     let hanging = arrows.iter().any(|arrow| arrow.label.1 + 9.0 > height);
     let height = height + if hanging { 60.0 } else { 30.0 };
     let mut svg = format!(
@@ -237,7 +237,7 @@ struct Arrow<'a> {
 
 impl<'a> Arrow<'a> {
     fn new(nth: usize, step: &'a Precedence, from: &Transaction, to: &Transaction) -> Self {
-        // Arrows in both directions between the same two boxes are kept apart.
+        // Shift the arrows alternately right and left, so that two opposite arrows between the same boxes do not overlap.
         let shift = if nth.is_multiple_of(2) { 26.0 } else { -26.0 };
         let (x1, x2) = (from.middle(shift), to.middle(shift));
         let across = |y1: f64, y2: f64| {

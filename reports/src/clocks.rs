@@ -1,5 +1,5 @@
-//! Draws the chart of clock errors in the HTML report, and prepares the list of their measurements. Clocks are measured during
-//! and after faults that change them. Each measured node has a lane, and the time axis is that of the other charts.
+//! Draws the chart of clock errors in the HTML report, and prepares the list of clock measurements. Clocks are measured during
+//! and after faults that change them. Each measured node gets its own horizontal lane. The time axis matches the other charts.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -49,7 +49,7 @@ pub(crate) fn offset(reading: &ClockReading) -> String {
     }
 }
 
-/// Returns the chart as SVG text, or `None` if no clock was measured or the record has no times.
+/// Returns the chart as SVG text, or `None` if no clock was measured or the history has no timestamps.
 pub(crate) fn drawing(report: &Report) -> Option<String> {
     let mut by_node: BTreeMap<&str, Vec<&FaultView>> = BTreeMap::new();
     for fault in &report.faults {
@@ -92,7 +92,7 @@ pub(crate) fn drawing(report: &Report) -> Option<String> {
 
 type Area<'a> = plotters::drawing::DrawingArea<SVGBackend<'a>, plotters::coord::Shift>;
 
-/// Draws the lane of one node, and adds the texts beside its measurements to `labels`.
+/// Draws the lane of one node, and appends the SVG labels of its measurements to `labels`.
 fn lane(
     report: &Report,
     node: &str,
@@ -159,7 +159,7 @@ fn lane(
             (free, at_row) = (x + width, py);
             labels.push_str(&format!(
                 "<text class=\"share\" x=\"{x}\" y=\"{}\">{}</text>\n",
-                // Put the text on the side of the point that is away from the zero line.
+                // Keep the text away from the zero line: below the point for a negative offset, otherwise above it.
                 if reading.offset < 0 { py + 15 } else { py - 7 },
                 markup(&text)
             ));

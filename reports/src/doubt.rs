@@ -96,8 +96,7 @@ pub(crate) fn examine<O: Codec>(
     doubts
 }
 
-/// Returns the shortest time between the end of a call and the start of a later call. Returns `None` if no call came
-/// after another.
+/// Returns the shortest time between the end of a call and the start of a later call. Returns `None` if all calls overlap.
 fn narrowest_gap<O: Codec>(witness: &[&Span<O>]) -> Option<Nanos> {
     let mut narrowest: Option<Nanos> = None;
     for a in witness {
@@ -112,9 +111,9 @@ fn narrowest_gap<O: Codec>(witness: &[&Span<O>]) -> Option<Nanos> {
     narrowest
 }
 
-/// Checks whether a call returned a value that only failed calls had tried to write, on the key of the finding. If so,
-/// the adapter probably reports `fail` where it should report `info`. Only failed calls with a single value as argument
-/// are examined, and not those with a list.
+/// Checks whether a call on the finding's key returned a value that only failed calls had tried to write. If so, the adapter
+/// probably reports `fail` where it should report `info`. A failed call is examined only if its argument is a single value, not
+/// a list.
 fn refused_values<O: Codec>(finding: &Finding, history: &History<O>) -> Option<Doubt> {
     let key = finding.key.as_ref()?;
     let on_key = |s: &&Span<O>| O::key(&s.call) == Some(key);

@@ -1,5 +1,5 @@
-//! Makes text from a system under test inert, because such text may be hostile. Inert text cannot move a cursor, reverse a line,
-//! be invisible, or fill a page. Each renderer still has to escape it for HTML, XML or Markdown.
+//! Sanitizes text from a system under test, because that text may be hostile. The result is *inert*: it cannot move a cursor,
+//! reverse a line, be invisible, or fill a page. Each renderer still has to escape inert text for HTML, XML or Markdown.
 //!
 //! Sources: Unicode 16 §23.2 (layout controls), "Trojan Source" (Boucher & Anderson 2021) for the bidirectional
 //! controls, XML 1.0 §2.2 for the characters that XML cannot carry.
@@ -13,8 +13,8 @@ pub const PROSE: usize = 4_000;
 /// The largest length of a configuration, in characters.
 pub const DOCUMENT: usize = 64 * 1024;
 
-/// Returns the text as one line of at most `max` characters. Characters that are invisible or that give commands to a
-/// terminal are replaced by visible signs.
+/// Returns the text as one line. A text of more than `max` characters is cut off there, and its full length is appended.
+/// Characters that are invisible or that give commands to a terminal are replaced by visible symbols.
 pub fn inert(text: &str, max: usize) -> String {
     render(text, max, false)
 }
@@ -76,8 +76,8 @@ pub fn mute_commands(text: &str) -> String {
     out
 }
 
-/// Escapes text for a line of Markdown that may also be read as HTML, as on GitHub. No markup, no link, no mention and
-/// no border of a table cell survives.
+/// Escapes text for a line of Markdown that may also be read as HTML, as on GitHub. The result cannot form markup, a link,
+/// an @-mention or the border of a table cell.
 pub fn markdown(text: &str) -> String {
     let mut out = String::with_capacity(text.len() + 8);
     let mut rest = text.chars().peekable();
@@ -103,7 +103,7 @@ pub fn markdown(text: &str) -> String {
 }
 
 /// Escapes text for a line of HTML within Markdown. Some renderers read Markdown there and others do not. Therefore every
-/// special character is written as its number, such as `&#42;` for `*`, which neither kind of renderer takes for markup.
+/// special character is written as a numeric reference, such as `&#42;` for `*`. No renderer treats these references as markup.
 pub fn markdown_in_html(text: &str) -> String {
     let mut out = String::with_capacity(text.len() + 8);
     for c in text.chars() {
@@ -133,8 +133,8 @@ pub fn markup(text: &str) -> String {
     out
 }
 
-/// Returns the text for a terminal that knows only ASCII. Our own signs are replaced by similar ones, and all other characters
-/// by their numbers, such as `\u{e9}`.
+/// Returns the text for a terminal that knows only ASCII. The symbols that schism itself prints are replaced by ASCII
+/// look-alikes, such as `->` for `→`. All other non-ASCII characters are replaced by their code points, such as `\u{e9}`.
 pub fn ascii(text: &str) -> String {
     let mut out = String::with_capacity(text.len());
     for c in text.chars() {

@@ -1,4 +1,4 @@
-//! Lists what a run tested, as the checker `coverage` counted it.
+//! Builds the report's list of what a run tested, from the counts of the checker `coverage`.
 
 use crate::{Doubt, Report, number::grouped};
 

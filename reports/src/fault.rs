@@ -1,5 +1,5 @@
-//! The faults of a run as a report shows them: what was done, whether the probes that check each fault saw an effect,
-//! and how the calls of clients ended meanwhile.
+//! The faults of a run, prepared for a report. For each fault, the report shows what was done, whether a probe confirmed the
+//! effect, and how the clients' calls fared during the fault.
 
 use history::{Codec, History, Nanos, Outcome, Span, fault::FaultSpan};
 use serde::{Deserialize, Serialize};
@@ -17,7 +17,7 @@ pub struct FaultCounts {
     pub planned: u64,
     /// The number of faults that were applied.
     pub injected: u64,
-    /// The number of faults that a probe saw take effect.
+    /// The number of faults whose effect a probe confirmed.
     pub verified: u64,
     /// The number of applied faults that were undone.
     pub healed: u64,
@@ -43,7 +43,7 @@ pub struct SideUse {
     /// The part of the cluster that the nodes form: `minority`, `half`, `majority`, `targets`, `others`. Empty if no
     /// word fits.
     pub role: &'static str,
-    /// How many calls to these nodes ended with each outcome during the fault.
+    /// The number of calls to these nodes that began during the fault, by outcome.
     pub counts: Counts,
 }
 
@@ -57,8 +57,8 @@ pub struct FaultView {
     /// The outcomes of calls during the fault, for each side of a partition, or for the targets and the other nodes.
     /// Empty if the fault was never in force.
     pub sides: Vec<SideUse>,
-    /// The time from the healing of the fault until an affected node first answered a later call with `ok`. `None` if
-    /// this did not happen. For a partition, the nodes of the smallest side count as affected.
+    /// The time from the healing of the fault until an affected node answered a new call with `ok`. `None` if no affected
+    /// node did. For a partition, the nodes of the smallest side count as affected.
     pub recovery: Option<Nanos>,
 }
 

@@ -1,5 +1,5 @@
-//! The findings as a report shows them: the explanation of the checker, the calls that prove the violation, and the
-//! faults that were in force.
+//! Prepares findings for a report. A finding is a violation that a checker found. The report shows it with the checker's
+//! explanation, the calls that prove the violation, and the faults that were in force.
 
 use checkers::Finding;
 use history::{Codec, History, Index, Key, Nanos, Outcome, Span};
@@ -14,7 +14,7 @@ use crate::{
 /// One call, as a row of a table.
 #[derive(Debug, Clone, PartialEq, Serialize)]
 pub struct OpRow {
-    /// The index of the call's invocation in the record.
+    /// The index of the call's invocation in the history.
     pub index: u32,
     /// The number of the process that made the call.
     pub process: u32,
@@ -91,7 +91,7 @@ pub struct FindingView {
     pub when: String,
     /// The calls that prove the violation (the witness), in the order in which they were made.
     pub rows: Vec<OpRow>,
-    /// The number of calls in the witness that the history does not have. It is 0 for a correct checker.
+    /// The number of the witness's calls that are missing from the history. It is 0 for a correct checker.
     pub missing: u64,
     /// The faults that may have been in force during the finding.
     pub during: Vec<During>,
@@ -232,8 +232,8 @@ pub(crate) fn rerun(meta: &RunMeta) -> Option<(String, String)> {
     if meta.argv.is_empty() {
         return None;
     }
-    // Runs that `schism repro` or `schism shrink` made are repeated from their record, because the original command
-    // makes many runs.
+    // `schism repro` and `schism shrink` make many runs, so their command line would not repeat just this one. Repeat such a run
+    // from its record instead.
     let tried = |arg: &String| arg == "repro" || arg == "shrink";
     if meta.argv.iter().skip(1).any(tried) {
         let does = "repeats the run with the recorded faults, and reports how often this appears";

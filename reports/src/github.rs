@@ -1,9 +1,9 @@
-//! Writes the commands that the runner of GitHub Actions reads from a log (annotations, groups, masks), and the outputs of a step.
+//! Formats output for GitHub Actions: the workflow commands that its runner reads from a log (annotations, groups, masks), and
+//! the outputs of a step.
 //!
 //! Sources: "Workflow commands for GitHub Actions" (the grammar `::name key=value,key=value::message`) and the runner's
-//! own `ActionCommand` (which characters are escaped, and that a command may be indented). GitHub shows ten annotations
-//! of a kind for a step and drops the rest silently. Therefore this module writes fewer, and says how many are left
-//! out.
+//! own `ActionCommand` (which characters are escaped, and that a command may be indented). For each step, GitHub shows ten
+//! annotations of each kind and silently drops the rest. So this module writes fewer than ten, and says how many it left out.
 
 use std::collections::BTreeSet;
 
@@ -39,8 +39,8 @@ impl Kind {
     }
 }
 
-/// The place that an annotation points to. A finding has no line in any source code, but its case has a line in a
-/// configuration file.
+/// The place that an annotation points to. A finding (a reported violation) has no line in any source code, so its
+/// annotation points to the line of a configuration file that defines the test case.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Place {
     /// The path of the file, from the root of the repository.
@@ -109,7 +109,7 @@ fn annotation(mark: &Mark) -> String {
     )
 }
 
-/// Returns the line that starts a group. The log is folded under this title until [`END_GROUP`].
+/// Returns the line that starts a group. GitHub collapses the following lines under this title, up to [`END_GROUP`].
 pub fn group(title: &str) -> String {
     format!("::group::{}\n", message(&inert(title, TITLE)))
 }
@@ -118,7 +118,7 @@ pub fn group(title: &str) -> String {
 pub const END_GROUP: &str = "::endgroup::\n";
 
 /// Returns lines that make the runner hide a secret wherever it is printed later. The runner looks at single lines, so
-/// each line of the secret is hidden separately. The runner prints none of the returned lines.
+/// each line of the secret is hidden separately. The runner does not show the returned lines in its log.
 pub fn masks(secret: &str) -> String {
     let lines = secret.lines().filter(|line| !line.trim().is_empty());
     lines
@@ -151,7 +151,7 @@ fn message(text: &str) -> String {
         .replace('\n', "%0A")
 }
 
-/// Escapes the value of a property. A value also ends at a comma and at `::`, so commas and colons are escaped, too.
+/// Escapes the value of a property. A comma or `::` would end the value, so commas and colons are escaped, too.
 fn property(text: &str) -> String {
     message(text).replace(':', "%3A").replace(',', "%2C")
 }
@@ -218,7 +218,7 @@ mod tests {
             }]);
             assert_eq!(said.lines().count(), 1, "{said:?}");
             assert!(!said.contains('\r') && said.starts_with("::warning file="));
-            // The head ends at the second `::`. The values in the head must not contain `::`.
+            // The head (the command's name and properties) ends at the second `::`. So its values must not contain `::`.
             let head = said[2..].split("::").next().expect("a head");
             assert!(
                 head.contains("title=") && head.starts_with("warning "),

@@ -3,7 +3,7 @@
 /// A word and its meaning.
 pub(crate) type Entry = (&'static str, &'static str);
 
-/// Returns the entry of a model or property with this name: `linearizable`, `snapshot-isolation`.
+/// Returns the entry for a consistency model or property, given a name such as `linearizable` or `snapshot-isolation`.
 pub(crate) fn of(name: &str) -> Option<Entry> {
     let name = name.replace('-', " ");
     let fits = |word: &&Entry| !name.is_empty() && word.0.starts_with(name.as_str());

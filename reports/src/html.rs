@@ -1,8 +1,8 @@
 //! Renders `report.html`, the report of one run. The page is a single self-contained file, and loads nothing else.
 //!
-//! Everything except the timeline explorer is static. The content security policy of the page forbids all loading, and
-//! all scripts except the one whose hash it names. So hostile text could not do anything, even if the escaping missed
-//! it. The template only arranges the data of the [`Report`].
+//! Everything except the timeline explorer is static. The page's content security policy forbids loading any resource, and allows
+//! only one script, which is identified by its hash. So malicious text in a report would be harmless even if it were not escaped.
+//! The template only arranges the data of the [`Report`].
 
 use std::borrow::Borrow;
 
@@ -21,7 +21,7 @@ use crate::{
     property, ribbon, text, timeline,
 };
 
-/// The only script of the page. It draws the timeline explorer and switches the colours.
+/// The only script of the page. It draws the timeline explorer and switches the colour scheme.
 const SCRIPT: &str = concat!(
     "\"use strict\";(() => {\n",
     include_str!("../templates/explorer/data.js"),
@@ -33,7 +33,7 @@ const SCRIPT: &str = concat!(
 
 /// The largest number of findings that get a full card. The other findings are listed in rows.
 pub const MAX_CARDS: usize = 50;
-/// The largest number of calls of a proof that a card shows.
+/// The largest number of calls that a card shows from the proof of its finding.
 pub const MAX_PROOF: usize = 40;
 /// The largest number of faults that a card names.
 pub const MAX_DURING: usize = 8;
@@ -41,7 +41,7 @@ pub const MAX_DURING: usize = 8;
 pub const MAX_REST: usize = 1_000;
 /// The largest number of faults that the table shows.
 pub const MAX_FAULTS: usize = 500;
-/// The largest number of partitions that the table of sides shows.
+/// The largest number of network partitions in the table that compares the sides of each partition.
 pub const MAX_PARTITIONS: usize = 50;
 
 /// Returns the page of a run.
@@ -71,8 +71,8 @@ pub fn page(report: &Report) -> String {
     .expect("the template writes to memory")
 }
 
-/// Returns the content security policy of the page: nothing is loaded, and one script may run. The page contains this
-/// policy, and a server should send it, too.
+/// Returns the content security policy of the page: nothing is loaded, and one script may run. The page embeds this
+/// policy, and a web server should also send it as a header.
 pub fn policy() -> String {
     format!(
         "default-src 'none'; script-src {}; style-src 'unsafe-inline'; img-src data: blob:; base-uri 'none'; form-action 'none'",
@@ -256,7 +256,7 @@ impl Page<'_> {
         }
     }
 
-    /// Returns the id of the element of the page that shows a finding.
+    /// Returns the id of the HTML element that shows the finding with this number.
     fn place(&self, number: &usize) -> String {
         match *number <= MAX_CARDS {
             true => format!("f{number}"),
@@ -308,7 +308,7 @@ impl Page<'_> {
             .join(" · ")
     }
 
-    /// Returns the length of time that one bar covers in the chart that shows each side of a partition.
+    /// Returns the time that one bar covers in the charts for the sides of a partition.
     fn step(&self) -> &Nanos {
         self.r.sides.first().map_or(&Nanos(0), |side| &side.width)
     }

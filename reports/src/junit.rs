@@ -1,17 +1,17 @@
 //! Writes `junit.xml`, with one test suite per run and one test case per checker, so that dashboards can chart each
 //! property.
 //!
-//! A violation is a `failure`. A run that broke before it could be judged is an `error` with the class of the problem.
-//! A check without a conclusion is an `error` of type `inconclusive`, or it is skipped if the user said that `unknown`
-//! may pass. A violation is never reported as flaky.
+//! A violation is a `failure`, and is never reported as flaky. A run that broke before it could be judged is an `error` whose type
+//! is the class of the problem. A check with the verdict `unknown` is an `error` of type `inconclusive`. If the user allowed
+//! `unknown` to pass, the check is reported as skipped instead.
 //!
-//! If a run broke and was retried, each broken attempt is a `rerunError` in a test case named `run`. The attempt is not in the
-//! test case of a checker, because the run was repeated and not the check. A broken attempt is never called `flaky`, because that
-//! word is for failures that may be ignored.
+//! If a run broke and was retried, each broken attempt is a `rerunError` in a test case named `run`. The attempt does not belong to
+//! the test case of a checker, because the whole run was repeated, not a single check. A broken attempt is never called `flaky`,
+//! because that word is for failures that may be ignored.
 //!
-//! There is no single schema for such files. This output is valid for both schemas in use, Ant's and Jenkins'. Therefore the
-//! totals are on the suites and not on the root, `system-err` is always there, and a test case has at most one outcome. Ant's
-//! schema has no element for reruns, so a document with reruns is valid only for Jenkins.
+//! JUnit XML has no single schema. This output is valid for both schemas in use, Ant's and Jenkins'. To satisfy both, it puts the
+//! totals on the suites and not on the root, always includes `system-err`, and gives a test case at most one outcome. Documents
+//! with reruns are the exception: they are valid only for Jenkins, because Ant's schema has no element for reruns.
 
 use quick_xml::{
     Writer,
@@ -32,7 +32,8 @@ pub enum OnUnknown {
     Skip,
 }
 
-/// A run, and the files that its test suite names. Jenkins and GitLab link to the files, relative to their workspace.
+/// A run, and the files to attach to its test suite. Jenkins and GitLab link to the files, and resolve the paths relative to the
+/// CI workspace.
 #[derive(Debug, Clone)]
 pub struct Suite<'a> {
     /// The run that the test suite is about.
@@ -43,7 +44,7 @@ pub struct Suite<'a> {
     pub reruns: Vec<Rerun<'a>>,
 }
 
-/// An attempt at a run that broke and was retried.
+/// A broken attempt, after which the run was retried.
 #[derive(Debug, Clone, Copy)]
 pub struct Rerun<'a> {
     /// The id of the attempt, if it got far enough to have one.
@@ -93,7 +94,7 @@ fn test_suite(xml: &mut Xml, id: usize, suite: &Suite<'_>, on_unknown: OnUnknown
         if let Told::Judged(report) = suite.run {
             cases.push(made_again(report));
         }
-        // Put the broken attempts into the test case `run`. If the last attempt broke, too, there is no other test case.
+        // Put the broken attempts into the test case `run`. If the last attempt also broke, `run` is the only test case.
         cases
             .iter_mut()
             .filter(|case| case.name == RUN)
@@ -195,8 +196,8 @@ fn of_broken(broken: &Broken) -> Case<'_> {
     }
 }
 
-/// Returns the test case of a run that came to its end after earlier attempts broke. This test case passes; violations appear in
-/// the test cases of the checkers.
+/// Returns the test case `run` for a run that completed after earlier attempts broke. This test case always passes; violations
+/// appear in the test cases of the checkers.
 fn made_again(report: &Report) -> Case<'_> {
     Case {
         name: RUN,
@@ -323,7 +324,7 @@ fn test_case(xml: &mut Xml, run: Told<'_>, case: &Case<'_>, on_unknown: OnUnknow
     xml.close("testcase");
 }
 
-/// Returns findings as text for people.
+/// Formats findings as human-readable text.
 fn told(run: Told<'_>, findings: &[&FindingView]) -> String {
     let Told::Judged(report) = run else {
         return String::new();
@@ -363,7 +364,7 @@ fn system_out(suite: &Suite<'_>) -> String {
     out + &attached
 }
 
-/// A writer of XML to memory. It cannot fail.
+/// An XML writer that writes to memory, and therefore cannot fail.
 struct Xml(Writer<Vec<u8>>);
 
 impl Xml {

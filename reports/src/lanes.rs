@@ -1,5 +1,5 @@
-//! Draws findings as markers, and phases and faults as bars, on the time axis of the charts. Faults of the same kind
-//! that overlap are in separate rows.
+//! Draws findings as markers, and phases and faults as bars, on the time axis of the charts. Overlapping faults of the same kind
+//! go in separate rows.
 
 use history::Nanos;
 

@@ -7,7 +7,7 @@
 //! [`VerdictFile`].
 //!
 //! All text from a system under test may be hostile. It is sanitized when it enters the report ([`escape`]), and escaped again
-//! for the syntax that it is written into. So a single mistake is not enough to do harm.
+//! for each output format, such as HTML. So a mistake in only one of these two steps does no harm.
 
 pub mod across;
 mod availability;

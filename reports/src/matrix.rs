@@ -2,8 +2,10 @@
 //! found. It is an observation, not a proof.
 //!
 //! A violation counts for every kind of fault that may have been in force while it happened. It counts for "no fault" only if no
-//! fault was in force. A checker reports the clearest violation of a kind and only counts the others. The times of the others are
-//! not known. So if a model has violations that were only counted, none of its cells says that no violation was found.
+//! fault was in force.
+//!
+//! A checker describes the clearest violation of each kind, and only counts the others. The times of the counted violations are
+//! unknown, so they could belong in any column. If a model has such violations, its otherwise clear cells show "unknown".
 
 use std::collections::BTreeSet;
 
@@ -30,7 +32,7 @@ pub struct Column {
     /// The name of the column: `no fault`, `partition`, `whole run`.
     pub name: String,
     /// The number of calls that were open at some moment of this part of the run. In the column of a kind of fault, a fault
-    /// counts only if a probe saw it take effect.
+    /// counts only if a probe saw it take effect. The column `no fault` counts only the calls that overlapped no fault at all.
     pub calls: u64,
     /// Whether this part of the run existed. For a kind of fault, a probe must have seen at least one fault take
     /// effect.
@@ -44,7 +46,7 @@ pub struct Row {
     pub model: String,
     /// Whether this is the model that the target is expected to satisfy.
     pub expected: bool,
-    /// Whether the target is expected to satisfy this model, or one that implies it. In this case a violation is a bug.
+    /// Whether the target is expected to satisfy this model or a stronger one. If so, a violation of this model is a bug.
     pub promised: bool,
     /// The cells, one for each column.
     pub cells: Vec<Cell>,
@@ -56,7 +58,7 @@ pub struct Row {
 pub enum Cell {
     /// These findings violate the model.
     Broken(Vec<usize>),
-    /// These findings violate something that the model implies.
+    /// These findings violate a weaker model, and so rule out this model, too.
     Implied(Vec<usize>),
     /// No violation was found in this many calls.
     Clear(u64),

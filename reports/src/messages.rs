@@ -34,7 +34,7 @@ pub struct Passage {
     pub says: String,
     /// The whole message.
     pub whole: String,
-    /// The reason why the message did not arrive.
+    /// The reason why the message was dropped; `None` if it arrived.
     pub dropped: Option<&'static str>,
 }
 
@@ -135,7 +135,7 @@ mod tests {
             passage("n2", "n10", 20, Some("cut")),
         ];
         let svg = drawing(&messages).unwrap();
-        assert_eq!(svg.matches("<circle").count(), 1, "one has arrived: {svg}");
+        assert_eq!(svg.matches("<circle").count(), 1, "one must arrive: {svg}");
         assert!(svg.contains("✕ cut"), "{svg}");
         assert!(!svg.contains("<b>"), "{svg}");
         // The events are, in order: the first message is sent, the second is sent, the first arrives, the second is

@@ -40,20 +40,21 @@ pub struct RunMeta {
     pub zero: Option<DateTime<Utc>>,
     /// The time from the start of the run to its end.
     pub duration: Nanos,
-    /// The command that made the run, with the program as the first word. For a history from a file, the command that
-    /// judges the file.
+    /// The command line that started the run, beginning with the program's name. For a history from a file, it is the command
+    /// that judges the file.
     pub argv: Vec<String>,
-    /// The configuration after all defaults, files and flags, as YAML. A comment gives the origin of each value.
+    /// The result of merging all defaults, files and flags, as YAML. A comment gives the origin of each value.
     pub config: String,
     /// Whether the run was stopped before its end.
     pub interrupted: bool,
-    /// Whether the history came from a file. Schism then cannot vouch for the clock and the connections with which it was
-    /// recorded, and knows nothing of its faults. The field `run` names the file.
+    /// Whether the history came from a file. If so, the field `run` names the file. Schism cannot vouch for the clock and
+    /// the connections that were used to record an imported history, and does not know which faults were injected.
     pub imported: bool,
     /// The facts that a reader must know before blaming the target:
     /// `reads are serializable, which etcd documents as possibly stale`.
     pub caveats: Vec<String>,
-    /// The nodes on which the target had exited by itself: it was not running there after every fault had been undone.
+    /// The nodes on which the target had exited by itself. A node is listed if the target was still down there after all
+    /// faults had been undone.
     pub ended: Vec<String>,
     /// The name of the control node.
     pub host: String,
@@ -83,7 +84,7 @@ impl RunMeta {
         }
     }
 
-    /// Returns the command that judges this run or file again, or `None` if it has no name.
+    /// Returns the command that judges this run or file again, or `None` if the field `run` is empty.
     pub fn judging(&self) -> Option<String> {
         match (self.run.as_str(), self.imported, self.argv.as_slice()) {
             ("", ..) => None,
@@ -95,7 +96,7 @@ impl RunMeta {
         }
     }
 
-    /// Returns the command that shows one finding of this run or file, or `None` if it has no name.
+    /// Returns the command that shows one finding of this run or file, or `None` if the field `run` is empty.
     pub fn showing(&self, finding: usize) -> Option<String> {
         match self.imported {
             true => Some(format!("{} --finding {finding}", self.judging()?)),

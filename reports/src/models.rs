@@ -1,5 +1,5 @@
-//! The consistency models, and which model implies which. This shows what a finding violates besides its own property,
-//! and which models it leaves open.
+//! The consistency models, and which model implies which. A finding names one violated property. Reports use the implications to
+//! show which other models the finding rules out, and which models may still hold.
 //!
 //! There are two lattices of models, and the crate `checkers` defines both: isolation levels for transactions, and
 //! linearizability with the session guarantees for registers. Checks of other things (queues, sets, locks) have
@@ -27,7 +27,7 @@ pub(crate) enum Family {
 pub(crate) enum Says {
     /// The finding violates the model.
     Broken,
-    /// The finding violates something that the model implies.
+    /// The finding violates a weaker model that this model implies, so this model is ruled out, too.
     Implied,
     /// The finding says nothing about the model.
     Nothing,
@@ -50,7 +50,7 @@ impl Family {
         family
     }
 
-    /// Returns the models of the family, the strongest first. The models of `Others` are not known beforehand.
+    /// Returns the models of the family, the strongest first. Returns an empty list for `Others`, which has no fixed models.
     pub(crate) fn models(self) -> Vec<&'static str> {
         match self {
             Self::Transactions => Level::ALL.iter().rev().map(|l| l.name()).collect(),
@@ -84,8 +84,8 @@ impl Family {
         }
     }
 
-    /// Returns what a finding means for a model. An anomaly of transactions counts as a violation of the weakest levels that do
-    /// not allow it, whatever level was expected.
+    /// Returns what a finding means for a model. A transaction anomaly counts as a violation of the weakest isolation levels that
+    /// forbid it, regardless of the level that the run expected.
     pub(crate) fn says(self, finding: &Finding, model: &str) -> Says {
         if let (Self::Transactions, Some(anomaly)) = (self, anomaly(finding)) {
             let weakest = anomaly.entry().excluded_by;
@@ -102,7 +102,7 @@ impl Family {
         }
     }
 
-    /// Returns the models that a finding violates, and the models that are ruled out because of it.
+    /// Returns two lists: the models that a finding violates directly, and the stronger models that it therefore rules out.
     pub(crate) fn broken(self, finding: &Finding) -> (Vec<&'static str>, Vec<&'static str>) {
         let those = |says| {
             let models = self.models().into_iter();
@@ -122,7 +122,7 @@ impl Family {
     }
 }
 
-/// Returns the name of a model for a sentence: `strict-serializable` becomes `strict serializable`.
+/// Returns the name of a model as it is written in a sentence: `strict-serializable` becomes `strict serializable`.
 pub(crate) fn words(model: &str) -> String {
     match model {
         "sequential-keys" => "sequential, key by key".to_owned(),
@@ -136,7 +136,7 @@ fn anomaly(finding: &Finding) -> Option<Anomaly> {
     all.find(|a| a.entry().code == finding.code)
 }
 
-/// Returns the meaning of an anomaly of transactions, and its usual causes.
+/// Returns the meaning and the usual causes of a finding, if the finding is a transaction anomaly.
 pub(crate) fn known(finding: &Finding) -> Option<(&'static str, &'static str)> {
     anomaly(finding).map(|a| (a.entry().words, a.entry().causes))
 }

@@ -1,5 +1,5 @@
-//! The view of a single call of a run: its outcome, the calls just before and after it, the faults and log lines of
-//! that time, and the findings whose proof includes the call.
+//! A detailed view of one call in a run. It shows the call's outcome, the calls just before and after it, and the faults and log
+//! lines from the same time. It also lists the findings whose proof includes the call.
 
 use chrono::{DateTime, Utc};
 use history::{Codec, History, Index, Nanos, Span};
@@ -13,7 +13,7 @@ use crate::{
     text::{GLOSS, INDENT, rows, section},
 };
 
-/// The view shows this many calls before the call, and as many after it.
+/// The number of neighbouring calls that the view shows on each side of the call.
 const BESIDE: usize = 5;
 /// The largest distance in time between the call and a log line that is shown with it.
 const NEAR: Nanos = Nanos(500_000_000);
@@ -27,14 +27,14 @@ pub struct OpView {
     pub op: OpRow,
     /// The index of the event that ended the call, or `None` if its end was not recorded.
     pub completed: Option<u32>,
-    /// The position that the system itself gives to the answer, such as a revision number, if it was recorded.
+    /// The position of the answer in the system's own order, such as a revision number; `None` if no position was recorded.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub revision: Option<i64>,
     /// The duration of the call; `None` if the call never ended or if no time is known.
     pub took: Option<Nanos>,
     /// The wall clock time at which the call was sent, if it is known.
     pub wall: Option<DateTime<Utc>>,
-    /// The call itself, between the calls that were made just before and just after it.
+    /// The neighbouring calls, in order, including the call itself.
     pub beside: Vec<OpRow>,
     /// The faults that may have been in force during the call.
     pub faults: Vec<During>,
@@ -42,7 +42,7 @@ pub struct OpView {
     pub findings: Vec<Naming>,
     /// The lines that the nodes wrote to their logs within half a second of the call.
     pub logs: Vec<LogLine>,
-    /// The number of log lines from this time that are left out.
+    /// The number of further log lines in the same period, which did not fit into `logs`.
     pub more_logs: usize,
 }
 
@@ -51,14 +51,14 @@ pub struct OpView {
 pub struct Naming {
     /// The number of the finding in the report, from 1.
     pub number: usize,
-    /// The code of the finding: `stale-read`.
+    /// The code of the finding, such as `stale-read`.
     pub code: String,
     /// The title of the finding.
     pub title: String,
 }
 
-/// The reason why a given number belongs to no call. The numbers count events, and a call has two of them: the event that began
-/// it, and the event that ended it.
+/// The reason why a given event number identifies no call. The events of a recorded history are numbered, and a call has two
+/// events: its beginning and its end.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum NoSuchOp {
     /// The record has no calls.
@@ -213,7 +213,7 @@ impl OpView {
         finish(out, style)
     }
 
-    /// Returns a sentence about the end of the call.
+    /// Returns a sentence that says how the call ended.
     fn ending(&self) -> String {
         let took = self
             .took
@@ -304,7 +304,7 @@ mod tests {
             p1:    |-read x -> 1-|
         ",
         )
-        .expect("a drawing")
+        .expect("the history diagram parses")
     }
 
     fn view(number: u64) -> Result<OpView, NoSuchOp> {
@@ -331,7 +331,7 @@ mod tests {
         let outside = view(4).unwrap_err().to_string();
         assert!(outside.contains("the last at event 1"), "{outside}");
         let empty: History<Register> = dsl::parse("").unwrap_or_else(|_| {
-            History::new(history::Nodes::default(), []).expect("nothing contradicts itself")
+            History::new(history::Nodes::default(), []).expect("an empty history is valid")
         });
         let report = Report::new(RunMeta::default(), &empty, Vec::new(), Vec::new());
         assert_eq!(OpView::new(&report, &empty, 0), Err(NoSuchOp::Nothing));

@@ -1,16 +1,16 @@
 //! Packs the calls of a run into a compact format, for the timeline explorer of the HTML report. A call takes about eight bytes.
 //!
-//! The data are columns of variable-length integers (LEB128), then the words of all calls (the text that describes each call),
-//! then a JSON object with the tables that the columns refer to. Times are stored as differences. The data are deflated (zlib)
-//! and written in base64, so that words from a system under test are inert in the source of the page. The script of the page
-//! inserts them as text only.
+//! The text that describes a call is called its *words*. The data have three parts: columns of variable-length integers (LEB128),
+//! the words of all calls, and a JSON object with the tables that the columns refer to. Times are stored as differences. The data
+//! are deflated (zlib) and written in base64, so that text from a system under test cannot act as HTML in the page. The script of
+//! the page inserts the words as plain text only.
 //!
 //! ```text
 //! n | index Δ | start Δ (µs) | length + 1 (µs; 0 = never ended) | process | node + 1 | 3 f + outcome | key + 1 |
 //! reason + 1 | length of words | words | JSON
 //! ```
-//! `n` is the number of calls, Δ the difference from the call before, and `f` the position of the function in its table. The
-//! JSON object takes the rest of the data. Each column, and the words of all calls, begin with their length in bytes.
+//! `n` is the number of calls, Δ the difference from the previous call, and `f` the position of the function in its table. Each
+//! column begins with its length in bytes, and so does the block of words. The JSON object takes the rest of the data.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -25,9 +25,9 @@ use crate::{
 
 /// The largest number of bytes that the calls may take in the page.
 pub(crate) const BUDGET: usize = 11 << 20;
-/// The words of a call are cut after this many characters.
+/// The largest number of characters in the words of a call. Longer texts are truncated.
 const WORDS: usize = 120;
-/// The largest number of different keys that are told apart. [`MAX_REASONS`] is the limit for reasons.
+/// The largest number of entries in the table of keys. [`MAX_REASONS`] limits the table of failure reasons in the same way.
 const MAX_KEYS: usize = 100_000;
 const MAX_REASONS: usize = 500;
 /// The time before and after a finding in which all calls are kept, in nanoseconds.
@@ -94,7 +94,7 @@ pub(crate) struct Beside<'a> {
 
 impl Packed {
     /// Packs a history into no more than about `budget` bytes. If the whole history is too large, calls are left out
-    /// evenly. The calls of the findings, the calls around them, and all calls that are not `ok` always stay.
+    /// evenly. The calls of the findings, the calls around short findings, and all calls that are not `ok` always stay.
     pub(crate) fn new<O: Codec>(history: &History<O>, beside: &Beside<'_>, budget: usize) -> Self {
         let spans = history.spans();
         let of = spans.len() as u64;
@@ -147,7 +147,8 @@ impl Must {
             around: findings
                 .map(|f| {
                     let (from, until) = (f.finding.from.0, f.finding.until.0);
-                    // Around a long finding, there are too many calls to keep them all. Keep only those at its start.
+                    // Around a long finding, there are too many calls to keep them all. Keep only those that begin
+                    // exactly at its start.
                     match until - from > 2 * AROUND {
                         true => (from, from),
                         false => (from.saturating_sub(AROUND), until + AROUND),
@@ -276,7 +277,7 @@ impl Columns {
             leb128(&mut bytes, column.len() as u64);
             bytes.extend_from_slice(column);
         }
-        let json = serde_json::to_vec(&tables).expect("tables of text and numbers are JSON");
+        let json = serde_json::to_vec(&tables).expect("text and numbers serialize to JSON");
         bytes.extend_from_slice(&json);
         STANDARD.encode(miniz_oxide::deflate::compress_to_vec_zlib(&bytes, 6))
     }
@@ -343,7 +344,7 @@ mod tests {
                 event(1, Moment::Complete(outcome)),
             ]
         });
-        History::new(Nodes::default(), events).expect("well formed")
+        History::new(Nodes::default(), events).expect("a well-formed history")
     }
 
     #[test]

@@ -1,5 +1,5 @@
-//! A table that shows which promises each of several designs keeps, as text for a terminal and as a page. `schism demo
-//! --all` fills the table: it runs different designs of a small store, and tests what each of them promises.
+//! Renders the result of `schism demo --all` as a table, for a terminal or as an HTML page. That command tests several designs of
+//! a small store. The table shows which promises (guarantees such as consistency) each design kept.
 
 use askama::Template;
 
@@ -41,7 +41,7 @@ pub struct Promise {
     pub kept: Conclusion,
     /// The observation, in a few words.
     pub seen: String,
-    /// Whether the design should behave like this.
+    /// Whether this result is the expected one for the design.
     pub expected: bool,
     /// The reason why the design behaves like this.
     pub why: String,
@@ -116,7 +116,7 @@ impl Promises {
         finish(out.join("\n") + "\n", style)
     }
 
-    /// Returns the table as a page of HTML that loads nothing and runs nothing.
+    /// Returns the table as an HTML page without external resources or scripts.
     pub fn page(&self) -> String {
         Page {
             table: self.clean(),

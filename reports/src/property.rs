@@ -1,8 +1,8 @@
 //! Provides the short phrase that names a violated property, such as `not linearizable`. In reports, this phrase follows the
 //! title of a finding.
 
-/// Returns the words for a property that does not hold: `not linearizable`. Properties that are named after their
-/// workload have their own words.
+/// Returns the phrase for a violated property. By default, this is `not` plus the name, as in `not linearizable`. Properties that
+/// are named after their workload, such as `bank`, have their own phrases.
 pub(crate) fn violated(property: &str) -> String {
     let words = match property {
         "atomic-commit" => "not atomic",

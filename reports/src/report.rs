@@ -69,7 +69,7 @@ pub struct CheckView {
     pub evidence: Evidence,
     /// The reason why the conclusion is `unknown`; `None` for other conclusions.
     pub cause: Option<Cause>,
-    /// The checker's findings, each as its number in the report.
+    /// The numbers that the checker's findings have in the report.
     pub findings: Vec<usize>,
     /// The duration of the check.
     pub took: Nanos,
@@ -86,7 +86,7 @@ pub struct Report {
     pub causes: Vec<Cause>,
     /// A paragraph about what happened in the run.
     pub story: String,
-    /// The findings: first those during a fault, then those without a fault. Both groups are in the order of the checkers.
+    /// The findings: first those that overlap a fault, then the others. Within each group, they are in the order of the checkers.
     pub findings: Vec<FindingView>,
     /// The conclusions of the checkers, in the order in which the checkers ran.
     pub checks: Vec<CheckView>,
@@ -109,10 +109,10 @@ pub struct Report {
     /// The messages between the processes, if the run simulated their network; see [`Report::with_messages`].
     #[serde(skip)]
     pub messages: Vec<Passage>,
-    /// The number of all messages. The field `messages` has only the first of them.
+    /// The total number of messages. The field `messages` holds only the earliest messages.
     #[serde(skip)]
     pub all_messages: usize,
-    /// All calls, for the timeline explorer of the page; empty after [`Report::without_calls`].
+    /// All calls, for the timeline explorer of the HTML page; empty after [`Report::without_calls`].
     #[serde(skip)]
     pub calls: Packed,
     /// Whether any event has a time. A history that another program recorded may have no times.
@@ -122,7 +122,7 @@ pub struct Report {
 /// The counts and times that can be computed from the history alone, before any checker has judged it.
 #[derive(Debug, Clone)]
 pub struct Summary {
-    /// The time at which the last call had ended, or the end of the run if that was later.
+    /// The time at which the last call ended, or the end of the run if that was later.
     until: Nanos,
     /// Whether any event has a time.
     timed: bool,
@@ -164,7 +164,7 @@ impl Report {
         Self::without_calls(meta, history, checks, faults).with_calls(history)
     }
 
-    /// Adds all calls to the report, for the timeline explorer of the page.
+    /// Adds all calls to the report, for the timeline explorer of the HTML page.
     pub fn with_calls<O: Codec>(mut self, history: &History<O>) -> Self {
         let beside = Beside {
             meta: &self.meta,
@@ -176,8 +176,8 @@ impl Report {
         self
     }
 
-    /// Creates a report without the calls for the timeline explorer. It is for callers that make no page, because
-    /// packing all calls takes longer than most checkers take to judge them.
+    /// Creates a report without the calls for the timeline explorer. Use this function if no HTML page is needed: packing all
+    /// calls for the page takes longer than running most checkers.
     pub fn without_calls<O: Codec>(
         meta: RunMeta,
         history: &History<O>,
@@ -278,7 +278,7 @@ impl Report {
         report
     }
 
-    /// Adds the first messages between the processes to the report, and the number of all messages.
+    /// Adds the earliest messages between the processes to the report. `all` is the total number of messages.
     pub fn with_messages(mut self, messages: Vec<Passage>, all: usize) -> Self {
         self.messages = messages;
         self.all_messages = all;
@@ -311,8 +311,7 @@ impl Report {
     }
 }
 
-/// Sorts the nodes in the order in which the run names them. The history has them in the order in which they got their first
-/// call.
+/// Sorts the per-node statistics to match `nodes`, the run's list of nodes. (The history orders nodes by their first call.)
 fn in_order(mut stats: Stats, nodes: &[String]) -> Stats {
     let place = |name: &String| nodes.iter().position(|node| node == name);
     stats
@@ -321,7 +320,8 @@ fn in_order(mut stats: Stats, nodes: &[String]) -> Stats {
     stats
 }
 
-/// Numbers the findings from 1: first those during a fault, then the others. Returns these numbers in the order of the checks.
+/// Numbers the findings from 1: first those that overlap a fault, then the others. Returns the number of each finding, in the
+/// order in which `checks` lists the findings.
 fn numbers(checks: &[Check], faults: &[FaultView]) -> Vec<usize> {
     let found = checks.iter().flat_map(|check| match &check.verdict {
         Verdict::Fail(found) => found.as_slice(),

@@ -1,4 +1,5 @@
-//! Draws the faults of each node over time, as a ribbon for each node, on the time axis of the other charts.
+//! Draws a report's chart of faults over time. Each node gets a horizontal strip (a *ribbon*) with a bar for each fault that
+//! affected the node. The chart has the same time axis as the other charts.
 
 use history::Nanos;
 
@@ -16,8 +17,8 @@ const ROW: usize = 26;
 /// The height of the strip with the markers for a node's log lines.
 const MARKS: usize = 14;
 
-/// Returns the drawing of the ribbons. Returns `None` if there are no nodes, no times, or neither faults nor log lines
-/// to show.
+/// Returns the drawing of the ribbons. Returns `None` if the report has no nodes or no timestamps. Also returns `None` if there
+/// are neither faults nor log lines to show.
 pub(crate) fn drawing(report: &Report) -> Option<String> {
     let nodes = &report.meta.nodes[..report.meta.nodes.len().min(MAX_NODES)];
     let applied: Vec<(usize, &FaultView)> = report
@@ -72,7 +73,7 @@ pub(crate) fn drawing(report: &Report) -> Option<String> {
     Some(svg)
 }
 
-/// The bar of a fault on a node, over the time in which the fault may have been in force.
+/// The bar for one fault on one node. It spans the time during which the fault may have been active.
 struct Bar<'a> {
     number: usize,
     fault: &'a FaultView,

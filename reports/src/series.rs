@@ -1,5 +1,5 @@
-//! The calls of a run over time: counts and latencies in intervals of equal length, and single calls for the dots of a
-//! chart.
+//! Summarizes the calls of a run over time, for charts. Computes counts and latencies for intervals of equal length, and selects
+//! individual calls to draw as dots.
 
 use history::{Codec, History, Nanos};
 use serde::Serialize;
@@ -40,8 +40,8 @@ pub struct Series {
     pub width: Nanos,
     /// The buckets, in order of time, starting at zero.
     pub buckets: Vec<Bucket>,
-    /// A selection of at most about [`Series::MAX_POINTS`] calls that ended. It is made separately for each outcome,
-    /// and includes the slowest `ok` call of every bucket.
+    /// A sample of the calls that ended, limited to about [`Series::MAX_POINTS`]. Each outcome is sampled separately,
+    /// and the slowest `ok` call of every bucket is always included.
     pub points: Vec<Point>,
     /// The number of calls that ended.
     pub points_of: u64,
@@ -125,14 +125,14 @@ impl Series {
     }
 }
 
-/// Returns the time at which the last call had ended, or `duration` if that is later.
+/// Returns the time at which the last call ended, or `duration` if that is later.
 pub(crate) fn until<O: Codec>(history: &History<O>, duration: Nanos) -> Nanos {
     let spans = history.spans().iter();
     let ends = spans.map(|span| span.end.unwrap_or(span.start));
     ends.fold(duration, Nanos::max).max(Nanos::from_millis(1))
 }
 
-/// Returns whether item `nth` of `n` is among the `quota` items that are selected evenly.
+/// Selects `quota` evenly spaced items out of `n`, and returns whether item `nth` is one of them.
 fn is_chosen(nth: u64, n: u64, quota: u64) -> bool {
     let before = |i: u64| u128::from(i) * u128::from(quota) / u128::from(n.max(1));
     quota >= n || before(nth + 1) > before(nth)

@@ -24,12 +24,12 @@ const HISTORY: &str = concat!(
     "})();"
 );
 
-/// The facts about a run that its pages contain before they ask the server.
+/// The facts about a run that are written into the HTML of its pages. The scripts fetch everything else from the server.
 #[derive(Debug, Clone)]
 pub struct Run {
     /// The id of the run, which is the name of its directory.
     pub id: String,
-    /// The case, which is the name of the directory two levels above.
+    /// The case, which is the name of the directory two levels above the run's directory.
     pub case: String,
     /// The kinds of fault, as in the name of the run's parent directory.
     pub faults: String,
@@ -44,11 +44,11 @@ pub struct Run {
 pub struct Page {
     /// The page as HTML.
     pub html: String,
-    /// The content security policy that a server must send with the page. The page also contains it.
+    /// The content security policy that a server must send with the page. The HTML also contains the policy.
     pub policy: String,
 }
 
-/// Returns the page that shows a run in progress. Once the run is over, the page shows its verdict and the end of its log.
+/// Returns the page that shows a run in progress. Once the run is over, the page shows the verdict and the end of the log.
 pub fn live(run: &Run) -> Page {
     let policy = policy(LIVE);
     let page = LivePage {
@@ -123,13 +123,13 @@ mod tests {
                 assert_eq!(page.html.matches("<svg onload").count(), 0, "{attack}");
                 assert!(
                     page.html.contains(&page.policy),
-                    "the page says what is sent with it"
+                    "the HTML must contain the page's policy"
                 );
                 let (_, script) = page.html.split_once("<script>").expect("a script");
                 let (script, _) = script.split_once("</script>").expect("its end");
                 assert!(
                     page.policy.contains(&hash(script)),
-                    "the script is the one that may run"
+                    "the policy must contain the hash of the page's script"
                 );
             }
         }

@@ -1,5 +1,5 @@
-//! Counts the successful reads and writes on each side of each network partition, over the time in which the partition was in
-//! force.
+//! Counts the successful reads and writes on each side of each network partition. The counts form a time series that covers the
+//! duration of the partition.
 
 use checkers::cap::Use;
 use history::{Codec, History, Nanos, Outcome};
@@ -44,7 +44,7 @@ impl Share {
 pub struct SideUseOverTime {
     /// The number of the partition in the report.
     pub fault: usize,
-    /// The role of the side: `majority`, `half`, `minority`; `overlap` if some nodes are on several sides.
+    /// The role of the side: `majority`, `half` or `minority`. If any node is on several sides, all sides have the role `overlap`.
     pub role: &'static str,
     /// The time from which the partition was in force.
     pub from: Nanos,

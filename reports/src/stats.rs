@@ -109,8 +109,8 @@ pub struct Example {
     pub detail: String,
 }
 
-/// A class of errors, with the outcome of the calls that had such an error. The outcome is kept because it can show a mistake of
-/// the client: errors that are reported as `fail`, although nobody knows whether the call took effect.
+/// A class of errors, with the outcome that the client reported for them. The outcome can reveal a bug in the client. For example,
+/// the client may report a timeout as `fail`, although the call may have taken effect.
 #[derive(Debug, Clone, PartialEq, Serialize)]
 pub struct ErrorClass {
     /// The name of the class: `timeout`, `refused`.
@@ -139,7 +139,7 @@ pub struct NodeUse {
 /// The counts and latencies of all calls of a run.
 #[derive(Debug, Clone, PartialEq, Serialize)]
 pub struct Stats {
-    /// How many of all calls ended with each outcome.
+    /// How many calls of the run ended with each outcome.
     pub counts: Counts,
     /// The median, the 99th percentile and the maximum of the latencies of all `ok` calls.
     pub latency: Option<[Nanos; 3]>,
@@ -248,8 +248,8 @@ pub(crate) fn latency<O: Codec>(span: &Span<O>) -> Option<Nanos> {
 pub(crate) fn quantiles(values: &mut [u64]) -> Option<[Nanos; 3]> {
     let max = *values.iter().max()?;
     let size = values.len();
-    // Once a value has been put into its place, no value before it is larger. So the median is searched only among the
-    // values before the 99th percentile.
+    // Selecting the 99th percentile moves all smaller values in front of it. The search for the median can therefore skip the
+    // values after the 99th percentile.
     let mut at = |permille: usize, within: usize| {
         let rank = (size * permille).div_ceil(1000).max(1);
         let (_, value, _) = values[..within].select_nth_unstable(rank - 1);

@@ -1,5 +1,5 @@
-//! Writes `summary.md`, the text that a CI service shows beside a job. GitHub drops a summary over 1 MiB completely;
-//! this one stays under 64 KiB.
+//! Writes `summary.md`, the text that a CI service shows beside a job. GitHub discards any summary larger than 1 MiB.
+//! This module keeps the summary under 64 KiB.
 //!
 //! The summary consists of blocks. Each block is written as a whole or not at all, so no table, no `<details>` element
 //! and no character is ever cut. The text says how many rows, calls and findings are left out.
@@ -14,7 +14,7 @@ use crate::{
 
 /// The largest size of a summary, in bytes.
 pub const MAX_BYTES: usize = 64 * 1024;
-/// The number of bytes that are reserved for the sentences that say what was left out.
+/// The number of bytes reserved for notes about omitted content, such as "30 of 45 cases shown."
 const RESERVE: usize = 1024;
 const MAX_ROWS: usize = 30;
 const MAX_PROOF: usize = 20;
@@ -30,7 +30,7 @@ pub fn page(report: &Report) -> String {
 /// findings.
 pub fn pages(runs: &[Told<'_>]) -> String {
     let mut sorted: Vec<Told<'_>> = runs.to_vec();
-    // The sort is stable: runs with the same ending keep the order of the caller.
+    // The sort is stable: runs with the same ending stay in the order in which the caller passed them.
     let rank = |run: &Told<'_>| Ending::ALL.iter().position(|e| *e == run.ending());
     sorted.sort_by_key(rank);
     let mut page = Page::default();

@@ -33,7 +33,7 @@ pub(crate) enum Ink {
     Verdict(Conclusion),
 }
 
-/// Writes a name, and a text after it. Further lines of the text are aligned with its first line.
+/// Writes a name followed by a text. If the text wraps, its later lines are aligned with its first line.
 pub(crate) fn row(out: &mut String, style: Style, name: &str, text: &str) {
     const HANG: usize = 12;
     out.push_str("  ");
@@ -62,8 +62,8 @@ pub(crate) fn width(text: &str) -> usize {
     plain + rest.map(|(_, p)| p.chars().count()).sum::<usize>()
 }
 
-/// Writes a text in lines that fit, each indented by `indent` columns. Lines break only at spaces, so a word that is
-/// too long gets its own line.
+/// Writes a text, wrapped to the terminal's width (clamped to between 40 and 100 columns). Each line is indented by `indent`
+/// columns. Lines break only at spaces, so a word that is too long gets its own line.
 pub(crate) fn wrap(out: &mut String, text: &str, indent: usize, style: Style) {
     let room = style.columns.clamp(40, 100).saturating_sub(indent);
     let mut column = 0;

@@ -1,4 +1,4 @@
-//! The texts for a terminal: the summary at the end of a run, and the full description (card) of a finding.
+//! Formats reports for a terminal: the summary at the end of a run, and the card of a finding, which describes it in full.
 
 use history::Nanos;
 
@@ -14,8 +14,8 @@ use crate::{
 const MAX_FINDINGS: usize = 3;
 pub(crate) const INDENT: usize = 5;
 
-/// Returns the summary of a run: its verdict, findings, checks, faults and calls. It ends with `places`, the labelled paths of
-/// files: `("report", "runs/latest/report.html (1.1 MB)")`.
+/// Returns the summary of a run: its verdict, findings, checks, faults and calls. The summary ends with `places`, a list of
+/// labelled file paths such as `("report", "runs/latest/report.html (1.1 MB)")`.
 pub fn summary(report: &Report, style: Style, places: &[(&str, String)]) -> String {
     let mut out = String::new();
     headline(&mut out, report, style);
@@ -54,7 +54,7 @@ pub fn summary(report: &Report, style: Style, places: &[(&str, String)]) -> Stri
             row(&mut out, style, "note", note);
         }
     } else {
-        // These notes are about anomalies that do not count as violations, because the target promises less.
+        // A note that begins with "found" names an anomaly. In a run without findings, the target's promise allows that anomaly.
         let allowed = |note: &&String| note.starts_with("found ") && report.findings.is_empty();
         let notes = report.checks.iter().flat_map(|c| &c.evidence.notes);
         for note in notes.filter(allowed) {
@@ -69,7 +69,7 @@ pub fn summary(report: &Report, style: Style, places: &[(&str, String)]) -> Stri
     finish(out, style)
 }
 
-/// Returns the card of finding `number` (from 1), with every call of its proof. Returns `None` if there is no such
+/// Returns the card of finding `number` (counted from 1), with every call of its proof. Returns `None` if there is no such
 /// finding.
 pub fn card(report: &Report, number: usize, style: Style) -> Option<String> {
     let view = report.findings.iter().find(|f| f.number == number)?;
@@ -118,7 +118,7 @@ pub fn card(report: &Report, number: usize, style: Style) -> Option<String> {
     Some(finish(out, style))
 }
 
-/// The explanation of the outcome `info`. Every text and every page gives it at the first use of the word.
+/// The explanation of the outcome `info`. Every text and every page shows this explanation where `info` first appears.
 pub(crate) const GLOSS: &str = "info = outcome unknown, may or may not have taken effect";
 
 pub(crate) fn faults_line(report: &Report) -> String {
@@ -273,7 +273,7 @@ pub fn calls(all: &[OpRow], style: Style) -> String {
     finish(out, style)
 }
 
-/// Returns the text in lines that fit the terminal. Each line is indented by `indent` columns.
+/// Wraps the text into lines that fit the terminal. Each line is indented by `indent` columns.
 pub fn paragraph(text: &str, indent: usize, style: Style) -> String {
     let mut out = String::new();
     wrap(&mut out, text, indent, style);
@@ -365,8 +365,8 @@ pub(crate) fn section(out: &mut String, style: Style, name: &str) {
     out.push_str(&format!("  {}\n", style.ink(Ink::Bold, name)));
 }
 
-/// Returns the command that shows all findings. An imported history has no such command. For it, returns the command that shows
-/// the first finding that the summary leaves out.
+/// Returns the command that shows all findings. An imported history has no such command, so in that case the returned command
+/// shows only the first finding omitted from the summary.
 pub(crate) fn all(meta: &RunMeta) -> String {
     match meta.run.as_str() {
         _ if meta.imported => format!(

@@ -1,9 +1,8 @@
-//! Draws the calls that prove a violation on a time axis: which process asked what and when, and which faults were in force.
+//! Draws a timeline of the calls that prove a violation: which process asked what and when, and which faults were in force.
 //!
-//! Each process has a lane. A call is a box from its sending to its answer. A call with the outcome `info` is open at
-//! its right end, because it may still take effect. Long idle times would leave too little room for the calls, so they
-//! are cut out, and each cut is marked with its length. (Space-time diagrams after Lamport 1978; boxes after Herlihy &
-//! Wing 1990, figure 1.)
+//! Each process has a lane. A call is a box from its invocation to its answer. A call with the outcome `info` is an arrow to the
+//! right edge, because it may still take effect. Long idle times are cut out to leave room for the calls, and each cut is marked
+//! with its length. The layout follows the space-time diagrams of Lamport 1978, and the boxes follow Herlihy & Wing 1990, figure 1.
 
 use history::Nanos;
 
@@ -15,10 +14,10 @@ pub(crate) const RIGHT: f64 = 28.0;
 const BOX: f64 = 20.0;
 const CHAR: f64 = 6.9;
 const CUT: f64 = 64.0;
-/// The largest number of calls that are drawn. The table beside the drawing says how many there are.
+/// The largest number of calls that are drawn. The table beside the drawing gives the total number.
 pub(crate) const MAX_ROWS: usize = 40;
 
-/// Returns a drawing of the calls that prove a finding, or `None` if there are none.
+/// Returns a drawing of the calls that prove a finding, or `None` if the finding has no calls.
 pub(crate) fn drawing(view: &FindingView, faults: &[FaultView]) -> Option<String> {
     let rows = &view.rows[..view.rows.len().min(MAX_ROWS)];
     let axis = Axis::new(rows)?;

@@ -1,5 +1,5 @@
-//! The description of a finished run from which the reports for CI services are written. Either the run was judged, or an error
-//! ended it before that.
+//! Describes a finished run, as input to the reports for CI services. Either the run got a verdict, or an error ended the run
+//! before it could be judged.
 
 use crate::{
     Conclusion, Report, RunMeta,
@@ -48,7 +48,7 @@ impl<'a> Told<'a> {
         }
     }
 
-    /// Returns the ending of the run.
+    /// Returns how the run ended: `pass`, `fail`, `unknown` or `error`.
     pub fn ending(self) -> Ending {
         match self {
             Self::Judged(report) => match report.conclusion {

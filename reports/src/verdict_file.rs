@@ -1,5 +1,5 @@
-//! The file `verdict.json`: the verdict on a run and its findings. It is small and written last, so its presence shows
-//! that a run is complete.
+//! The file `verdict.json`, which holds the verdict and the findings of a run. The file is small. It is written last, so its
+//! presence shows that a run is complete.
 
 use std::time::Duration;
 
@@ -78,7 +78,7 @@ pub struct FindingEntry {
     pub confidence: String,
     /// The number of further violations of the same kind.
     pub more: u64,
-    /// The faults that may have been in force during the finding.
+    /// The faults that may have been in force while the violation happened.
     pub during: Vec<String>,
     /// The cycle in the proof, if there is one: the reasons why each call must come before the next.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
@@ -100,17 +100,17 @@ pub struct CheckEntry {
     /// The question that the checker decides, in a sentence.
     #[serde(default)]
     pub decides: String,
-    /// The checker's findings, each as its number in this file.
+    /// The numbers of the checker's findings (see `FindingEntry::number`).
     #[serde(default)]
     pub findings: Vec<usize>,
-    /// The duration of the check. It is left out when a history is judged again, so that the same history gets the same
-    /// bytes.
+    /// The duration of the check. It is left out when a history is judged again, so that the same history always
+    /// produces the same file.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub took: Option<Nanos>,
 }
 
 impl VerdictFile {
-    /// Creates the content of the file from a report. The program chooses the exit code.
+    /// Creates the content of the file from a report. The caller supplies the exit code.
     pub fn new(report: &Report, exit_code: u8) -> Self {
         let findings = report
             .findings
@@ -195,7 +195,7 @@ impl VerdictFile {
         }
     }
 
-    /// Returns the bytes of the file: indented JSON with a line end.
+    /// Returns the text of the file: indented JSON with a trailing newline.
     pub fn to_json(&self) -> String {
         let mut text =
             serde_json::to_string_pretty(self).expect("plain data always has a JSON form");

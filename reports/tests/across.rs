@@ -1,4 +1,4 @@
-//! Tests the reports that summarize many runs: the index page and the track record.
+//! Tests the reports that summarize many runs: the index page, and the track record, which tells how often each finding was seen.
 
 use chrono::{DateTime, TimeDelta, TimeZone, Utc};
 use history::fault::{FaultEvent, FaultId, FaultSpan, FaultStep};
@@ -94,7 +94,7 @@ fn the_same_violation_has_the_same_fingerprint_whatever_its_values_and_times() {
     );
     assert!(early.findings[0].faults.is_empty());
     assert_ne!(a.findings[0].fingerprint, early.findings[0].fingerprint);
-    // A fault that no probe saw take effect does not count.
+    // A fault counts only if a probe confirmed its effect.
     let toothless = run(
         3,
         json!({"verdict": "fail", "findings": [stale(12, "x")]}),
@@ -134,7 +134,7 @@ fn a_rate_counts_only_runs_that_could_have_shown_it() {
         "{:?}",
         row.rate
     );
-    assert!(row.open, "the newest run that could have shown it does");
+    assert!(row.open, "the newest run that counts has the finding");
     let hint = row.version.as_ref().unwrap();
     assert_eq!((hint.before.of, hint.after.of), (6, 1));
 }
@@ -202,7 +202,7 @@ fn no_attack_comes_through_the_index_or_the_track_record() {
     let benign = tags(&known("benign"));
     for attack in attacks {
         let page = known(&attack);
-        assert_eq!(tags(&page), benign, "{attack:?} made elements");
+        assert_eq!(tags(&page), benign, "{attack:?} injected HTML tags");
         let record = track_record(&Board::new(&hostile_index(&attack)));
         for (name, text) in [("index", &page), ("record", &record)] {
             let odd = |c: char| {
@@ -242,7 +242,7 @@ fn the_page_is_inert_runs_nothing_and_says_what_there_is() {
     }
     assert!(
         page.contains("default-src 'none'"),
-        "a policy that forbids everything"
+        "the content security policy must forbid everything by default"
     );
     for good in [
         "stale read on key 1",
@@ -267,7 +267,7 @@ fn runs_that_were_made_together_are_one_row_that_links_to_each() {
     let mut index = Index::new([pass(0), pass(1), fail(2, "stale read on key 1"), pass(3)]);
     assert!(
         !index_page(&index, &|_: &Row| None).contains("id=\"suites\""),
-        "nothing is said where nothing is"
+        "without campaigns, the page must have no section for suites"
     );
     let planned = |id: Option<&str>, ending| Planned {
         id: id.map(str::to_owned),

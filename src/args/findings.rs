@@ -1,4 +1,4 @@
-//! The arguments of the commands about findings: `repro`, `shrink`, `accept`.
+//! The arguments of `repro`, `shrink` and `accept`. These commands work on findings: the violations that a run has found.
 
 use std::path::PathBuf;
 

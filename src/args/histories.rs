@@ -99,7 +99,7 @@ pub(crate) struct ReadingArgs {
     pub(crate) keys: Option<KeysAre>,
 }
 
-/// Where the values of another tool's history have their keys.
+/// Whether the values in another tool's history include keys.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub(crate) enum KeysAre {
     /// Each value is a pair of a key and a value.

@@ -129,7 +129,7 @@ pub(crate) struct GcArgs {
     pub(crate) yes: bool,
 }
 
-/// The greatest age that something may have.
+/// A maximum age of runs, as given to `--since` or `--keep-failing`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Age(pub(crate) std::time::Duration);
 

@@ -29,7 +29,7 @@ pub(crate) struct Case {
     pub(crate) config: Config,
     /// Where each value of the configuration comes from.
     pub(crate) layers: Layers,
-    /// An earlier publication about the violation of this case, if there is one.
+    /// An earlier publication about the violation that this case finds, if there is one.
     pub(crate) published: Option<String>,
 }
 
@@ -52,8 +52,8 @@ impl fmt::Display for Draw {
 }
 
 impl Draw {
-    /// Returns the seed of a run. It depends only on this draw, the campaign's seed, the name of the case, and which repetition
-    /// it is. So the seed stays the same whichever other cases run, and in whichever order or shard.
+    /// Returns the seed of a run. It depends only on this draw, the campaign's seed, the name of the case, and the number of the
+    /// repetition. So the seed is not affected by which other cases run, by their order, or by sharding.
     pub(crate) fn seed(self, campaign: Seed, name: &str, repeat: u32) -> Seed {
         let first = match self {
             Self::Nth(n) => campaign.derive(name).nth(n.into()),

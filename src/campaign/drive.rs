@@ -4,9 +4,10 @@
 //! only a whole process can do that. A crash or a lack of memory in one run does not affect the others. And runs need no
 //! knowledge of each other.
 //!
-//! Each run also has its own process group, so that an interrupt from the terminal reaches only the campaign's process, which
-//! passes it on. At the first interrupt, a run stops, heals its cluster and checks its record. At the second one, it skips the
-//! check. If the campaign's process dies, the kernel sends each run a signal with the same effect as an interrupt.
+//! Each run also has its own process group, so that an interrupt from the terminal reaches only the campaign's process. That
+//! process forwards the interrupt to the runs. At the first interrupt, a run stops, heals its cluster and checks its history. At
+//! the second interrupt, the run skips the check. If the campaign's process dies, the kernel sends each run a signal with the
+//! same effect as an interrupt.
 
 use std::{
     collections::BTreeMap,
@@ -50,14 +51,13 @@ pub(crate) struct Manner {
     pub(crate) loudness: Loudness,
     /// True if events go to standard output as JSON lines.
     pub(crate) json: bool,
-    /// True if the baseline must be up to date.
+    /// True if a run fails when an entry in the baseline (the list of accepted findings) has expired or no longer appears.
     pub(crate) strict_baseline: bool,
     /// The exit code if there is too little evidence to pass.
     pub(crate) on_unknown: OnUnknown,
 }
 
-/// Runs all planned cases and returns the exit code. Meanwhile, it keeps the record of the campaign (the suite's file) up to
-/// date.
+/// Performs all planned runs and returns the exit code. Saves the campaign's state (`suite`) to its file as the runs proceed.
 pub(crate) fn drive(
     suite: &mut Suite,
     store: &Store,
@@ -65,7 +65,7 @@ pub(crate) fn drive(
     manner: Manner,
 ) -> Result<Exit, Failure> {
     // Start all runs from this thread, which lives as long as the campaign. Each run asks the kernel for a signal when its
-    // parent dies, and the kernel sends this signal as soon as the thread that started the run ends.
+    // parent dies. But the kernel sends this signal as soon as the starting thread ends, even if the parent process lives on.
     let runtime = tokio::runtime::Builder::new_current_thread()
         .enable_all()
         .build()
@@ -141,7 +141,7 @@ impl Drive<'_> {
             .flatten()
     }
 
-    /// Starts the process of a run, and returns a future that follows it to its end.
+    /// Starts the process of a run, and returns a future that reads the process's output and waits for its exit.
     fn start(
         &mut self,
         number: usize,
@@ -250,7 +250,7 @@ async fn follow(mut child: Child, says: Says) -> Ended {
     }
     let status = child.wait().await;
     let read = async { while readers.join_next().await.is_some() {} };
-    // The verdict is the last line of the output. The process wrote it before it ended, so it can still be read.
+    // The verdict is the last line of the output. The process wrote that line before exiting, so it can still be read.
     let _ = tokio::time::timeout(LAST_WORDS, read).await;
     let said = std::mem::take(&mut *said.lock().unwrap_or_else(PoisonError::into_inner));
     let mut ended = ended(status, said);
@@ -301,8 +301,7 @@ fn ended(status: std::io::Result<ExitStatus>, said: Said) -> Ended {
     }
 }
 
-/// Reads the events of a run, and keeps the verdict and the error. With `--json`, it also prints each event with the
-/// name of the case.
+/// Reads the events of a run, and keeps the verdict and the error. With `--json`, also prints each event with the name of the case.
 async fn events(from: impl AsyncRead + Unpin, says: Says, said: Arc<Mutex<Said>>) {
     let mut lines = BufReader::new(from).lines();
     while let Ok(Some(line)) = lines.next_line().await {

@@ -1,5 +1,5 @@
-//! Joins the shards of a campaign, which is a set of runs. Each shard made a part of the runs, and has its own record, called a
-//! suite.
+//! Joins the shards of a campaign. A campaign is a set of runs, and each shard performs some of them. Each shard writes its own
+//! record, which is called a suite.
 
 use std::collections::BTreeMap;
 
@@ -41,7 +41,7 @@ pub(crate) fn join(suites: Vec<Suite>) -> (Vec<Suite>, Vec<Suite>) {
     (joined, others)
 }
 
-/// Joins shards. The new name is derived from their names, so that joining them again gives the same suite.
+/// Joins shards into one suite. Its name is derived from the shards' names, so joining them again gives the same suite.
 fn whole(shards: Vec<Suite>) -> Option<Suite> {
     let first = shards.iter().min_by_key(|shard| shard.started)?;
     let names: Vec<&str> = shards.iter().map(|shard| shard.suite.as_str()).collect();
@@ -89,7 +89,7 @@ mod tests {
         let (joined, others) = join(shards.clone());
         assert_eq!((joined.len(), others.len()), (1, 0));
         assert_eq!(seeds(&joined[0]), seeds(&suite(3, None)));
-        assert_eq!(joined[0].exit, Some(3), "none of it was begun");
+        assert_eq!(joined[0].exit, Some(3), "no run was started");
         assert_eq!(join(shards.clone()).0[0].suite, joined[0].suite);
 
         let (joined, others) = join(shards[..2].to_vec());

@@ -1,11 +1,11 @@
-//! Runs all or some cases of a configuration, one after the other or in parallel. This is called a campaign.
+//! Runs a campaign: all or some of the test cases in a configuration, one after the other or in parallel.
 //!
 //! ```text
 //! configuration ─► expand ─► select ─► shard ─► Suite (a file) ─► drive: one process per case ─► table, exit code
 //! ```
 //! The whole plan (the suite) is made before anything runs, from the configuration and one seed. A case always has the same
-//! seeds and belongs to the same shards, whatever else is run, and on whichever machine. The suite's file is updated during the
-//! campaign. So the progress is known even if the campaign is killed, and the campaign can be continued.
+//! seeds and belongs to the same shards, no matter which other cases are selected or which machine runs them. The suite's file
+//! records the progress during the campaign, so a campaign that was killed can be resumed.
 
 mod case;
 mod drive;

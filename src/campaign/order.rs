@@ -5,9 +5,9 @@ use reports::across::{Ending, Index};
 
 use super::Case;
 
-/// Sorts cases by importance. Cases whose last run found a violation come first, then cases that were never run. Then come the
-/// others, beginning with the one that was not run for the longest time. Equally important cases keep the order of the
-/// configuration. The order does not affect seeds.
+/// Sorts cases by importance. Cases whose last run found a violation come first, then cases that were never run. The remaining
+/// cases follow, least recently run first. Equally important cases keep the order of the configuration. Sorting does not change
+/// the seed of any case.
 pub(crate) fn by_need(cases: &mut [Case], index: &Index) {
     let last = |case: &Case| {
         let runs = index.entries.iter();
@@ -42,7 +42,7 @@ mod tests {
             run("lately", 20, "pass"),
             run("old", 3, "error"),
             run("open", 21, "fail"),
-            // A finding that did not appear again is no longer open.
+            // This case failed once but passed its last run, so the failure no longer gives it priority.
             run("gone", 4, "fail"),
             run("gone", 9, "pass"),
         ];

@@ -20,12 +20,12 @@ pub(crate) struct Ended {
     pub(crate) findings: u64,
     /// The total duration in seconds.
     pub(crate) seconds: f64,
-    /// The error, if the run broke.
+    /// The error message, if the run *broke*, which means that it ended with an error instead of a result.
     pub(crate) error: Option<String>,
 }
 
 impl Suite {
-    /// Returns the next planned run that would end within the budget.
+    /// Returns the next planned run that would end within the campaign's time budget.
     pub(crate) fn next(&self, elapsed: f64) -> Option<usize> {
         if self.is_hunted_down() {
             return None;
@@ -75,8 +75,8 @@ impl Suite {
         case.error = ended.error;
     }
 
-    /// Plans the next round of `--until-fail`. Returns false if there is none: a violation was found, the limit is
-    /// reached, or every run of the last round broke.
+    /// Plans the next round of `--until-fail`. Returns false if there is no next round: a violation was found, the limit on rounds
+    /// is reached, or every run of the last round broke.
     pub(crate) fn another_round(&mut self) -> bool {
         let last = self
             .cases
@@ -119,8 +119,8 @@ impl Suite {
         format!("{:#x}", draw.seed(read(&self.seed), &case.name(), repeat).0)
     }
 
-    /// Ends the campaign. Runs that did not start are marked as skipped. But if they belong to a later round of `--until-fail`,
-    /// they are removed, because such rounds only run as needed.
+    /// Ends the campaign. Runs that did not start are marked as skipped. With `--until-fail`, the rounds after the first only run
+    /// as needed, so their unstarted runs are removed instead.
     pub(crate) fn close(&mut self) {
         let hunt = self.options.until_fail;
         self.cases.retain(|case| {
@@ -264,7 +264,7 @@ mod tests {
                 match suite.next(70.0 * f64::from(n)) {
                     Some(i) => suite.end(i, end()),
                     None if suite.another_round() => {
-                        // A new round was planned, but not even its first run fits into the budget.
+                        // A new round was planned. Stop if none of its runs fits into the budget.
                         if suite.next(70.0 * f64::from(n)).is_none() {
                             break;
                         }

@@ -1,4 +1,5 @@
-//! Selects cases by names with `*` and `?`, and by expressions such as `workload(register) & !fault(kill)`.
+//! Selects which test cases of a campaign to run. The user gives case names, which may contain the wildcards `*` and `?`, or an
+//! expression such as `workload(register) & !fault(kill)`.
 
 use super::Case;
 use crate::exit::{Exit, Failure};
@@ -178,7 +179,7 @@ impl<'a> Parser<'a> {
 
 /// The greatest depth of nesting. The parser is recursive, and the stack is limited.
 const DEEPEST: usize = 50;
-/// The greatest length of an expression.
+/// The greatest length of an expression, in bytes.
 const MOST: usize = 2000;
 
 /// Returns the cases that match the names and the expression. A name that matches no case is an error, because it is probably
@@ -224,8 +225,9 @@ pub(crate) fn is_called(pattern: &str, case: &str, faults: &str) -> bool {
     }
 }
 
-/// Matches a text with a pattern: `*` is any text, and `?` is any character. The time is O(pattern × text), because after a
-/// mismatch only the last `*` takes one more character, and what an earlier `*` took never changes again.
+/// Matches a text against a pattern, in which `*` matches any text and `?` any one character. Takes O(pattern × text) time,
+/// because it backtracks only to the most recent `*`. After a mismatch, that `*` consumes one more character, and the matches of
+/// earlier stars stay fixed.
 fn matches(pattern: &str, text: &str) -> bool {
     let (pattern, text): (Vec<char>, Vec<char>) =
         (pattern.chars().collect(), text.chars().collect());

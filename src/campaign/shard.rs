@@ -1,9 +1,10 @@
 //! Divides a campaign (a batch of test runs) into shards, so that several machines can each run a part of it.
 //!
-//! The shard of a run depends only on the name of its case, on the position of its seed in the case, and on which repetition it
-//! is. If the configuration gives the seed itself, the seed is used instead of its position. The shard does not depend on the
-//! order of the runs, on which cases are selected, or on the campaign's seed. So all machines agree on the shard of a run. Runs
-//! are assigned by a hash, so shards have similar but not equal sizes.
+//! A *case* is one configuration, which may be run with several seeds and repeated with each seed. The shard of a run depends
+//! only on the name of its case, the index of its seed within the case, and the number of the repetition. If the configuration
+//! gives a fixed seed, the seed itself is used instead of the index. The shard does not depend on the order of the runs, on which
+//! cases are selected, or on the campaign's seed. So all machines agree on the shard of a run. Runs are assigned by a hash, so
+//! shards have similar but not equal sizes.
 
 use std::fmt;
 
@@ -11,7 +12,7 @@ use generator::Seed;
 
 use super::Draw;
 
-/// One of the `of` parts of a campaign. `part` says which one, counted from 1.
+/// One part of a campaign. `part` is its number, counted from 1, and `of` is the total number of parts.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Shard {
     part: u32,
@@ -205,7 +206,7 @@ mod tests {
         };
         let sizes: Vec<usize> = (1..=4).map(|part| size(part, 4)).collect();
         assert!(sizes.iter().all(|n| (25..=65).contains(n)), "{sizes:?}");
-        // A campaign must be divided in the same way on every day and by every version.
+        // A campaign must be divided in the same way every time, and by every version of schism.
         let first = Shard { part: 1, of: 2 };
         let dealt: Vec<bool> = (0..8)
             .map(|r| first.has("register-etcd/kill", Draw::Nth(0), r))

@@ -1,8 +1,8 @@
-//! The record of a campaign, a series of runs that is also called a suite. The record is in `runs/suites/ID.json`, and says which
-//! runs were planned, with which seeds, and how each of them ended.
+//! The record of a campaign. A campaign, also called a suite, is a series of runs. Its record is in `runs/suites/ID.json`, and
+//! says which runs were planned, with which seeds, and how each of them ended.
 //!
 //! The record contains everything that is needed to continue the campaign, including the resolved configuration of every case.
-//! So an edited file or another environment cannot make the second half of a campaign differ from the first.
+//! So a resumed campaign keeps its settings, even if the configuration file or the environment has changed in the meantime.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -58,13 +58,13 @@ pub(crate) struct Suite {
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct Options {
-    /// How often to run each case. With `until_fail` this is the greatest number of repetitions, and 0 means no limit.
+    /// How often to run each case. With `until_fail` this is the maximum number of repetitions, and 0 means no limit.
     pub(crate) repeat: u32,
     /// True if the campaign continues until it finds a violation.
     pub(crate) until_fail: bool,
     /// The time limit in seconds.
     pub(crate) budget: Option<u64>,
-    /// How often to repeat a run that broke for a reason outside of the target.
+    /// How often to retry a run that ended with an error whose cause lies outside the target.
     pub(crate) retry_errors: u32,
     /// How many runs may be active at the same time.
     pub(crate) jobs: u32,
@@ -78,7 +78,7 @@ pub(crate) struct Planned {
     pub(crate) case: String,
     /// The name of the fault set.
     pub(crate) faults: String,
-    /// The position of the seed in the case, or the seed itself if the configuration gives it.
+    /// The index of the seed among the seeds of the case, or the seed itself if the configuration specifies it.
     pub(crate) draw: String,
     /// Which repetition of the case this is, counted from 0.
     pub(crate) repeat: u32,
@@ -100,9 +100,9 @@ pub(crate) struct Planned {
     pub(crate) findings: u64,
     /// The total duration in seconds.
     pub(crate) seconds: f64,
-    /// The error, if the run broke.
+    /// The error message, if the run ended with an error.
     pub(crate) error: Option<String>,
-    /// Earlier tries that broke.
+    /// Earlier attempts that ended with an error.
     pub(crate) reruns: Vec<Rerun>,
 }
 
@@ -122,7 +122,7 @@ pub(crate) enum State {
     LeftOut,
 }
 
-/// A try that broke and was repeated.
+/// An attempt that ended with an error and was repeated.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct Rerun {
@@ -191,7 +191,7 @@ impl Suite {
         }
     }
 
-    /// Finds a suite by `latest`, by its id, or by the beginning of its id.
+    /// Finds a suite by its id, by a prefix of the id, or by the suffix after a hyphen. The word `latest` means the newest suite.
     pub(crate) fn find(store: &Store, wanted: &str) -> Result<Self, Failure> {
         let mut suites = store.suites()?;
         if wanted == "latest" {
@@ -333,11 +333,11 @@ impl Planned {
     /// Returns true if the run has a final verdict, so that a repetition would add nothing.
     pub(crate) fn verdict_stands(&self) -> bool {
         let judged = self.verdict.as_deref().is_some_and(|word| word != "error");
-        // A violation counts, however the run ended.
+        // The verdict `fail` is final even if the run was interrupted.
         judged && (self.state == State::Ended || self.verdict.as_deref() == Some("fail"))
     }
 
-    /// Returns true if the run found a violation that the baseline does not accept.
+    /// Returns true if the run found a violation that is not in the baseline (the list of known, accepted violations).
     pub(crate) fn is_violation(&self) -> bool {
         self.exit == Some(Exit::Fail.code())
     }

@@ -6,10 +6,10 @@ use reports::escape::inert;
 use super::suite::{Planned, State, Suite};
 use crate::{exit::Exit, terminal::Terminal};
 
-/// The greatest number of rows for runs without a violation.
+/// The largest number of passed runs that the table lists.
 const QUIET_ROWS: usize = 20;
 
-/// The result of a run, from best to worst.
+/// The result of a run. The variants are ordered from best to worst.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum End {
     /// No violation was found.
@@ -28,7 +28,7 @@ pub(crate) enum End {
     Fail,
 }
 
-/// All results, in the order of the summary line, which counts the runs with each result.
+/// All results, in the order in which the summary line lists their counts.
 const ENDS: [End; 7] = [
     End::Pass,
     End::Fail,
@@ -122,8 +122,8 @@ pub(crate) fn table(suite: &Suite, terminal: &Terminal) -> String {
     text
 }
 
-/// Returns the title of a run, such as `register-etcd × kill`. It also names the seed unless that is the first derived seed, and
-/// the repetition unless that is the first one.
+/// Returns the title of a run, such as `register-etcd × kill`. A suffix such as `seed 2` or `repeat 1` tells the runs of one
+/// case apart. The first seed derived from the campaign's seed has no suffix, and neither has the first repetition.
 fn title(case: &Planned) -> String {
     let mut title = format!("{} × {}", case.case, case.faults);
     if !matches!(case.draw.as_str(), "0") {

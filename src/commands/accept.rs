@@ -16,7 +16,7 @@ use crate::{
     terminal::Terminal,
 };
 
-/// Accepts findings, removes one, or reviews all.
+/// Accepts findings, removes one from the baseline, or reviews all of them interactively.
 pub(crate) fn accept(args: &AcceptArgs, terminal: &Terminal) -> Result<Exit, Failure> {
     let path = terminal.baseline();
     let mut known = baseline::read(path)?;
@@ -45,7 +45,8 @@ pub(crate) fn accept(args: &AcceptArgs, terminal: &Terminal) -> Result<Exit, Fai
     Ok(Exit::Pass)
 }
 
-/// Returns the findings that the argument names: one by its fingerprint, all of a run, or one of a run.
+/// Returns the findings that the argument names: the finding with a given fingerprint, all findings of a run, or one finding
+/// of a run.
 fn chosen<'a>(
     args: &AcceptArgs,
     board: &'a Board,
@@ -105,8 +106,8 @@ fn told(row: &Row) -> String {
     )
 }
 
-/// Asks about each open finding that is not accepted, then about each outdated entry. Each answer is saved at once. The end of
-/// the input counts as `q` (quit).
+/// Asks whether to accept each open finding that is not yet accepted, then whether to remove each outdated entry of the baseline.
+/// Each answer is saved at once. The end of the input counts as `q` (quit).
 fn review(
     args: &AcceptArgs,
     known: &mut Baseline,

@@ -1,5 +1,5 @@
-//! `schism adapter`: tries out an adapter, which is a file that tells schism how to call a database. It makes a single call, or
-//! tests whether results of the adapter can be trusted.
+//! `schism adapter`: tries out an adapter, which is a file that tells schism how to call a database. `schism adapter try` makes a
+//! single call, and `schism adapter test` checks whether the adapter's results can be trusted.
 
 use std::{path::Path, sync::Arc, time::Duration};
 
@@ -22,12 +22,12 @@ use crate::{
     tested_adapters,
 };
 
-/// Longer texts from the database or from the adapter's program are cut to this many characters.
+/// The length limit, in characters, for printing a text from the database or from the adapter's program.
 const SHOWN: usize = 400;
 
 /// How long a single call may take.
 const PATIENCE: Duration = Duration::from_secs(5);
-/// The name under which the calls of `schism adapter try` keep their data in the database.
+/// The namespace in the database for the data that `schism adapter try` writes.
 const SPACE: &str = "stry";
 /// The function that runs before all calls of a workload.
 const PREPARE: &str = "prepare";
@@ -132,7 +132,7 @@ fn workload(name: &str) -> Result<&'static Spoken, Failure> {
     })
 }
 
-/// Returns the names of the workloads that an adapter serves. It starts the adapter's program to ask it.
+/// Returns the names of the workloads that an adapter serves. Starts the adapter's program to ask for them.
 fn served(file: &Arc<AdapterFile>, at: Option<&Address>) -> Result<Vec<&'static str>, Failure> {
     let at = at.cloned().unwrap_or_else(|| file.here());
     let target = AdapterTarget::new(Arc::clone(file), [("n1".to_owned(), at)], PATIENCE);
@@ -188,7 +188,7 @@ fn as_json(workload: &str, checked: &Checked) -> Value {
     })
 }
 
-/// Returns the last line of each file in a directory.
+/// Returns the last non-blank line of each file in a directory.
 fn complained(dir: &Path) -> Vec<String> {
     let files = std::fs::read_dir(dir).into_iter().flatten().flatten();
     let last = |file: std::fs::DirEntry| {
@@ -257,14 +257,14 @@ fn attempt(args: &AdapterTryArgs, terminal: &Terminal) -> Result<Exit, Failure> 
     Ok(Exit::Pass)
 }
 
-/// Finds the workload of a call: the one that was named, or the first served workload that has the call.
+/// Finds the workload of a call. Without `--workload`, picks the first of the adapter's workloads that has the called function.
 fn meant(
     args: &AdapterTryArgs,
     file: &Arc<AdapterFile>,
     at: Option<&Address>,
 ) -> Result<&'static Spoken, Failure> {
     let served = served(file, at)?;
-    // Every workload has the function `prepare`. So for this call, choose the workload that has all the settings given.
+    // Every workload has the function `prepare`. So for `prepare`, choose a workload that knows every setting in the arguments.
     let names = |settings: &Value| {
         let mut words = args.with.iter().filter_map(|word| word.split_once('='));
         words.all(|(name, _)| settings.get(name).is_some())

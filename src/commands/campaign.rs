@@ -1,4 +1,4 @@
-//! `schism run` for a campaign, which is a set of runs: chooses the cases, runs them, and reports how they ended.
+//! Implements `schism run` for a campaign, which is a set of runs. Chooses the test cases, runs them, and reports how they ended.
 
 use chrono::Utc;
 use serde_json::json;
@@ -182,8 +182,8 @@ fn carry_out(suite: &mut Suite, args: &RunArgs, terminal: &Terminal) -> Result<E
     ci.unfold(terminal);
     let exit = exit?;
     concluded(suite, terminal, exit);
-    // Each run wrote the overview page shortly before its own end, so the page may show the last runs as unfinished. Write it
-    // again.
+    // Each run wrote the overview page shortly before the run ended, so the page may show the last runs as unfinished. Write the
+    // page again.
     let page = baseline::read(terminal.baseline()).and_then(|known| index::render(&store, &known));
     if let Err(e) = page {
         terminal.say(&format!("⚠ {}\n", e.message));

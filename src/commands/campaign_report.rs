@@ -42,7 +42,7 @@ impl Ended {
     }
 }
 
-/// Writes and reports everything. Returns a message for each part that failed.
+/// Writes both files and reports the results to the CI service. Returns a message for each of these steps that failed.
 pub(super) fn tell(
     suite: &Suite,
     store: &Store,

@@ -1,5 +1,5 @@
-//! `schism case`: runs a single case of a campaign. `schism run` starts this command for each case. Users do not need it, so
-//! `--help` does not list it.
+//! `schism case`: runs a single case of a campaign (a series of test runs). `schism run` starts this command for each case. Users
+//! do not need the command, so `--help` does not list it.
 
 use rustix::process::{Pid, Signal, getppid, set_parent_process_death_signal};
 
@@ -51,13 +51,13 @@ pub(crate) fn case(args: &CaseArgs, terminal: &Terminal) -> Result<Exit, Failure
     Ok(execute(order, terminal)?.exit)
 }
 
-/// Asks the kernel for SIGTERM when the parent process dies. This process then heals, checks the record so far, and
-/// ends.
+/// Asks the kernel for SIGTERM when the parent process dies. On that signal, this process heals the faults, checks the history
+/// recorded so far, and exits.
 fn end_with(parent: u32) -> Result<(), Failure> {
     let broken =
         |e: rustix::io::Errno| Failure::infrastructure(format!("cannot monitor the campaign: {e}"));
     set_parent_process_death_signal(Some(Signal::TERM)).map_err(broken)?;
-    // The parent may have died before this request. Then this process has another parent now.
+    // If the parent died before the call above, no signal will come. In that case, this process already has a different parent.
     match getppid().map(Pid::as_raw_nonzero) {
         Some(now) if now.get().cast_unsigned() == parent => Ok(()),
         _ => Err(Failure::infrastructure(

@@ -1,4 +1,5 @@
-//! `schism check --certify` and `--verify`: write and replay orders of calls that prove a history linearizable.
+//! `schism check --certify` writes a certificate, and `--verify` replays it. A certificate is an order of the calls that proves a
+//! history linearizable.
 
 use std::{fs, path::Path};
 
@@ -21,8 +22,7 @@ fn asking(subject: &Subject, reading: &Reading) -> Result<Ask, Failure> {
     })
 }
 
-/// Writes a certificate next to a history file: an order of the calls that proves the history linearizable. Returns the message
-/// to print.
+/// Writes the certificate for a history next to the history's file. Returns the message to print.
 pub(super) fn certify(path: &Path, judged: &Judged) -> Result<String, Failure> {
     let at = path.display();
     if !path.is_file() {
@@ -38,7 +38,7 @@ pub(super) fn certify(path: &Path, judged: &Judged) -> Result<String, Failure> {
         return Ok("no certificate written: no valid order of the calls was found\n".to_owned());
     };
     let to = format!("{at}.cert.json");
-    let text = serde_json::to_string(&certificate).expect("numbers and keys are JSON");
+    let text = serde_json::to_string(&certificate).expect("a certificate is serializable");
     files::write(Path::new(&to), |out| writeln!(out, "{text}"))
         .map_err(|e| Failure::usage(format!("cannot write {to}: {e}")))?;
     let calls: usize = certificate.objects.iter().map(|o| o.calls.len()).sum();

@@ -35,7 +35,7 @@ pub(crate) fn check(args: &CheckArgs, terminal: &Terminal) -> Result<Exit, Failu
     if args.what.is_empty() {
         return Err(Failure::usage("specify a run or a history file"));
     }
-    // An unknown name is reported before anything is read.
+    // Report an unknown model or workload name before reading any history.
     let told = match args.model.as_deref() {
         None => args.reading.subject()?,
         Some("auto") => None,
@@ -162,7 +162,8 @@ impl<'a> Noted<'a> {
     }
 }
 
-/// Returns the exit code, and lines that say which findings of a run the baseline accepts.
+/// Returns the exit code and extra lines to print. The lines say which findings the baseline accepts as known, or warn that the
+/// verdict is unknown.
 fn exit_of(
     report: &Report,
     args: &CheckArgs,
@@ -214,11 +215,11 @@ fn judge(
     sealed(&dir, args, terminal)
 }
 
-/// Checks a run. If the run's process was killed, the run directory still lacks its verdict, and this function completes it.
+/// Checks a run. If the run's process was killed, its directory has no verdict yet, so this function also writes the verdict.
 fn sealed(dir: &RunDir, args: &CheckArgs, terminal: &Terminal) -> Result<Judged, Failure> {
     let runs = terminal.store()?.list()?;
     let entry = runs.into_iter().find(|run| run.path == dir.path());
-    // Complete only the directory of a killed run in this folder of runs. A run in progress completes its own directory.
+    // Write a verdict only if the run was killed and is in the current folder of runs. A run in progress writes its own verdict.
     if entry.is_none_or(|run| run.state != RunState::Interrupted) {
         return rejudge::run(dir, terminal);
     }
@@ -269,8 +270,8 @@ fn file(path: &Path, args: &CheckArgs, told: Option<&'static Subject>) -> Result
     Ok(judged)
 }
 
-/// Returns the command line that checks a file again in the same way. It spells out everything that was detected automatically,
-/// such as the workload.
+/// Returns the command line that checks a file again in the same way. The command line spells out everything that was detected
+/// automatically, such as the workload.
 pub(super) fn again(
     path: &Path,
     subject: &Subject,

@@ -47,7 +47,10 @@ fn load(store: &Store, what: &str) -> Result<(Entry, Numbers), Failure> {
             "{what} has no verdict yet; only finished runs can be compared"
         ))
     })?;
-    Ok((entry, numbers(&run.expect("it was found").path)))
+    Ok((
+        entry,
+        numbers(&run.expect("the run exists, because it has an entry").path),
+    ))
 }
 
 fn text(a: &Entry, b: &Entry, c: &Comparison) -> String {
@@ -122,8 +125,8 @@ fn line(change: &Change) -> String {
     )
 }
 
-/// A limit such as `p99 < +25%`. The second run exceeds it if its value is worse by more than this percentage, and by more than
-/// noise.
+/// A limit such as `p99 < +25%`. The limit is exceeded if the second run is worse than the first by more than this percentage,
+/// and the difference is also larger than the noise.
 struct Gate {
     name: String,
     most: f64,

@@ -1,5 +1,5 @@
-//! `schism completions`: prints a script for a shell. The script later calls this program to get the possible completions. So
-//! even the ids of runs can be completed, and are shown with their results.
+//! `schism completions`: prints a tab-completion script for a shell. The script asks this program for the candidates at each
+//! completion, so it can even complete the ids of runs and show their verdicts.
 
 use std::ffi::OsStr;
 
@@ -22,7 +22,7 @@ use crate::{
     terminal::Terminal,
 };
 
-/// The variable with which the script asks for completions; its value names the shell.
+/// The environment variable that the script sets to ask for completions. Its value names the shell.
 const ASKS: &str = "COMPLETE";
 
 /// Prints the completion script.
@@ -42,7 +42,7 @@ pub(crate) fn completions(shell: Shell, terminal: &Terminal) -> Result<Exit, Fai
     Ok(Exit::Pass)
 }
 
-/// Answers a completion script and ends the program. Does nothing in a normal call.
+/// Prints the completions and exits, if a completion script started this program. Does nothing otherwise.
 pub(crate) fn answer() {
     CompleteEnv::with_factory(command).var(ASKS).complete();
 }
@@ -50,8 +50,8 @@ pub(crate) fn answer() {
 /// A function that returns the completions of an argument.
 type Candidates = fn(&OsStr) -> Vec<CompletionCandidate>;
 
-/// The arguments that can be completed with more than file names: the subcommand, the argument, and the function that completes
-/// it.
+/// The arguments that have completions other than file names. Each entry holds a subcommand, one of its arguments, and the function
+/// that completes this argument.
 const KNOWN: [(&str, &str, Candidates); 12] = [
     ("run", "what", to_run),
     ("run", "faults", faults),
@@ -89,7 +89,7 @@ pub(crate) fn to_run(begun: &OsStr) -> Vec<CompletionCandidate> {
         true => Sources::of(&args).and_then(|sources| expand(&sources, &Flags::default())),
         false => Ok(Vec::new()),
     };
-    // Errors are ignored here, because a shell cannot show them; `schism run` does.
+    // Errors are ignored here, because a shell cannot show them during completion. `schism run` reports them.
     let cases = cases.unwrap_or_default();
     let cases = cases.iter().map(|case| {
         let about = format!("a case of {DEFAULT_FILE}");
@@ -124,8 +124,8 @@ pub(crate) fn faults(begun: &OsStr) -> Vec<CompletionCandidate> {
         .collect()
 }
 
-/// Returns the runs that begin with the given text, newest first, with their verdicts. Errors are ignored, because a
-/// shell cannot show them.
+/// Returns the runs whose ids begin with the given text, newest first, with their verdicts. Errors are ignored, because a
+/// shell cannot show them during completion.
 pub(crate) fn runs(begun: &OsStr) -> Vec<CompletionCandidate> {
     let root = std::env::var_os("SCHISM_RUNS").unwrap_or_else(|| "runs".into());
     // `Store::open` would create the folder, but a completion must not change anything.

@@ -22,7 +22,8 @@ use crate::{
 /// The largest number of characters in a line that quotes the output of a node.
 const LONGEST: usize = 600;
 
-/// Checks what a run needs, and prints the results. The exit code is 4 if something that the user asked about is missing.
+/// Checks what a run needs, and prints the results. The exit code is 4 if the arguments describe a run and one of its
+/// prerequisites is missing.
 pub(crate) fn doctor(args: &DoctorArgs, terminal: &Terminal) -> Result<Exit, Failure> {
     let mut page = Page {
         terminal,
@@ -100,7 +101,7 @@ impl Page<'_> {
             .print("  your own hosts: schism doctor etcd --node db1 --node db2 --node db3\n");
     }
 
-    /// Prints what this machine lacks for a lab. Returns whether it lacks nothing.
+    /// Prints what this machine lacks for a lab (a cluster on one machine). Returns whether the machine has all that a lab needs.
     fn has_all_for_lab(&mut self, partitions: bool) -> bool {
         let missing = needs::of_lab(partitions);
         for m in &missing {
@@ -112,7 +113,8 @@ impl Page<'_> {
         missing.is_empty()
     }
 
-    /// Checks this machine. If the configuration names a lab, also checks the faults in it. Installs nothing.
+    /// Checks that this machine can host a lab. If the configuration asks for a lab, also checks that the configured faults are
+    /// possible in that lab. Installs nothing.
     fn lab(&mut self, entry: &Entry, config: &Config) -> Result<(), Failure> {
         let possible = self.has_all_for_lab(needs::partitions(config));
         self.server(entry, config, "this machine", needs::is_here)?;
@@ -186,7 +188,7 @@ impl Page<'_> {
         machine: &str,
         has: impl Fn(&str) -> bool,
     ) -> Result<(), Failure> {
-        // The number of nodes may decide which program a system needs. Their addresses do not.
+        // The program that a system needs may depend on the number of nodes, but not on their addresses, so any address will do.
         let names = broken_run::names(config).into_iter();
         let nodes: Vec<Node> = names.map(|name| Node::new(name, "127.0.0.1")).collect();
         let own = matches!(entry.target, Target::Adapter);

@@ -46,7 +46,7 @@ pub(crate) fn export(args: &ExportArgs, terminal: &Terminal) -> Result<Exit, Fai
     source.write(to, args.output.as_deref(), terminal)
 }
 
-/// Opens a history file of this workload. If no workload is given, it is detected from the file.
+/// Opens a history file of the workload `told`. If `told` is `None`, detects the workload from the file.
 pub(super) fn file(
     path: &Path,
     told: Option<&'static Subject>,

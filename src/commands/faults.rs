@@ -1,5 +1,5 @@
-//! `schism list faults`: prints what each fault does and needs, how it is verified and how it is healed. For a target,
-//! it also prints which faults are possible there, and why the others are not.
+//! `schism list faults`: prints what each fault does and needs, how it is verified and how it is healed. If a target is
+//! given, the command also prints which faults that target supports, and why it does not support the others.
 
 use nemesis::{Kind, Refusal};
 use serde_json::json;
@@ -14,7 +14,7 @@ use crate::{
     ui::Ui,
 };
 
-/// A target with the faults that it supports and those that it does not.
+/// A target, with its supported and unsupported faults.
 struct Looked {
     target: &'static str,
     possible: Vec<Kind>,

@@ -1,5 +1,5 @@
-//! `schism gc`: deletes old runs. Their lines stay in the index, because all runs, even deleted ones, count for how often a
-//! finding occurs.
+//! `schism gc`: deletes old runs. Their entries stay in the index of runs, because deleted runs still count in the statistics of
+//! how often each finding occurs.
 
 use std::{collections::BTreeSet, io::IsTerminal};
 
@@ -15,7 +15,7 @@ use crate::{
     terminal::Terminal,
 };
 
-/// Deletes old runs, or prints which it would delete.
+/// Deletes old runs, or only lists the runs that it would delete.
 pub(crate) fn gc(args: &GcArgs, terminal: &Terminal) -> Result<Exit, Failure> {
     let store = terminal.store()?;
     let runs = store.list()?;

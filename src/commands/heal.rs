@@ -53,9 +53,10 @@ pub(crate) fn heal(args: &HealArgs, terminal: &Terminal) -> Result<Exit, Failure
     Ok(exit)
 }
 
-/// Removes the temporary directories of killed runs, in which nodes on this machine kept their files. Returns true if there were
-/// any. This also finds runs that were killed before they had a run directory: the name of a temporary directory contains the
-/// process id of its run. A directory is removed only if it belongs to this user and the process no longer exists.
+/// Removes the temporary directories in which the local nodes of killed runs kept their files. Returns true if any were removed.
+///
+/// The name of a temporary directory contains the process id of its run. So the sweep works even if the run was killed before it
+/// had a run directory. A directory is removed only if it belongs to this user and the process no longer exists.
 fn sweep() -> bool {
     use std::os::unix::fs::MetadataExt;
     let Ok(places) = std::fs::read_dir(std::env::temp_dir()) else {
@@ -80,7 +81,7 @@ fn sweep() -> bool {
 
 /// Heals a run. Returns `None` if there is nothing to heal.
 fn heal_run(run: &RunDir, terminal: &Terminal) -> Result<Option<Exit>, Failure> {
-    // Undo the faults first. A server with an active fault may not answer, and then nothing can be removed from it.
+    // Undo the faults before removing the run's data from the servers, because a server with an active fault may not answer.
     let healed = heal_faults(run, terminal)?;
     let Some(what) = spaces::clear(run.path())? else {
         return Ok(healed);
@@ -97,8 +98,8 @@ fn heal_faults(run: &RunDir, terminal: &Terminal) -> Result<Option<Exit>, Failur
             .file_name()
             .is_some_and(|n| n.as_encoded_bytes().starts_with(b"schism-"))
     {
-        // The run was killed before it could remove the directory of its nodes. The directory's name shows that schism created
-        // it.
+        // The run was killed before it could remove the directory of its nodes. The prefix `schism-` shows that schism
+        // created the directory, so it is safe to remove.
         let _ = std::fs::remove_dir_all(place);
     }
     let path = run.path().join(LEDGER);
@@ -154,7 +155,7 @@ fn access(run: &RunDir) -> Result<Option<Access>, Failure> {
     }
 }
 
-/// Returns why the nodes need no healing, such as that they no longer exist. Returns `None` if they may need it.
+/// Returns the reason why the nodes need no healing: for example, they no longer exist. Returns `None` if they may need healing.
 fn gone(access: &Access) -> Option<String> {
     match access {
         Access::Embedded { .. } => Some("its nodes stopped when the run ended".to_owned()),

@@ -1,4 +1,4 @@
-//! `schism import`: converts another tool's history to schism's own journal.
+//! `schism import`: converts another tool's history to a journal, which is schism's own history format.
 
 use std::path::Path;
 

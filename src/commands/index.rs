@@ -1,4 +1,4 @@
-//! `schism index`: writes the overview page of all runs again.
+//! `schism index`: regenerates the page that gives an overview of all runs.
 
 use reports::across::Board;
 
@@ -10,7 +10,7 @@ use crate::{
     terminal::Terminal,
 };
 
-/// Writes the page and prints its path.
+/// Writes the page and prints its path. With `--track-record`, writes a table of what each test case has found instead.
 pub(crate) fn index(args: &IndexArgs, terminal: &Terminal) -> Result<Exit, Failure> {
     let store = terminal.store()?;
     let index = match args.rebuild {

@@ -1,4 +1,4 @@
-//! `schism lab`: creates a lab, a cluster of Linux namespaces on this machine, for users who want to try something by hand.
+//! `schism lab`: creates and manages labs for manual experiments. A *lab* is a local cluster whose nodes are Linux namespaces.
 
 use std::{os::unix::process::CommandExt, process::Command};
 
@@ -70,7 +70,7 @@ pub(crate) fn lab(command: &LabCommand, terminal: &Terminal) -> Result<Exit, Fai
     Ok(Exit::Pass)
 }
 
-/// Returns the option that names the lab in a command. It is empty for the default lab.
+/// Returns the option ` --name NAME` for a suggested command line, or an empty string for the default lab.
 fn named(name: &str) -> String {
     match name {
         "default" => String::new(),
@@ -78,8 +78,8 @@ fn named(name: &str) -> String {
     }
 }
 
-/// Replaces this process by a command that runs on this machine, but in a lab's network. Only this command sees an `/etc/hosts`
-/// that also has the names of the nodes.
+/// Replaces this process by a command that runs on this machine, but in a lab's network. The command gets a private copy of
+/// `/etc/hosts`, to which the names of the nodes are added.
 fn inside(name: &str, words: &[String]) -> Result<Exit, Failure> {
     const RUN: &str = r#"mount --bind "$1" /etc/hosts && shift && exec "$@""#;
     let lab = Lab::find(name)?;

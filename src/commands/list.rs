@@ -1,4 +1,4 @@
-//! `schism list`: lists runs, newest first. Other modules list the other things, such as targets and faults.
+//! `schism list`: lists runs, newest first. The other lists, such as those of targets and faults, are in other modules.
 
 use chrono::{DateTime, Utc};
 use runner::store::{RunEntry, RunState};

@@ -1,5 +1,5 @@
-//! `schism list workloads`, `checkers`, `adapters` and `cases`. Each workload, checker and target describes itself, so the lists
-//! always match the program.
+//! Implements `schism list` for workloads, checkers, adapters and cases. Each workload, checker and target describes itself, so
+//! the lists always match the program.
 
 use serde_json::{Value, json};
 
@@ -94,7 +94,7 @@ pub(crate) fn decided(expect: &str) -> Vec<String> {
         let Some(expect) = expects.into_iter().find(|e| *e == expect) else {
             continue;
         };
-        // The error can be ignored: the checkers are created for an empty history, which cannot fail.
+        // The error can be ignored, because creating the checkers for an empty history cannot fail.
         let own = subject.checkers(expect).map_or(Vec::new(), |(own, _)| own);
         for about in own {
             if !all.contains(&about.decides) {
@@ -112,7 +112,7 @@ pub(crate) fn checker(name: &str) -> Option<(Vec<String>, &'static str)> {
     Some((decides.collect(), known.limits))
 }
 
-/// Collects all checkers. Every kind of history is asked for its checkers at every consistency level, so the list is complete.
+/// Collects all checkers, by asking every workload and model for its checkers at each of its consistency levels.
 fn all_checkers() -> Result<Vec<Known>, Failure> {
     let (mut all, mut of_every_run) = (Vec::new(), Vec::new());
     for subject in subject::all() {
@@ -208,7 +208,7 @@ fn options(asked: &[Asked]) -> String {
     each.collect::<Vec<_>>().join("; ")
 }
 
-/// Lists all targets with their options. `FILE.yaml` stands for targets that an adapter's file describes.
+/// Lists all targets with their options. `FILE.yaml` stands for any target that is defined in an adapter file.
 pub(crate) fn adapters(args: &ListArgs, terminal: &Terminal) -> Result<Exit, Failure> {
     let named = |entry: &registry::Entry| match entry.target {
         registry::Target::Adapter => "FILE.yaml",
@@ -308,7 +308,7 @@ mod tests {
                 let of = all.iter().flat_map(|k| &k.decides);
                 assert!(
                     of.clone().any(|(_, by)| by.contains(&asked)),
-                    "nobody judges {} as {expect}",
+                    "no checker covers {} at the level {expect}",
                     subject.name
                 );
             }
@@ -326,7 +326,7 @@ mod tests {
             let told = ["sound", "never fails"];
             assert!(
                 told.iter().any(|word| known.limits.starts_with(word)),
-                "{}: is what it finds certain? {:?}",
+                "{}: the limits must begin with `sound` or `never fails`: {:?}",
                 known.name,
                 known.limits
             );

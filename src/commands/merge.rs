@@ -1,5 +1,5 @@
-//! `schism merge`: copies the runs of several machines into one store (a folder of runs). If a campaign was split into shards, it
-//! also joins their records into one.
+//! `schism merge`: copies the runs of several machines into one store (a folder of runs). If a campaign (a batch of runs) was split
+//! into shards, the command also joins the shards' records into one.
 
 use std::{fs, path::Path};
 
@@ -17,7 +17,7 @@ use crate::{
     terminal::Terminal,
 };
 
-/// Copies the runs that are still missing, and prints how many there were.
+/// Copies the runs that the destination does not have yet, and prints how many were copied.
 pub(crate) fn merge(args: &MergeArgs, terminal: &Terminal) -> Result<Exit, Failure> {
     let store = terminal.store()?;
     let mut suites = Vec::new();
@@ -48,7 +48,7 @@ pub(crate) fn merge(args: &MergeArgs, terminal: &Terminal) -> Result<Exit, Failu
         for run in other.list()? {
             let parts = [&run.case, &run.faults, &run.id];
             // Skip runs in progress, because they are incomplete. Also skip names that are not safe as file names, because the
-            // folder may come from anywhere.
+            // source folder is untrusted.
             if run.state == RunState::Running || parts.iter().any(|p| safe_name(p) != **p) {
                 left += 1;
                 continue;
@@ -104,7 +104,8 @@ pub(crate) fn merge(args: &MergeArgs, terminal: &Terminal) -> Result<Exit, Failu
     Ok(Exit::Pass)
 }
 
-/// Reads the suites (the records of campaigns) of a store. It skips unreadable ones, so that their runs are still copied.
+/// Reads the suites (the records of campaigns) of a store. Skips an unreadable suite instead of failing, so that its runs are
+/// still copied.
 fn suites_of(store: &Store) -> Result<Vec<Suite>, Failure> {
     let paths = store.suites()?.into_iter();
     Ok(paths
@@ -112,7 +113,7 @@ fn suites_of(store: &Store) -> Result<Vec<Suite>, Failure> {
         .collect())
 }
 
-/// Copies a run under a temporary name first, so that nobody sees an incomplete run.
+/// Copies a run under a temporary name and then renames it, so that nobody sees an incomplete run.
 fn copy_whole(from: &Path, parent: &Path, id: &str) -> std::io::Result<()> {
     fs::create_dir_all(parent)?;
     let nascent = parent.join(format!(".{id}.{}", std::process::id()));

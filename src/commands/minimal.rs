@@ -1,5 +1,5 @@
-//! `schism check --finding N --minimal`: writes only the calls of a finding and checks them again. They must prove the
-//! violation without the rest of the history.
+//! `schism check --finding N --minimal`: writes the calls of one finding to a file and checks them again. These calls must prove
+//! the violation without the rest of the history.
 
 use std::path::Path;
 

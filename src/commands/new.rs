@@ -1,5 +1,5 @@
-//! `schism new`: creates a folder for testing the user's own database. The files in the folder work at once, and are meant to be
-//! edited.
+//! `schism new`: creates a folder for testing the user's own database. The files in the folder work out of the box, and are
+//! meant to be edited.
 
 use std::{fs, path::Path};
 
@@ -19,8 +19,8 @@ const WORKFLOW_PLACE: &str = ".github/workflows/nightly.yml";
 
 /// An example of an adapter program. It has one part for each workload that it serves.
 const PROGRAM: &str = include_str!("../../examples/adapters/sqlite.py");
-/// The marker that begins the line before each part of `PROGRAM`. The rest of that line names the part's workload. A marker
-/// without a name follows the last part.
+/// The marker that separates the parts of `PROGRAM`. Each part begins with a line such as `# --- bank`, which names its workload.
+/// A marker without a name follows the last part.
 const PART: &str = "\n# ---";
 
 /// A model program, which decides which answers are correct.
@@ -53,7 +53,7 @@ fn file(
     Ok((file, place))
 }
 
-/// The program of a node, which was created for the user to edit.
+/// A node program that was generated for the user to edit.
 struct Written {
     /// The file to edit.
     file: String,
@@ -233,7 +233,8 @@ pub(crate) fn new(args: &NewArgs, terminal: &Terminal) -> Result<Exit, Failure> 
         write(file, text).map_err(failed)?;
     }
     write("schism.yaml", &config).map_err(failed)?;
-    // The workflow runs in the root folder of the repository. This is probably the parent of the new folder.
+    // The workflow runs in the root of the repository, which is probably the parent of the new folder. So the path to schism.yaml
+    // must include the new folder's name.
     let own = folder.file_name().unwrap_or_default().to_string_lossy();
     let workflow = WORKFLOW.replace("run schism.yaml", &format!("run {own}/schism.yaml"));
     write(WORKFLOW_PLACE, &workflow).map_err(failed)?;
@@ -266,8 +267,8 @@ fn driven(name: &str) -> Result<&'static Spoken, Failure> {
     })
 }
 
-/// Returns a program for this workload. If the example serves the workload, the program works at once, with SQLite, which the
-/// user then replaces. Otherwise the user has to write its functions.
+/// Returns an adapter program for this workload. If `PROGRAM` serves the workload, the result works out of the box with SQLite, and
+/// the user replaces SQLite with the real database. Otherwise the result has stub functions for the user to fill in.
 fn program(workload: &Spoken) -> String {
     let (parts, end) = PROGRAM.rsplit_once(PART).unwrap_or((PROGRAM, ""));
     let mut parts = parts.split(PART);

@@ -1,4 +1,5 @@
-//! `schism node`: runs one of schism's own helper processes, such as a node of the embedded store or the supervisor of a lab.
+//! `schism node`: runs one of schism's own helper processes, such as a node of the embedded store or the supervisor of a lab
+//! (a local cluster).
 
 use std::{ffi::OsString, process::ExitCode};
 

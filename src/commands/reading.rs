@@ -1,4 +1,4 @@
-//! The flags of `check`, `export` and `import` that say how to read a file.
+//! Interprets the flags that tell the commands `check`, `export` and `import` how to read a history file.
 
 use history::foreign::{Keys, Nil};
 

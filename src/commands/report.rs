@@ -52,7 +52,8 @@ pub(super) fn of_run(dir: &RunDir, terminal: &Terminal) -> Result<Judged, Failur
 
 fn of_found(dir: &RunDir, found: &VerdictFile, terminal: &Terminal) -> Result<Judged, Failure> {
     let told = found.checks.iter().all(|check| !check.decides.is_empty());
-    // Older versions of schism did not record which checker made which finding. Their runs are checked again.
+    // An empty `decides` marks a run from an older version of schism, which did not record which checker made which finding.
+    // These runs are checked again.
     rejudge::told(dir, told.then(|| found.judged()), terminal)
 }
 

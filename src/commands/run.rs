@@ -1,4 +1,4 @@
-//! `schism run`: starts a single run or a campaign.
+//! `schism run`: starts a single run, or a series of runs (a campaign).
 
 use std::path::Path;
 
@@ -35,7 +35,7 @@ pub(crate) fn run(args: &RunArgs, terminal: &Terminal) -> Result<Exit, Failure> 
     execute(order, terminal).map(|done| done.exit)
 }
 
-/// Reports that nothing ran, as JSON and to the CI service.
+/// Reports to the CI service that the run could not start. With `--json`, also prints the failure as JSON.
 fn refuse(args: &RunArgs, failure: &Failure, ci: &Ci, terminal: &Terminal) {
     if args.json {
         last_words(failure, |line| terminal.print(line));

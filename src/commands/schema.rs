@@ -1,4 +1,4 @@
-//! `schism schema`: prints the JSON Schemas of the output for machines.
+//! `schism schema`: prints the JSON Schemas of schism's machine-readable output.
 
 use crate::{
     args::SchemaArgs,

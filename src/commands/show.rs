@@ -19,7 +19,7 @@ enum Part {
     Whole,
     /// The finding with this number.
     Finding(usize),
-    /// The call with this number in the record.
+    /// The call with this number in the recorded history.
     Op(u64),
 }
 
@@ -43,7 +43,7 @@ pub(crate) fn show(args: &ShowArgs, terminal: &Terminal) -> Result<Exit, Failure
             terminal.print(&match args.json {
                 true => format!(
                     "{}\n",
-                    serde_json::to_string(&op).expect("it is plain data")
+                    serde_json::to_string(&op).expect("calls convert to JSON")
                 ),
                 false => op.card(report, style),
             });
@@ -68,8 +68,8 @@ pub(crate) fn show(args: &ShowArgs, terminal: &Terminal) -> Result<Exit, Failure
     Ok(Exit::Pass)
 }
 
-/// Prints the error of a run that broke before its first call to the target, and the paths of its log and its report. With
-/// `json`, prints its file `verdict.json` instead.
+/// Reports a run that broke before its first call to the target: prints the error, and the paths of the run's log and report.
+/// With `json`, prints the run's `verdict.json` instead.
 fn tell_broken(
     dir: &RunDir,
     error: &str,
@@ -98,7 +98,7 @@ fn tell_broken(
     Ok(Exit::Pass)
 }
 
-/// Splits an argument into run and part: `latest/op/27413` is call 27413 of the run `latest`. The proof of a finding shows these
+/// Splits an argument into run and part: `latest/op/27413` is call 27413 of the run `latest`. The proof of a finding shows call
 /// numbers in its first column.
 fn part(what: &str) -> Result<(&str, Part), Failure> {
     if !Path::new(what).is_dir()

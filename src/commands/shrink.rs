@@ -1,9 +1,11 @@
 //! `schism shrink`: finds the fewest faults, keys, clients and calls that still show a run's violation.
 //!
-//! A faulty system fails only with some probability. So each smaller run is tried several times, and is kept if it shows the
-//! violation at least half as often as the whole run did. Faults are removed first: all faults that were not active at the
-//! violation, then halves of the rest, then single faults (see `smallest`). Each run ends shortly after its last fault was
-//! healed. The directories of unsuccessful tries are deleted.
+//! A faulty system fails only with some probability. So each smaller run (a candidate) is tried several times, and is kept if it
+//! shows the violation at least half as often as the whole run did.
+//!
+//! The search starts with the faults. It first removes all faults that were not active when the violation happened, then halves of
+//! the rest, then single faults (see `smallest`). Each run ends shortly after its last fault is healed. The directories of
+//! unsuccessful tries are deleted.
 
 use std::{
     path::Path,
@@ -29,9 +31,9 @@ use crate::{
     terminal::Terminal,
 };
 
-/// How long a run continues after its last fault was healed.
+/// How long a run continues after its last fault is healed.
 const MARGIN: Duration = Duration::from_secs(2);
-/// How many broken tries in a row end the search.
+/// The number of consecutive broken tries that ends the search. A try is broken if it ends with an error instead of a verdict.
 const PATIENCE: u32 = 3;
 
 /// Runs the search.
@@ -41,8 +43,7 @@ pub(crate) fn shrink(args: &ShrinkArgs, terminal: &Terminal) -> Result<Exit, Fai
         .parse()
         .map_err(|e| Failure::usage(format!("--budget: {e}")))?;
     let mut whole = Replay::of(&args.what, args.class.as_deref(), terminal)?;
-    // If the user asks for one kind of violation, a try must not end at the first violation, because that may be of another
-    // kind.
+    // If the user asks for one kind of violation, a try must not end at the first violation, which may be of another kind.
     whole.fast = args.class.is_none();
     let lines = whole.script()?;
     terminal.say(&format!(
@@ -99,7 +100,7 @@ enum Stop {
     Budget,
     /// The user stopped the search.
     Interrupted,
-    /// Something broke.
+    /// An error occurred.
     Failed(Failure),
 }
 
@@ -113,7 +114,7 @@ struct Search<'a> {
     terminal: &'a Terminal,
     interrupts: Interrupts,
     deadline: Instant,
-    /// The greatest number of tries for each candidate, which is a smaller run than the best one so far.
+    /// The maximum number of tries for each candidate.
     tries: u32,
     /// How many tries must show the violation for a candidate to be kept.
     needed: u32,
@@ -152,7 +153,7 @@ impl Search<'_> {
             self.with(whole, &[])?;
         }
         // Until now, a candidate was kept as soon as enough tries had shown the violation, and a try could stop at the first
-        // violation. So repeat the smallest run with all tries, each to its end, to get an exact rate and a complete record.
+        // violation. To get an exact rate and a complete record, repeat the smallest run without these two shortcuts.
         let Some(best) = &self.best else {
             return Ok(());
         };
@@ -173,7 +174,7 @@ impl Search<'_> {
         self.test(part, &faults(lines.len()), false)
     }
 
-    /// Tries fewer keys or accounts, and fewer clients. Keeps a lower number if the run still shows the violation as often.
+    /// Tries fewer keys or accounts, and fewer clients. Keeps a lower number if the run shows the violation as often as before.
     fn settings(&mut self) -> Result<(), Stop> {
         let Some(best) = &self.best else {
             return Ok(());
@@ -203,15 +204,15 @@ impl Search<'_> {
         };
         let mut part = best.replay.clone();
         part.set(path, value)?;
-        // Not every number is valid: a transfer needs two accounts.
+        // Not every number is valid. For example, a transfer needs at least two accounts.
         match part.config() {
             Ok(_) => self.test(part, what, false),
             Err(_) => Ok(false),
         }
     }
 
-    /// Tries a candidate, and keeps it if it shows the violation often enough. With `all`, it makes all tries even if the result
-    /// is already clear, to measure the rate.
+    /// Tries a candidate, and keeps it if it shows the violation often enough. If `all` is true, measures the rate by making all
+    /// tries, even when the decision is already clear.
     fn test(&mut self, candidate: Replay, what: &str, all: bool) -> Result<bool, Stop> {
         let mut rate = Rate::default();
         let mut shown = None;
@@ -279,7 +280,7 @@ impl Search<'_> {
         Ok(kept)
     }
 
-    /// Deletes a finished run that has nothing left to heal, and its line in the index.
+    /// Deletes a finished run and its line in the index. The run must have no faults left to heal.
     fn remove(&self, dir: &RunDir) -> Result<(), Failure> {
         let store = self.terminal.store()?;
         store.discard(dir)?;
@@ -365,7 +366,7 @@ fn faults(count: usize) -> String {
     }
 }
 
-/// Returns the settings of a workload that may be lowered, with their values.
+/// Returns the workload settings that the search may lower, with their current values.
 fn sizes(config: &Config) -> Vec<(&'static str, u64)> {
     let subject = subject::named(config.workload.0).ok();
     let workload = subject.and_then(|subject| subject.workload);

@@ -22,7 +22,8 @@ struct Known {
     entry: &'static Entry,
     /// The workloads that the target serves, with the consistency level that it promises for each.
     workloads: Vec<(&'static str, &'static str)>,
-    /// The parts of the target that faults can act on, such as `its leader`, in addition to the faults that every node supports.
+    /// The parts of the target that faults can act on, such as `its leader`. The network, the machines and the clocks are left
+    /// out, because they do not depend on the target.
     faults: Vec<&'static str>,
     /// The settings of the target, each with its default and its description.
     settings: Vec<(String, String, &'static str)>,
@@ -66,7 +67,7 @@ fn known(
             let on = |nodes: u32| {
                 let nodes = (1..=nodes).map(|n| Node::new(format!("n{n}"), format!("n{n}")));
                 let service = entry.service(&registry::usual_options(), nodes.collect());
-                service.expect("adapters have no name")
+                service.expect("adapters are not listed as targets")
             };
             // Some systems are a single server.
             let service = on(3).or_else(|_| on(1))?;

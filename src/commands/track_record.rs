@@ -1,6 +1,6 @@
 //! `schism index --track-record`: writes a table of what each test case in the given configuration files has found over all its
-//! runs. A case can cite an earlier publication of its violation (`published:`). If a case found a violation and cites none, the
-//! command exits with the same code as a run that found a violation.
+//! runs. A case can cite an earlier publication of its violation (`published:`). If a case found a violation but cites no
+//! publication, the command exits with the same code as a run that found a violation.
 //!
 //! If the folder of runs has no run of a case, the existing rows of that case stay unchanged. So a machine that tests only some
 //! systems can update its part of the table.
@@ -83,8 +83,8 @@ fn kept(file: &Path) -> Result<TrackRecord, Failure> {
     })
 }
 
-/// Returns whether a run belongs to this case. This also compares the systems, because cases of several systems may have the
-/// same name.
+/// Returns whether a run belongs to this case. The system under test must match, too, because cases for different systems may have
+/// the same name.
 fn is_of(entry: &Entry, case: &Case) -> bool {
     let system = registry::name_of(&case.config.target.adapter);
     let variant = entry.target.strip_prefix(&*system);
@@ -93,7 +93,7 @@ fn is_of(entry: &Entry, case: &Case) -> bool {
         && variant.is_some_and(|variant| variant.is_empty() || variant.starts_with('-'))
 }
 
-/// Returns the runs of a case for each version of its system, by the heading of the version's table.
+/// Groups the runs of a case by the version of the system under test. Each key is the heading of that version's table.
 fn runs_by_version<'a>(case: &Case, index: &'a Index) -> BTreeMap<String, Vec<&'a Entry>> {
     let system = registry::name_of(&case.config.target.adapter);
     let entries: Vec<&Entry> = index
@@ -101,7 +101,7 @@ fn runs_by_version<'a>(case: &Case, index: &'a Index) -> BTreeMap<String, Vec<&'
         .iter()
         .filter(|entry| is_of(entry, case))
         .collect();
-    // A run that broke before the system reported its version counts for the version of the other runs.
+    // A run may break before the system reports its version. That run is counted under the most recently reported version.
     let known = entries
         .iter()
         .rev()
@@ -199,12 +199,12 @@ fn settings(case: &Case) -> String {
     Vec::from_iter(embedded.into_iter().flatten().chain(said)).join(", ")
 }
 
-/// Returns a setting as `name=value`, unless it has its default.
+/// Returns a setting as `name=value`, or `None` if the value is the default.
 fn unusual<T: Default + PartialEq + Serialize>(name: &str, value: &T) -> Option<String> {
     (*value != T::default()).then(|| format!("{name}={}", plain(value)))
 }
 
-/// Returns a value as a configuration has it, without quotes.
+/// Formats a value as it is written in a configuration file, without quotes.
 fn plain(value: &impl Serialize) -> String {
     let value = serde_json::to_string(value).unwrap_or_default();
     value.trim_matches('"').to_owned()

@@ -7,8 +7,8 @@
 //! fault_sets:
 //!   storm: { partition: { every: 5s }, wan: { loss: 5% } }
 //! ```
-//! A fault set is `none`, `all`, a name from `fault_sets`, or fault names joined by `+`. If `faults` has settings for one of
-//! these faults, they apply.
+//! A fault set is `none`, `all`, a name from `fault_sets`, or fault names joined by `+`. A fault in a `+` list takes its settings
+//! from the top-level `faults:`, if it has any there.
 
 use nemesis::{Faults, ScheduleSpec};
 use serde::{Deserialize, Deserializer, de};
@@ -29,7 +29,7 @@ pub(crate) struct CaseConfig {
     pub(crate) faults: Sets,
     /// The seeds.
     pub(crate) seeds: Seeds,
-    /// A publication that already describes the violation that this case finds. `schism index --track-record` cites it.
+    /// An earlier publication about the violation that this case finds. `schism index --track-record` cites the publication.
     pub(crate) published: Option<String>,
     // The values of the fields below are not used. They are parsed here only to report errors with their position in the file.
     // These keys take effect when the entry is merged into the configuration.
@@ -127,8 +127,8 @@ impl<'de> Deserialize<'de> for Seeds {
     }
 }
 
-/// Returns the faults of a set in the form of `faults:`. `definitions` is the value of `faults:`, and `sets` is the
-/// value of `fault_sets:`.
+/// Expands the fault set `set` into a value that is valid for the key `faults:`. `definitions` is the configuration's own
+/// `faults:`, and `sets` is its `fault_sets:`.
 pub(crate) fn faults_of(set: &str, definitions: &Value, sets: &Value) -> Result<Value, Failure> {
     match set {
         "none" | "all" => return Ok(Value::from(set)),

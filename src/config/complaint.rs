@@ -4,7 +4,7 @@ use std::path::Path;
 
 use super::values::SECRET;
 
-/// Formats an error of the YAML library in plain words, with its position and the line.
+/// Formats an error of the YAML library in plain words, with its position and a quote of the offending line.
 pub(crate) fn explain(path: &Path, text: &str, error: &serde_yaml::Error) -> String {
     let message = error.to_string();
     let Some(place) = error.location() else {
@@ -80,7 +80,7 @@ fn innermost(message: &str) -> Option<(usize, usize)> {
     Some((line.parse().ok()?, digits.parse().ok()?))
 }
 
-/// Returns the position of a duplicate key. The YAML library names only the map around it.
+/// Returns the position of a duplicate key. The YAML library reports only the position of the enclosing map.
 fn duplicate(message: &str, text: &str) -> Option<(usize, usize)> {
     let (_, rest) = message.split_once("duplicate field `")?;
     let key = rest.split('`').next()?;
@@ -97,7 +97,7 @@ fn duplicate(message: &str, text: &str) -> Option<(usize, usize)> {
     Some((at + 1, line.len() - line.trim_start().len() + 1))
 }
 
-/// Rewords errors about unknown fields: `unknown key`, the nearest known key, and a line with all known keys.
+/// Rewords an error about an unknown key or value. The new message suggests the closest known name and lists all known names.
 pub(super) fn said(message: &str) -> String {
     let message = message.split(" at line ").next().unwrap_or(message);
     for (theirs, ours) in [("unknown field `", "key"), ("unknown variant `", "value")] {

@@ -1,5 +1,6 @@
-//! Reads those maps of the configuration whose valid keys other modules define: the options of targets, the settings of
-//! workloads, and their consistency levels. An unknown key causes an error that names its position in the file.
+//! Reads three maps of the configuration: the target's options, the workloads' settings, and the workloads' expected consistency
+//! levels. Other modules define the valid keys of these maps. An unknown key causes an error that gives the key's position in the
+//! file.
 
 use std::{collections::BTreeMap, fmt};
 
@@ -12,7 +13,7 @@ use serde_yaml::{Mapping, Value};
 use super::{Mode, TargetConfig, listed::Listed};
 use crate::{registry, settings::Settings, subject};
 
-/// Accepts only one of these names.
+/// A deserializer for a name that must be in the given list.
 struct OneOf(&'static [&'static str], Sort);
 
 /// Whether a name is a key or a value, for error messages.
@@ -100,7 +101,7 @@ impl<'de> Deserialize<'de> for Workloads {
     }
 }
 
-/// Reads the settings of the workload with this name.
+/// A deserializer for the settings of the workload with this name.
 struct Own(&'static str);
 
 impl<'de> DeserializeSeed<'de> for Own {
@@ -122,7 +123,7 @@ impl<'de> DeserializeSeed<'de> for Own {
     }
 }
 
-/// The expected consistency level of each workload for which the configuration sets one.
+/// The expected consistency levels that the configuration sets, by workload.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Expect(BTreeMap<&'static str, &'static str>);
 

@@ -36,7 +36,7 @@ pub(crate) enum Origin {
     Case(usize),
     /// A profile.
     Profile(String),
-    /// The source as an earlier run recorded it.
+    /// The description of a source, as an earlier run recorded it.
     Recorded(String),
 }
 
@@ -54,12 +54,12 @@ impl fmt::Display for Origin {
     }
 }
 
-/// All sources so far, merged, with the origin of every value that is not a default.
+/// The merged values of all sources (*layers*) added so far, with the origin of every value that is not a default.
 #[derive(Debug, Clone)]
 pub(crate) struct Layers {
     pub(super) tree: Value,
     pub(super) origins: BTreeMap<String, Origin>,
-    /// The layers above the defaults. Unlike `origins`, they also have the values that only repeat a default.
+    /// The layers above the defaults. Unlike `origins`, the layers include values that were explicitly set to their default.
     pub(super) added: Vec<Value>,
 }
 
@@ -326,7 +326,7 @@ impl Layers {
         }
     }
 
-    /// Returns the merged configuration, checked.
+    /// Validates and returns the merged configuration.
     pub(crate) fn config(&self) -> Result<Config, Failure> {
         Config::deserialize(&self.tree).map_err(|e| Failure::usage(said(&e.to_string())))
     }
@@ -401,7 +401,7 @@ impl Layers {
     }
 }
 
-/// Moves the rate and the concurrency to `run` if they are in `workloads.register`, where old files have them.
+/// Moves `rate` and `concurrency` from `workloads.register` to `run`. Old files have them under `workloads.register`.
 pub(super) fn relocate(tree: &mut Value) {
     for name in ["rate", "concurrency"] {
         let registers = tree

@@ -7,7 +7,7 @@ use serde::{
     de::{DeserializeOwned, Error, IntoDeserializer as _, SeqAccess, Visitor},
 };
 
-/// A list. An empty value is an empty list, and a text is split at commas and spaces.
+/// A list in the configuration. A null value is read as an empty list, and a string is split at commas and whitespace.
 pub(super) struct Listed<T>(pub(super) Vec<T>);
 
 impl<'de, T: DeserializeOwned> Deserialize<'de> for Listed<T> {
@@ -40,7 +40,7 @@ impl<'de, T: DeserializeOwned> Deserialize<'de> for Listed<T> {
     }
 }
 
-/// Reads a list, or a text that stands for one, into a field.
+/// Deserializes a field from a list, or from a string such as `a, b`.
 pub(super) fn listed<'de, D: Deserializer<'de>, T: DeserializeOwned>(
     from: D,
 ) -> Result<Vec<T>, D::Error> {

@@ -1,9 +1,9 @@
 //! The configuration of a run, with all values resolved.
 //!
-//! Each source is a YAML tree: the built-in defaults, the file, `SCHISM_…` variables (`SCHISM_RUN__TIME=5m` is
-//! `run: { time: 5m }`), and the flags. Later sources override earlier ones, value by value. Each tree is checked on its own, so
-//! that an error names its source. For a file, the error also has a line and a column. The source of each value is kept as its
-//! [`Origin`].
+//! The values come from four sources: the built-in defaults, the configuration file, `SCHISM_…` environment variables, and the
+//! flags. Later sources override earlier ones, value by value. Each source becomes a YAML tree: for example,
+//! `SCHISM_RUN__TIME=5m` becomes `run: { time: 5m }`. Each tree is checked on its own, so that an error names its source. For a
+//! file, the error also has a line and a column. The source of each value is kept as its [`Origin`].
 
 mod at;
 mod cases;
@@ -49,7 +49,7 @@ use crate::{
 pub(crate) struct Config {
     /// The version of this format.
     pub(crate) version: u32,
-    /// The system under test. Its name alone is enough.
+    /// The system under test. A name alone is enough, as in `target: etcd`.
     pub(crate) target: TargetConfig,
     /// The nodes on which the target runs.
     pub(crate) cluster: ClusterConfig,
@@ -71,12 +71,12 @@ pub(crate) struct Config {
     pub(crate) fault_sets: BTreeMap<String, Faults>,
     /// The profiles that `--profile` can apply.
     pub(crate) profiles: BTreeMap<String, Config>,
-    /// How often to run each case, each time with another seed.
+    /// How many times to run each case, each time with a different seed.
     #[serde(default = "once")]
     pub(crate) repeat: u32,
     /// The time limit for all cases.
     pub(crate) budget: Option<Time>,
-    /// How often to repeat a case that broke for a reason outside of the target.
+    /// How many times to retry a case after an error that the target did not cause.
     pub(crate) retry_errors: u32,
     /// The number of cases to run at the same time.
     #[serde(default = "once")]
@@ -88,7 +88,7 @@ fn once() -> u32 {
     1
 }
 
-/// The system under test. An option that the target does not have is an error, which names the place where the option was set.
+/// The system under test. Setting an option that the target lacks is an error. The error says where the option was set.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct TargetConfig {
     /// The name of the target, or the file of an adapter.
@@ -105,7 +105,7 @@ pub(crate) struct TargetConfig {
     pub(crate) conflicts: Conflicts,
     /// The nodes that count as replicas in quorum mode.
     pub(crate) quorums: Quorums,
-    /// How often a message of a queue can be delivered in consensus mode.
+    /// The delivery guarantee of queues in consensus mode, such as at-least-once.
     pub(crate) delivery: Delivery,
     /// How a node in consensus mode makes sure that a read is current.
     pub(crate) reads: Reads,
@@ -124,7 +124,7 @@ pub(crate) struct TargetConfig {
 }
 
 impl Config {
-    /// Returns true if the nodes were already running, so that schism can only call them.
+    /// Returns true if the nodes were already running. Schism only sends calls to such nodes, and does not control them.
     pub(crate) fn is_attached(&self) -> bool {
         let cluster = &self.cluster;
         (registry::is_adapter(&self.target.adapter) || !self.target.at.is_empty())
@@ -164,7 +164,7 @@ pub(crate) enum TlsChoice {
 #[derive(Debug, Clone, Default, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub(crate) struct ClusterConfig {
-    /// A lab: a number of nodes for this run, or the name of an existing lab.
+    /// A lab (a cluster of namespaces on this machine): the number of nodes of a new lab, or the name of an existing lab.
     pub(crate) lab: Option<LabChoice>,
     /// Remote hosts.
     #[serde(deserialize_with = "listed::listed")]
@@ -185,7 +185,7 @@ pub(crate) struct ClusterConfig {
     pub(crate) debug_image: Option<String>,
     /// How to log in to the hosts.
     pub(crate) ssh: SshConfig,
-    /// How long a node waits for a heartbeat of schism before it undoes its faults by itself.
+    /// How long a node waits for a heartbeat from schism before it undoes its faults by itself.
     pub(crate) lease: Time,
 }
 
@@ -265,7 +265,7 @@ pub(crate) struct RunConfig {
 /// The configuration file that is used if none is named.
 pub(crate) const DEFAULT_FILE: &str = "schism.yaml";
 
-/// Returns the default configuration file in this folder, if it exists under either of its names.
+/// Returns the default configuration file, `schism.yaml` or `schism.yml`, if the current directory has one.
 pub(crate) fn usual_file() -> Option<PathBuf> {
     let names = [DEFAULT_FILE, "schism.yml"].map(PathBuf::from);
     names.into_iter().find(|file| file.exists())
@@ -276,7 +276,8 @@ impl Config {
     pub(crate) fn resolve(args: &RunArgs) -> Result<(Self, Layers), Failure> {
         let sources = Sources::of(args)?;
         match sources.names {
-            // This command cannot choose among cases, so a name that is neither a file nor a target is unknown.
+            // An argument that is neither a file nor a target could only name a case. This command cannot select cases, so it
+            // reports the argument as unknown.
             [name, ..] => Err(Failure::usage(crate::registry::unknown(name))),
             [] => sources.config(),
         }
@@ -493,7 +494,7 @@ mod tests {
             .collect();
         assert_eq!(each, ["kill@n1", "kill@n2"]);
         assert_eq!(config.faults.name(), "kill");
-        // The configuration that a run recorded gives the same values again.
+        // Reading back the configuration that a run recorded gives the same values.
         let mut again = Layers::defaults();
         again.add_recorded(&layers.to_yaml("0x5"), &file).unwrap();
         let again = Config::of(&again).unwrap();

@@ -1,4 +1,4 @@
-//! The names of runs, and the check for options that a target does not have.
+//! Derives the default name of a run from its configuration. Also rejects options that the chosen target does not have.
 
 use runner::store::safe_name;
 
@@ -19,7 +19,7 @@ impl Config {
             None => None,
         };
         let name = match variant.as_deref() {
-            // For a user's own program, use the program's name, which says more than `program`.
+            // For a user's own program, use the program's name, which is more informative than the target name `program`.
             Some(program) if target.adapter == "program" => program.to_owned(),
             _ => registry::name_of(&target.adapter),
         };

@@ -14,7 +14,7 @@ use super::{
 };
 use crate::exit::Failure;
 
-/// The keys that concern several runs together, and not each run on its own.
+/// The configuration keys that apply to a whole campaign, and not to a single run.
 const OF_MANY: [&str; 7] = [
     "cases",
     "fault_sets",

@@ -30,8 +30,8 @@ pub(crate) struct EntryOf<'a> {
 }
 
 impl<'a> Sources<'a> {
-    /// Determines what the arguments name. The first one is a file or a target. If it is neither, all arguments are names of
-    /// cases, provided that a default configuration file exists.
+    /// Interprets the positional arguments. The first one normally names a file or a target. If it names neither and a default
+    /// configuration file exists, all arguments are read as case names.
     pub(crate) fn of(args: &'a RunArgs) -> Result<Self, Failure> {
         let usual = usual_file();
         let (file, target, names) = match args.what.split_first() {
@@ -101,8 +101,8 @@ fn variables() -> Result<Vec<(String, String)>, Failure> {
 
 fn is_file(what: &str) -> bool {
     let path = Path::new(what);
-    // An argument with a slash may be a path or the name of a case. It can be the name of a case only if there is a default
-    // configuration file.
+    // Both paths and case names may contain a slash. Without a default configuration file there are no cases to name, so an
+    // argument with a slash must be a path.
     registry::is_yaml(path)
         || (path.is_file() && registry::find(what).is_none())
         || (what.contains('/') && usual_file().is_none())

@@ -1,4 +1,5 @@
-//! The replication modes of the embedded store, and the options that apply to only one mode.
+//! The replication modes of the embedded store, and the options that apply to only one mode. The embedded store is the database
+//! that is built into schism.
 
 use embedded::{Conflicts, Delivery, Quorums, Reshard, Sharding};
 use serde::Deserialize;
@@ -14,15 +15,15 @@ pub(crate) enum Mode {
     Consensus,
     /// Leaderless replication.
     Quorum,
-    /// One node with the data.
+    /// A single node that holds all the data.
     Single,
     /// A primary with replicas. If the primary does not answer, a replica takes over.
     Primary,
-    /// Several primaries, among which the last write wins.
+    /// Several primaries. If their writes conflict, the last write wins.
     MultiPrimary,
     /// Several nodes, each of which stores a part of the keys.
     Sharded,
-    /// Nodes that learn of each other and of messages by gossip.
+    /// Nodes that use gossip to discover each other and to spread messages.
     Gossip,
 }
 
@@ -54,8 +55,8 @@ impl TargetConfig {
         }
     }
 
-    /// Returns an option whose value needs another replication mode, with an explanation. A default value is accepted in every
-    /// mode, because the recorded configuration of a run lists all options.
+    /// Finds an option whose value needs a different replication mode, and returns its name and an explanation. A default value is
+    /// accepted in every mode, because the recorded configuration of a run lists all options and must remain valid.
     pub(super) fn misplaced(&self) -> Option<(&'static str, String)> {
         let needs = |option, value: String, mode: &str| {
             let why = format!("{value} needs the replication mode {mode}: add --mode {mode}");

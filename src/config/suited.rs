@@ -1,15 +1,15 @@
-//! Adjusts those defaults of a run's configuration that do not suit the chosen target or workload.
+//! Adjusts the default settings of a run to suit the chosen target or workload.
 
 use serde_yaml::{Mapping, Value};
 
 use super::Layers;
 use crate::registry;
 
-/// The default faults for pods. Most pods cannot be paused.
+/// The default faults for Kubernetes pods. Most pods cannot be paused.
 const FOR_PODS: &str = "partition,kill";
 
 impl Layers {
-    /// Replaces defaults that do not suit the target or its nodes. Whatever was set explicitly stays.
+    /// Replaces defaults that do not suit the target or its nodes. Keeps all values that were set explicitly.
     pub(super) fn suit_target(&mut self) {
         let cluster = self.tree.get("cluster");
         let pods = cluster.is_some_and(|cluster| cluster.get("pods").is_some());

@@ -11,7 +11,7 @@ pub(crate) enum SeedChoice {
     /// A new random seed.
     #[default]
     Random,
-    /// This seed.
+    /// The given seed.
     Fixed(Seed),
 }
 
@@ -42,7 +42,7 @@ impl fmt::Display for SeedChoice {
     }
 }
 
-/// The beginning of the error about a secret in plain text.
+/// The beginning of the error message for a secret that is written in plain text.
 pub(super) const SECRET: &str = "a secret must not be written in plain text";
 
 /// A reference to a secret: `${env:NAME}` or `${file:PATH}`. The secret's text is never part of a configuration, so no printed or
@@ -62,7 +62,7 @@ impl FromStr for Secret {
         match inner.and_then(|t| t.split_once(':')) {
             Some(("env", name)) if !name.is_empty() => Ok(Self::Env(name.to_owned())),
             Some(("file", path)) if !path.is_empty() => Ok(Self::File(path.into())),
-            // The text may be the secret itself, so it is not repeated.
+            // The text may be the secret itself, so the error message does not quote it.
             _ => Err(format!("{SECRET}; use ${{env:NAME}} or ${{file:PATH}}")),
         }
     }

@@ -7,9 +7,9 @@ use control::{Command, Engine};
 use super::{inspect::Found, machine::Machine};
 use crate::exit::Failure;
 
-/// Returns a command prefix that passes on the variable `DOCKER_HOST`. The prefix is needed because the command runs as root,
-/// with another environment. Returns an error if the variable names an engine on another machine. The variable is ignored if
-/// `machine` is another host.
+/// Returns a command prefix that passes on the variable `DOCKER_HOST`. The prefix is needed because the command runs as root, and
+/// does not inherit the user's environment. If `machine` is a remote host, the variable is ignored. Otherwise, the variable must
+/// name a local Unix socket, or this function returns an error.
 fn environment(machine: &Machine) -> Result<Vec<String>, Failure> {
     let Some(host) = std::env::var("DOCKER_HOST")
         .ok()

@@ -76,7 +76,7 @@ pub(super) struct Door {
 
 impl Published {
     /// Returns where clients reach this published port, or `None` if it is published only on loopback. `any` is the address to
-    /// use if the port is published for all addresses.
+    /// use if the port is published on all addresses. If that address is needed but not given, the result is `None` too.
     fn door(&self, any: Option<&str>, inside: u16) -> Option<Door> {
         let host = match self.host_ip.as_str() {
             "" | "0.0.0.0" | "::" => any?,
@@ -130,9 +130,9 @@ impl Found {
         self.published().any(|(inside, _)| inside == port)
     }
 
-    /// Returns the port at which the container serves clients, and where it publishes this port. `usual` is the port on which
-    /// such a system usually serves clients. If the container publishes a single port, clients use that port, even if it is
-    /// another one.
+    /// Returns the port at which the container serves clients, and where it publishes this port. `usual` is the standard
+    /// client port of the system under test. If the container publishes a single port, clients use that port, even if it differs
+    /// from `usual`.
     fn serving(&self, usual: u16) -> Result<(u16, Option<&Published>), String> {
         let all: Vec<(u16, &Published)> = self.published().collect();
         let found = all.iter().find(|(inside, _)| *inside == usual);
@@ -160,10 +160,10 @@ impl Found {
 
     /// Finds the place where clients on the container's machine reach the system.
     ///
-    /// A port that is published for all addresses is reached at the machine's address in the container's network. This address
-    /// stays the same when the container starts again. The loopback address would lead through a proxy of the engine, which
-    /// accepts connections even for a container that is cut off. A port that is published only on loopback is therefore reached
-    /// at the container's own address.
+    /// If the port is published on all addresses, clients use the machine's address in the container's network. This address
+    /// stays the same when the container restarts. If the port is published only on loopback, clients use the container's own
+    /// address. Loopback is avoided because it leads through a proxy of the container engine, which accepts connections even
+    /// when the container is cut off from the network.
     pub(super) fn door(&self, usual: u16) -> Result<Door, String> {
         let (inside, outside) = self.serving(usual)?;
         if let Some(door) = outside.and_then(|at| at.door(self.gateways().next(), inside)) {

@@ -1,4 +1,4 @@
-//! The machine on which a container engine runs: this one, or a host that schism reaches over SSH.
+//! The machine on which a container engine runs: the local machine, or a host that schism reaches over SSH.
 
 use std::{
     fmt,
@@ -10,7 +10,7 @@ use control::{Command, Local, Node, Output, Remote};
 
 use crate::{access::EngineHost, config::ClusterConfig, exit::Failure};
 
-/// The machine of an engine. All programs and paths of the engine are those of this machine.
+/// The machine on which an engine runs. The engine's programs and paths are looked up on that machine.
 #[derive(Clone)]
 pub(super) enum Machine {
     /// The machine on which schism runs.
@@ -25,7 +25,7 @@ pub(super) enum Machine {
 }
 
 impl Machine {
-    /// Returns the machine that a configuration names. Logs in if it is another one.
+    /// Returns the machine that a configuration names. If the machine is remote, logs in to it.
     pub(super) fn of(cluster: &ClusterConfig) -> Result<Self, Failure> {
         let Some(host) = EngineHost::of(cluster) else {
             return Ok(Self::Here);
@@ -38,7 +38,7 @@ impl Machine {
         })
     }
 
-    /// Runs a command, and returns its result with any exit status.
+    /// Runs a command, and returns its output. A nonzero exit status is not an error.
     pub(super) fn exec(&self, command: &Command) -> Result<Output, Failure> {
         Ok(match self {
             Self::Here => Local::new(Node::new(self.to_string(), "127.0.0.1")).exec(command)?,
@@ -47,7 +47,7 @@ impl Machine {
     }
 
     /// Finds a program as a shell does, and returns its full path. Commands that run as root use this path, because root may
-    /// have another `PATH`.
+    /// have a different `PATH`.
     pub(super) fn program(&self, name: &str) -> Result<Option<String>, Failure> {
         if let Self::Host { .. } = self {
             let said = self.exec(&Command::script("command -v \"$1\"", [name]).idempotent())?;

@@ -1,5 +1,5 @@
-//! Containers as the nodes of a run. Schism installs and configures nothing in them. Clients use the system in the containers as
-//! it is, and faults act on the containers.
+//! Containers as the nodes of a run. Schism installs and configures nothing in them. Clients use the system that already runs
+//! there, and faults act on the containers.
 
 mod engine;
 mod inspect;
@@ -33,7 +33,7 @@ pub(crate) struct Nodes {
     pub(crate) ports: Vec<u16>,
     /// The addresses from which clients connect, as the containers see them.
     pub(crate) clients: Vec<String>,
-    /// A value that stops the containers when it is dropped, if they were started for the run.
+    /// A guard that stops the containers when it is dropped. It exists only if the containers were started for the run.
     pub(crate) started: Option<Started>,
     /// The pods of the containers, if a Kubernetes cluster runs them.
     pub(crate) pods: Option<Arc<Pods>>,
@@ -68,7 +68,7 @@ fn engine_of(cluster: &ClusterConfig) -> &'static str {
 }
 
 /// Checks that the container engine or Kubernetes answers, and returns the name of its program. For Kubernetes, also checks the
-/// pods and the faults that are requested for them. `usual` is the port at which the system usually serves clients.
+/// configured pods and faults. `usual` is the port at which the system usually serves clients.
 pub(crate) fn answers(config: &Config, usual: u16) -> Result<&'static str, Failure> {
     if let Some(pods) = &config.cluster.pods {
         return pods::answers(config, pods, usual);
@@ -102,8 +102,8 @@ pub(crate) fn find(cluster: &ClusterConfig, usual: u16, ui: &Ui) -> Result<Nodes
             let engine = engine::find(&machine, "docker")?;
             let (mut all, started) = project::find(&machine, &engine, file, ui)?;
             all.sort_by_key(named);
-            // A Compose file may have other services besides the system. So if some containers publish the usual port, only
-            // these are nodes.
+            // A Compose file may have other services besides the system. So if any containers publish the system's usual
+            // port, only those containers become nodes.
             if all.iter().any(|found| found.publishes(usual)) {
                 all.retain(|found| found.publishes(usual));
             }
@@ -156,7 +156,8 @@ pub(crate) fn find(cluster: &ClusterConfig, usual: u16, ui: &Ui) -> Result<Nodes
     Ok(nodes)
 }
 
-/// Returns the name that a container has as a node: the name of its service, or else its own.
+/// Returns the node name of a container: the name of its Compose service (`db`, or `db-2` for a second replica), or else the name
+/// of the container.
 fn named(found: &Found) -> String {
     let label = |name: &str| found.label(&format!("com.docker.compose.{name}"));
     match (label("service"), label("container-number")) {
@@ -166,7 +167,7 @@ fn named(found: &Found) -> String {
     }
 }
 
-/// Returns the place where clients reach a container. An error says why the container cannot be a node.
+/// Returns the host and port at which clients reach a container. An error says why the container cannot be a node.
 fn usable(machine: &Machine, found: &Found, usual: u16) -> Result<Door, String> {
     if found.state.status != "running" {
         return Err(format!(

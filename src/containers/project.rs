@@ -16,7 +16,7 @@ use crate::{exit::Failure, ui::Ui};
 /// The time within which all containers must start or stop.
 const PATIENCE: Duration = Duration::from_secs(180);
 
-/// The containers of a Compose file that were started for a run. They end when this value is dropped.
+/// A guard for the Compose containers that schism started for a run. Dropping the guard stops the containers.
 pub(crate) struct Started {
     machine: Machine,
     compose: Vec<String>,
@@ -31,7 +31,7 @@ impl Drop for Started {
     }
 }
 
-/// The containers of a Compose file, and the value that ends them if they were started for the run.
+/// The containers of a Compose file. If schism started them for the run, the second field is the guard that stops them.
 pub(super) type Project = (Vec<Found>, Option<Started>);
 
 /// Finds the containers of a Compose file. Starts all of them if none is running.
@@ -92,7 +92,7 @@ fn of(machine: &Machine, engine: &Engine, file: &Path) -> Result<Vec<Found>, Fai
     Ok(projects.into_values().next().unwrap_or_default())
 }
 
-/// Returns whether Compose created a container from this file for one of its services. Containers for a single command
+/// Returns whether Compose created the container `found` for a service of this file. One-off containers
 /// (`docker compose run`) do not count.
 fn is_of(machine: &Machine, found: &Found, file: &Path) -> Result<bool, Failure> {
     let label = |name: &str| found.label(&format!("com.docker.compose.{name}"));
@@ -117,7 +117,7 @@ struct Service {
     image: Option<String>,
 }
 
-/// Checks that the images of all services are on the machine. Otherwise, Compose would download them.
+/// Checks that the images of all services are on the machine, because Compose would download any that are missing.
 fn images(
     machine: &Machine,
     engine: &Engine,

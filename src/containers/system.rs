@@ -1,5 +1,5 @@
-//! A system that runs in containers that the user configured. Faults act on it through the container engine or the Kubernetes
-//! cluster that runs the containers.
+//! A system under test that runs in the user's own containers. Faults are injected through the container engine or the
+//! Kubernetes cluster that runs these containers.
 
 use std::{sync::Arc, time::Duration};
 
@@ -15,7 +15,7 @@ pub(super) trait Housing: Send + Sync {
     }
     /// Returns the means to kill and pause containers.
     fn processes(&self) -> &dyn Processes;
-    /// Returns the means to cut links, if the packet filter of this machine cannot do it.
+    /// Returns a way to cut links between the containers, or `None` if this machine's packet filter can cut them.
     fn net(&self) -> Option<&dyn Net> {
         None
     }
@@ -25,7 +25,7 @@ pub(super) trait Housing: Send + Sync {
 pub(super) struct Contained {
     /// The system with all its nodes.
     pub(super) system: Arc<dyn System>,
-    /// One copy of the system for every node, which knows only that node. The whole system is healthy when every copy is.
+    /// One copy of the system per node. Each copy knows only its own node. The whole system is healthy when all copies are.
     pub(super) each: Vec<Arc<dyn System>>,
     /// The engine or the cluster that runs the containers.
     pub(super) housing: Arc<dyn Housing>,
@@ -74,7 +74,7 @@ impl System for Contained {
     }
 }
 
-/// The containers of an engine.
+/// The nodes' containers, when a container engine runs them rather than Kubernetes.
 pub(super) struct Engines(pub(super) Vec<Container>);
 
 impl Engines {

@@ -1,4 +1,4 @@
-//! Step 4 of a run: clients work while faults are injected. Then everything is healed, and the final state is read.
+//! Step 4 of a run: clients run the workload while faults are injected. Then everything is healed, and the final state is read.
 //!
 //! ```text
 //! workload and faults, at the same time ─► heal everything ─► settle ─► final reads ─► logs ─► judge
@@ -65,15 +65,15 @@ pub(crate) struct Ready {
     pub(crate) cluster: Cluster,
     /// The system on the nodes, with its clients.
     pub(crate) service: Service,
-    /// The data that the run stores on servers that were already running, if there are any.
+    /// The run's data on the servers, if the run uses existing servers instead of deploying its own.
     pub(crate) space: Option<Space>,
     /// What `nemesis::preflight` found out about the nodes: which tools faults can use there.
     pub(crate) capabilities: Capabilities,
-    /// Timers on the nodes that undo faults by themselves, or none.
+    /// The timers on the nodes that undo the faults if schism dies. Some runs have no timers.
     pub(crate) deadman: DeadMan,
     /// The settings of the workload.
     pub(crate) settings: Settings,
-    /// The functions of the workload that the target does not support. They are known once the target is running.
+    /// The workload's operations that the target does not support. They are known once the target is running.
     pub(crate) lacks: Lacks,
 }
 
@@ -81,11 +81,11 @@ pub(crate) struct Ready {
 pub(crate) struct Concluded {
     /// The report of the run.
     pub(crate) report: Report,
-    /// The errors that happened outside of the target.
+    /// The errors in the test infrastructure, as opposed to errors of the system under test.
     pub(crate) broken: Vec<String>,
     /// True if a fault could not be undone.
     pub(crate) unhealed: bool,
-    /// The error that ended the run early, if any. In this case, the report counts only if it shows a violation.
+    /// The error that ended the run early, if any. After such an error, the report's verdict counts only if it shows a violation.
     pub(crate) failure: Option<Failure>,
     /// The directory that records the run.
     pub(crate) dir: RunDir,
@@ -129,7 +129,7 @@ pub(crate) fn run(ready: Ready, ui: &Arc<Ui>) -> Result<Concluded, Failure> {
     meta.ended = driven.ended;
     meta.interrupted = stop.is_stopped() || driven.failure.is_some();
     meta.duration = history::Nanos(began.elapsed().as_nanos() as u64);
-    // Continue if this fails. A full disk must not hide what was found before.
+    // Continue even if this write fails. A full disk must not hide a violation that is already recorded.
     broken.extend(dir.write_json(META, &meta).err().map(|e| e.to_string()));
 
     ui.phase("check", Duration::ZERO);
@@ -155,7 +155,7 @@ pub(crate) fn run(ready: Ready, ui: &Arc<Ui>) -> Result<Concluded, Failure> {
 /// The results of the phases.
 struct Driven {
     phases: Phases,
-    /// The nodes where the system had ended by itself.
+    /// The nodes on which the system's process exited on its own, and not through a fault.
     ended: Vec<String>,
     broken: Vec<String>,
     /// True if a fault could not be undone.
@@ -197,11 +197,11 @@ async fn drive(
         ..usual
     };
     let mut broken = Vec::new();
-    // This token ends the workload. It is triggered by an interrupt, by the first violation under `--fail-fast`, or if no call
-    // succeeds.
+    // This token ends the workload. An interrupt triggers it, and so does the first violation under `--fail-fast`. It is also
+    // triggered if all calls fail at the start of the run.
     let enough = StopToken::new();
     let asked = subject::named(config.workload.0)?.workload;
-    let mut clients = asked.expect("a workload is driven").driven.open(Setup {
+    let mut clients = asked.expect("a runnable workload").driven.open(Setup {
         service: &service,
         settings: &settings,
         lacks,
@@ -221,8 +221,8 @@ async fn drive(
     })?;
 
     let first_fault = FirstFault::default();
-    // The injector carries out the faults. Its orders come from a second driver, `nemesis`, which has the same type as the
-    // driver of the clients, and as many workers as the schedule of faults can use.
+    // The injector carries out the faults. Its orders come from `nemesis`, a second driver of the same type as the clients'
+    // driver. `nemesis` has as many workers as the fault schedule can use.
     let injector = injector(
         &dir,
         &cluster,
@@ -353,7 +353,7 @@ async fn drive(
     }
     let closed = bug_report::caught_async(clients.close()).await;
     if let Err(e) = closed.and_then(|closed| Ok(closed?)) {
-        // If this error is a bug, report it instead of the first error, which may only be a consequence of the bug.
+        // If `e` is a bug in schism, report `e` instead of the earlier error, which may only be a consequence of the bug.
         failure = match failure {
             Some(first) if e.exit != Exit::Bug => Some(first),
             _ => Some(e),
@@ -377,7 +377,7 @@ fn window(summary: &PhaseSummary) -> Window {
     }
 }
 
-/// Tells the clients which nodes a partition cuts off.
+/// An observer of faults that tells the clients which nodes a partition cuts off. It also records the time of the first fault.
 struct Sides {
     cut_off: CutOff,
     names: Nodes,
@@ -387,7 +387,7 @@ struct Sides {
 
 impl Sides {
     /// Receives a step of a fault. If a partition begins or ends, tells the clients which nodes are on a side without a
-    /// majority, because such nodes may not answer while the partition lasts.
+    /// majority. Such nodes might not answer while the partition lasts.
     fn tell(&self, event: &FaultEvent) {
         if event.step == FaultStep::Inject {
             let _ = self.first.set(event.time);

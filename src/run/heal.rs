@@ -1,8 +1,8 @@
 //! Step 5 of a run: every fault is undone, and the system gets time to recover.
 //!
-//! A process may also have ended by itself, without a fault that kills it. A database can end because its disk is full, for
-//! example, or because it may not open any more files. Such processes are started again for the final reads, and the run reports
-//! that they had ended.
+//! A process may also have exited on its own, without being killed by a fault. For example, a database can exit because its disk
+//! is full, or because it has reached its limit of open files. Such processes are restarted for the final reads, and the run
+//! reports that they had exited.
 
 use std::{sync::Arc, time::Duration};
 
@@ -43,7 +43,7 @@ impl Ended {
     }
 }
 
-/// Starts all processes that have ended. It is called when no fault is active any more.
+/// Restarts all processes that have ended. Call this function only after all faults are undone.
 pub(super) fn revive(cluster: &Cluster, system: &dyn System) -> Vec<Ended> {
     let Some(processes) = system.processes() else {
         return Vec::new();
@@ -60,8 +60,8 @@ pub(super) fn revive(cluster: &Cluster, system: &dyn System) -> Vec<Ended> {
     ended.into_iter().flatten().flatten().collect()
 }
 
-/// Returns true if the process has ended. If the node does not answer, this returns false. The wait for a healthy cluster then
-/// reports the problem.
+/// Returns true if the process has ended. Returns false if the node does not answer: that problem is reported later, when the
+/// run waits for the cluster to become healthy.
 fn is_gone(processes: &dyn Processes, node: &Node, remote: &dyn Remote) -> bool {
     let state = remote.run(&processes.state(node));
     state.is_ok_and(|state| state.text().trim() == "gone")
@@ -99,7 +99,7 @@ pub(super) async fn heal(injector: &Arc<Injector>) -> Vec<String> {
     unhealed.iter().map(tell).collect()
 }
 
-/// Waits until the cluster serves again.
+/// Waits until the cluster serves requests again.
 pub(super) async fn recover(
     cluster: &Cluster,
     system: &Arc<dyn System>,

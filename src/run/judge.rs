@@ -7,7 +7,7 @@ use runner::store::RunDir;
 
 use crate::{bug_report, exit::Failure, judge::Circumstances, pages, signals::Signals, subject};
 
-/// Checks the record, and returns the report. Also returns a message if a part of the results could not be written to disk.
+/// Checks the recorded history, and returns the report. Also returns a message if some results could not be written to disk.
 /// Returns an error if the user skips the check.
 pub(super) fn judge(
     dir: &RunDir,
@@ -23,7 +23,7 @@ pub(super) fn judge(
             let unwritten = pages::minimal(&run, &judged).err();
             Ok((judged.report, unwritten.map(|failure| failure.message)))
         });
-        // If the user skipped the check, nobody receives this.
+        // If the user skipped the check, nobody receives the result.
         let _ = send.send(judged.and_then(|judged| judged));
     };
     let checking = std::thread::Builder::new()
@@ -47,7 +47,7 @@ pub(super) fn judge(
             Err(RecvTimeoutError::Timeout) if signals.heal_only().is_stopped() => {
                 let what =
                     format!("healed but not checked; to check the record: schism check {id}");
-                return Err(signals.failure(&what).expect("somebody wished it"));
+                return Err(signals.failure(&what).expect("a signal skipped the check"));
             }
             Err(RecvTimeoutError::Timeout) => {}
         }

@@ -1,10 +1,11 @@
-//! A run, from the configuration to its finished directory. Each step has its own file, in this order:
+//! Executes one test run, from reading its configuration to completing its run directory. Each step has its own file. The steps
+//! run in this order:
 //!
 //! ```text
 //! order ─► reach ─► refuse ─► start ─► drive ─► heal ─► judge ─► seal
 //! ```
-//! The recorded calls are always checked, even if something broke before, and errors are reported separately from findings. The
-//! verdict is written last. It stays the same if a report, such as `report.html`, cannot be written.
+//! The recorded calls are always checked, even if an earlier step failed. Errors are reported separately from findings. The
+//! verdict is written last, and a failure to write a report such as `report.html` does not change it.
 
 mod drive;
 mod heal;
@@ -65,7 +66,7 @@ pub(crate) struct Done {
     took: Duration,
 }
 
-/// Makes a run, from its configuration to its finished directory, and prints the summary.
+/// Executes all steps of a run, and prints the summary.
 pub(crate) fn execute(order: Order, terminal: &Terminal) -> Result<Done, Failure> {
     let ui = Arc::new(Ui::new(
         terminal,
@@ -132,7 +133,8 @@ pub(crate) fn execute(order: Order, terminal: &Terminal) -> Result<Done, Failure
             }
         }
     }
-    // The last line for machines always has the form of a verdict, even if the run broke before it had one.
+    // The last line of the machine-readable output always has the form of a verdict, even if an error kept the run from
+    // reaching a verdict.
     match &result {
         Ok(done) => done.tell(&ui),
         Err(failure) => ui.fail(failure),
@@ -141,7 +143,7 @@ pub(crate) fn execute(order: Order, terminal: &Terminal) -> Result<Done, Failure
 }
 
 impl Done {
-    /// Writes the findings and the verdict as events for machines.
+    /// Writes the findings and the verdict as machine-readable events.
     fn tell(&self, ui: &Ui) {
         for view in &self.report.findings {
             ui.emit(
@@ -164,7 +166,7 @@ impl Done {
 /// check that can refuse the run.
 type Open<'a> = dyn Fn(&Known) -> Result<(RunDir, RunMeta), Failure> + 'a;
 
-/// Reaches the nodes, deploys the system, runs the workload, and removes what it deployed.
+/// Connects to the nodes, deploys the system, runs the workload, and removes what it deployed.
 fn deploy(
     entry: &Entry,
     mut config: Config,
@@ -174,7 +176,8 @@ fn deploy(
 ) -> Result<Concluded, Failure> {
     // Set the seed before the nodes are created, because a simulated network already needs it.
     config.run.seed = SeedChoice::Fixed(seed);
-    // Values are dropped in reverse order. `held` comes first, so that the nodes outlive the system on them.
+    // Variables are dropped in reverse order of declaration. `held` keeps the nodes alive and is declared first, so the nodes
+    // outlive the system that runs on them.
     let Reached {
         held,
         space,
@@ -351,10 +354,12 @@ fn attempt(
     })
 }
 
-/// Chooses the exit code. If a fault could not be undone, this is the code for infrastructure errors, unless the run found a
-/// violation, which is more serious. Otherwise, an interrupted run has the exit code for interrupts, whatever it found; its
-/// verdict still contains the findings. Every other run has the exit code of its verdict, with two exceptions: `on_unknown` can
-/// let the verdict `unknown` count as a pass, and violations that the baseline accepts do not count.
+/// Chooses the exit code by the first rule that applies:
+/// 1. If a fault could not be undone, the run exits with the code for infrastructure errors. A violation is more serious, so its
+///    code takes precedence.
+/// 2. An interrupted run exits with the code for interrupts, whatever it found. Its verdict still contains the findings.
+/// 3. Every other run exits with the code of its verdict. However, `on_unknown` can let the verdict `unknown` count as a pass,
+///    and violations that the baseline accepts do not count.
 fn conclude(
     report: &Report,
     unhealed: bool,

@@ -25,7 +25,7 @@ pub(crate) struct Order {
     pub(crate) layers: Layers,
     /// The seed of all random decisions.
     pub(crate) seed: Seed,
-    /// The names of the case and its faults, if they differ from the usual ones.
+    /// The names of the case and its faults. If `None`, both are derived from the configuration.
     pub(crate) called: Option<Called>,
     /// Whether to apply the baseline (the list of accepted findings), and whether it must be up to date.
     pub(crate) baseline: Option<Strict>,
@@ -54,7 +54,7 @@ pub(crate) struct Called {
     pub(crate) faults: String,
 }
 
-/// If true, an outdated baseline makes the run end with a distinct exit code.
+/// Whether the baseline must be up to date. If true, an outdated baseline makes the run end with a distinct exit code.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Strict(pub(crate) bool);
 
@@ -69,7 +69,7 @@ pub(super) struct Known {
     pub(super) caveats: Vec<String>,
 }
 
-/// The parts of an order that the run's directory records.
+/// The parts of an `Order` that are recorded in the run's directory.
 pub(super) struct Intended {
     pub(super) config: Config,
     called: Called,
@@ -126,7 +126,7 @@ impl Intended {
         Ok((dir, meta))
     }
 
-    /// Records the duration of a run that broke. A failure to write is ignored.
+    /// Records the duration of a run that ended with an error. A failure to write the file is ignored.
     pub(super) fn lasted(&self, dir: &RunDir, time: Duration) {
         if let Ok(Record { mut meta, .. }) = Record::read(dir.path()) {
             meta.duration = history::Nanos(time.as_nanos() as u64);
@@ -205,7 +205,7 @@ pub(crate) fn random() -> Result<u64, Failure> {
     Ok(u64::from_ne_bytes(bytes))
 }
 
-/// Formats a seed as `--seed` reads it.
+/// Formats a seed in a form that `--seed` accepts.
 pub(crate) fn seed_text(seed: Seed) -> String {
     format!("{:#x}", seed.0)
 }

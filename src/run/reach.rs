@@ -20,21 +20,20 @@ use crate::{
     ui::Ui,
 };
 
-/// The beginning of the name of each directory for nodes on this machine. The rest of the name begins with the process id of the
-/// run.
+/// The name prefix of the temporary directories for nodes on this machine. The process id of the run follows the prefix.
 pub(crate) const PLACE: &str = "schism-";
 
 /// The nodes of a run, and the system on them.
 pub(crate) struct Reached {
     /// The connections to the nodes.
     pub(crate) cluster: Cluster,
-    /// How to reach the nodes, in the form that the run's directory keeps.
+    /// The description of how to reach the nodes, as it is saved in the run's directory.
     pub(crate) access: Access,
     /// The system, with its clients.
     pub(crate) service: Service,
     /// The adapter's file, if the system has one.
     pub(crate) adapter: Option<Arc<AdapterFile>>,
-    /// Sets where the adapter's programs write their errors, once the run has a directory.
+    /// The directory for the error output of the adapter's programs. It is set later, once the run has a directory.
     pub(crate) complaints: Complaints,
     /// The data that the run stores on servers that were already running, if there are any.
     pub(crate) space: Option<Space>,
@@ -42,7 +41,7 @@ pub(crate) struct Reached {
     pub(crate) held: Held,
 }
 
-/// The resources behind the nodes. They are removed when this is dropped.
+/// The lab, containers or temporary directory that the nodes depend on. Dropping this value removes those that the run created.
 #[derive(Default)]
 pub(crate) struct Held {
     _lab: Option<Lab>,
@@ -164,13 +163,13 @@ fn simulated(entry: &Entry, config: &Config) -> Result<Reached, Failure> {
 fn product(entry: &Entry, config: &Config, ui: &Ui) -> Result<Reached, Failure> {
     let service = |nodes| {
         let made = entry.service(&config.target.options, nodes);
-        made.expect("it is asked of products only")
+        made.expect("every product has a service")
     };
-    // Wrong options are reported before any node is needed.
+    // Create the service without nodes first, so that invalid options are reported before any node is set up.
     let anywhere = service(Vec::new())?;
     let (access, lab) = nodes(config, ui, || {
         // The nodes of a lab cannot reach a package server, but they see what is installed on this machine. So install the
-        // system here.
+        // system on this machine.
         if let Some(server) = anywhere
             .system()
             .server()
@@ -199,7 +198,7 @@ fn product(entry: &Entry, config: &Config, ui: &Ui) -> Result<Reached, Failure> 
     })
 }
 
-/// Prepares a known system on servers that are already running. Schism only sends calls to them, and injects no faults.
+/// Prepares a built-in target on servers that are already running. Schism only sends calls to the servers, and injects no faults.
 fn served(config: &Config, ui: &Ui) -> Result<Reached, Failure> {
     let space = Space::new(&config.target);
     let service = space.service()?;
@@ -283,8 +282,8 @@ fn contained(entry: &Entry, config: &Config, ui: &Ui) -> Result<Reached, Failure
             let mut target = config.target.clone();
             target.at = at.into_iter().map(At::from).collect();
             // By default, connections to containers are not encrypted, because they usually stay on this machine. The same
-            // default applies to pods and other hosts. But if a password would be sent there, `guard_password` has already
-            // required the user to choose.
+            // default applies to pods and to containers on other hosts. This cannot expose a password by accident: if a password
+            // would leave this machine, `guard_password` has already required the user to choose whether to encrypt.
             if target.login.ca.is_none() {
                 target.login.tls.get_or_insert(TlsChoice::Off);
             }
@@ -293,8 +292,8 @@ fn contained(entry: &Entry, config: &Config, ui: &Ui) -> Result<Reached, Failure
             let service = space.service()?;
             let around = found.around(service.system(), space.each()?);
             if let Some(pods) = &found.pods {
-                // Clients reach pods at temporary addresses that exist only while this process runs. The record of the run's data
-                // outlives the process, so it gets the pods' own addresses.
+                // Clients reach pods at temporary addresses that exist only while this process runs. The record of where the run
+                // stored its data is used for cleanup after the process has ended, so it must hold the pods' own addresses.
                 let own = pods.addresses().into_iter().map(|at| Address {
                     host: at.ip().to_string(),
                     port: at.port(),
@@ -412,8 +411,8 @@ fn attached(config: &Config, ui: &Ui) -> Result<Reached, Failure> {
 /// below 2^53, because many JSON parsers round larger integers.
 fn fresh_keys() -> i64 {
     let mut random = [0; 8];
-    // An error is ignored. If `getrandom` failed, several runs would use the same keys, but no machine is known on which it
-    // fails.
+    // Errors are ignored, because `getrandom` is not known to fail on any machine. If it did fail, several runs would use the same
+    // keys.
     let _ = rustix::rand::getrandom(&mut random, rustix::rand::GetRandomFlags::empty());
     let draw = i64::try_from(u64::from_ne_bytes(random) >> 20).expect("44 bits");
     (1 << 52) + (draw << 7)
@@ -465,7 +464,7 @@ fn launchable(file: &Arc<AdapterFile>, nodes: &[Node]) -> Result<Launched, Failu
     })
 }
 
-/// Returns how to reach the hosts that a configuration names.
+/// Describes how to reach the hosts that a configuration names.
 pub(crate) fn hosts(config: &Config) -> Access {
     Access::Hosts {
         nodes: config.cluster.nodes.clone(),

@@ -13,8 +13,8 @@ use crate::{
     config::Config, exit::Failure, ourselves::ourselves, registry::Entry, subject, ui::Ui,
 };
 
-/// Returns which faults this target supports on this cluster, and which it does not. To find out, the function creates the
-/// embedded store or a lab (a cluster on this machine) and removes it again. It starts no other system.
+/// Returns which faults this target supports on this cluster, and which it does not. To find out, the function may
+/// temporarily create the embedded store or a lab (a cluster on this machine). It starts no other system.
 pub(crate) fn possible(
     entry: &Entry,
     config: &Config,
@@ -61,7 +61,7 @@ pub(super) fn unserved(config: &Config, service: &kit::Service) -> Result<(), Fa
 
 /// Refuses all faults that can never work here, in one message and before anything is deployed.
 ///
-/// Faults that are wanted only where possible (`--faults all`) are removed from the configuration instead.
+/// Optional faults, such as those of `--faults all`, are not refused. The impossible ones are removed from the configuration.
 pub(super) fn impossible(
     config: &mut Config,
     cluster: &Cluster,

@@ -1,5 +1,5 @@
-//! Step 7 of a run: writes the verdict of a run that ended with an error or was stopped before its first call. The verdict
-//! completes the run's directory. For all other runs, see [`pages::publish`].
+//! Step 7 of a run: writes the verdict of a run that ended with an error or was stopped before its first call. A run's directory
+//! counts as complete once it contains the verdict. For all other runs, see [`pages::publish`].
 
 use std::sync::Arc;
 
@@ -19,7 +19,7 @@ use crate::{
 };
 
 /// Completes a run that was stopped before its first call. Such a run has no calls to check, so its verdict can be written at
-/// once. A run that was stopped later can still be checked, and `schism check` completes it.
+/// once. Does nothing if the run was stopped later: its calls can still be checked, and `schism check` then completes the run.
 pub(super) fn unasked(
     dir: &RunDir,
     exit: Exit,
@@ -43,7 +43,7 @@ pub(super) fn unasked(
     }
 }
 
-/// Completes a run that broke.
+/// Completes a run that ended with an error before it could be judged. Its verdict is `error`.
 pub(super) fn broken(
     dir: &RunDir,
     failure: &Failure,

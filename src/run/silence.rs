@@ -11,17 +11,17 @@ use runner::{Counters, RunClock, StopToken};
 
 use crate::ui::Ui;
 
-/// How long all calls may fail before the run is stopped. A system that may take longer than this to recover gets more time.
+/// How long all calls may fail before the run is stopped. If the system's recovery time is longer, that time is used instead.
 const ENOUGH: Duration = Duration::from_secs(10);
-/// How long calls must have been failing before the first fault, for the run to be stopped. If a fault came earlier, it could be
-/// the cause, and the run continues.
+/// The minimum time without faults at the start of the workload. If the first fault comes sooner, it could be the cause of the
+/// failures, so the run is not stopped.
 const UNHARMED: Duration = Duration::from_secs(2);
 /// How often the counters are read.
 const BEAT: Duration = Duration::from_millis(200);
 /// How many kinds of errors are listed.
 const TOLD: usize = 3;
 
-/// The time of the first fault, once there was one.
+/// The time of the first fault. It is unset until a fault occurs.
 pub(super) type FirstFault = Arc<OnceLock<Nanos>>;
 
 /// Stops the workload if no call succeeds, and says why. Returns true if it did so.

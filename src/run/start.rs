@@ -20,7 +20,7 @@ use crate::{
     ui::Ui,
 };
 
-/// The folder of the run's directory where adapter programs write their errors.
+/// The folder in which adapter programs write their errors, inside the run's directory.
 pub(super) const COMPLAINTS: &str = "adapter";
 /// The time limit for a new cluster to become ready.
 const HEALTHY: Duration = Duration::from_secs(60);
@@ -33,7 +33,7 @@ const HEALING: Duration = Duration::from_secs(30);
 pub(super) fn serve(ready: Ready, ui: &Arc<Ui>) -> Result<Concluded, Failure> {
     let (cluster, system) = (ready.cluster.clone(), Arc::clone(ready.service.system()));
     let (disks, environments) = lay(&ready)?;
-    // The uploaded files are needed on the nodes until the last filesystem is unmounted.
+    // Keep the uploaded files on the nodes, where they are needed until the last filesystem is unmounted.
     let _uploads = Arc::clone(&ready.capabilities.uploads);
     let ledger = ready.dir.path().join(LEDGER);
     let dir = ready.dir.clone();
@@ -41,7 +41,7 @@ pub(super) fn serve(ready: Ready, ui: &Arc<Ui>) -> Result<Concluded, Failure> {
     let concluded =
         bug_report::caught(|| start(ready, &environments, ui)).and_then(|concluded| concluded);
     if concluded.is_err() {
-        // Collect the logs now, because they may explain the error, and they are removed when the system stops.
+        // The logs may explain the error. Collect them now, because stopping the system removes them.
         for missing in logs::collect(&cluster, &*system, &dir) {
             ui.note(&missing);
         }
@@ -49,7 +49,7 @@ pub(super) fn serve(ready: Ready, ui: &Arc<Ui>) -> Result<Concluded, Failure> {
     if concluded.as_ref().is_err_and(|e| e.exit == Exit::Bug) {
         heal_after_a_bug(&ledger, &cluster, ui);
     }
-    // Unmount the filesystems first. The system removes its directories when it stops, and these must not contain mounts.
+    // Unmount the filesystems first. The system removes its directories when it stops, and by then they must not contain mounts.
     let unmounted = disks.unmount();
     let stopped = system.stop(&cluster);
     if stopped.is_ok() {
@@ -92,8 +92,8 @@ fn heal_after_a_bug(ledger: &Path, cluster: &Cluster, ui: &Ui) {
     }
 }
 
-/// Prepares what faults need before the system starts. The data directories get filesystems that can be made to fail, and the
-/// processes get environment variables.
+/// Prepares the nodes for faults before the system starts. Mounts fault-injecting filesystems over the data directories, and sets
+/// up environment variables for the system's processes.
 fn lay(ready: &Ready) -> Result<(Disks, Environments), Failure> {
     let broken =
         |e: String| Failure::infrastructure(format!("cannot prepare the run for faults: {e}"));
@@ -157,7 +157,7 @@ fn start(
         space.keep_in(&ready.dir)?;
     }
     let asked = subject::named(ready.config.workload.0)?.workload;
-    let asked = asked.expect("a workload is driven");
+    let asked = asked.expect("the configuration names a workload that schism can run");
     ready.lacks = asked
         .driven
         .prepare(&ready.service, &ready.settings, cluster.nodes())?;

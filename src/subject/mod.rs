@@ -1,5 +1,5 @@
-//! Lists everything that can be checked: the workloads, and the models of `--model`. Their operations have different types.
-//! [`Typed`] hides these types from the rest of the program.
+//! Lists the subjects: the kinds of history that schism can check. A subject is a workload or a model that `--model` selects.
+//! The operations of different subjects have different types. [`Typed`] hides these types from the rest of the program.
 
 mod models;
 mod own;
@@ -37,15 +37,15 @@ pub(crate) struct Subject {
     pub(crate) also: &'static [&'static str],
     /// A one-line description.
     pub(crate) about: &'static str,
-    /// The levels that it can be checked against. The first one is the default.
+    /// The levels that the subject can be checked against. The first one is the default.
     pub(crate) expects: fn() -> Vec<&'static str>,
     /// The parts that are needed to run a workload; `None` for a model.
     pub(crate) workload: Option<Asked>,
-    /// The functions of its calls.
+    /// The function names that the subject's calls can have, such as `read`.
     functions: &'static [&'static str],
-    /// Returns true if a history is of this kind. It is called only for histories whose functions are all among `functions`.
+    /// The test of whether a history is of this kind. It runs only on histories whose functions are all among `functions`.
     fits: fn(&Shape) -> bool,
-    /// Returns the default level for such a history, if it is not the first of `expects`.
+    /// The default level for a history with the given shape. `None` means the first level of `expects`.
     usual: fn(&Shape) -> Option<&'static str>,
     open: fn(From<'_>, &Reading) -> Opening,
 }
@@ -59,9 +59,9 @@ pub(crate) struct Asked {
     pub(crate) harm: &'static str,
     /// The settings that `schism shrink` may lower.
     pub(crate) smaller: &'static [&'static str],
-    /// Reads the settings.
+    /// The parser of the workload's settings.
     pub(crate) settings: &'static dyn ReadsSettings,
-    /// Runs the workload.
+    /// The driver that runs the workload.
     pub(crate) driven: &'static dyn Driven,
 }
 
@@ -71,7 +71,7 @@ pub(crate) struct Ask {
     pub(crate) expect: &'static str,
     /// How to read the history.
     pub(crate) reading: Reading,
-    /// Everything known besides the calls.
+    /// Everything that is known about the run apart from its calls.
     pub(crate) circumstances: Circumstances,
     /// The limits of the checkers.
     pub(crate) budget: Budget,
@@ -112,7 +112,7 @@ impl Subject {
         }
     }
 
-    /// Returns true if schism can make the calls of the workload itself.
+    /// Returns true if schism itself can make the calls of the workload.
     pub(crate) fn is_driven(&self) -> bool {
         self.workload.is_some_and(|asked| asked.driven.is_driven())
     }
@@ -253,7 +253,7 @@ pub(crate) fn all() -> impl Iterator<Item = &'static Subject> {
     workloads().iter().chain(&MODELS)
 }
 
-/// Finds the subject with this name.
+/// Finds the workload with this name or alias.
 pub(crate) fn named(name: &str) -> Result<&'static Subject, Failure> {
     let found = workloads()
         .iter()
@@ -316,9 +316,9 @@ pub(crate) fn of_model(name: &str) -> Result<&'static Subject, Failure> {
     })
 }
 
-/// Checks the record of a run with the run's own settings. The check uses a thread pool of its own, which ends when this function
-/// returns. This is necessary because `repro` makes further runs in this process, and only a process with a single thread can
-/// enter a lab's network.
+/// Checks the history of a run with the run's own settings. The check uses its own thread pool, which ends when this function
+/// returns. The threads must end because `repro` starts further runs in this process, and only a single-threaded process can
+/// enter the network namespace of a lab (a local test cluster).
 pub(crate) fn run(dir: &Path, circumstances: Circumstances) -> Result<Judged, Failure> {
     let helpers = rayon::ThreadPoolBuilder::new()
         .thread_name(|n| format!("schism-check-{n}"))
@@ -339,7 +339,7 @@ fn run_here(dir: &Path, circumstances: Circumstances) -> Result<Judged, Failure>
     subject.judge(&dir.join(HISTORY), &ask)
 }
 
-/// Detects the kind of a history file from its functions and values. Also returns the reason.
+/// Detects the kind of a history file from its functions and values. Also returns a note that explains the choice.
 pub(crate) fn recognize(path: &Path) -> Result<(&'static Subject, String), Failure> {
     let shape = Shape::of(path)?;
     let at = path.display();

@@ -15,7 +15,7 @@ use super::{
 };
 use crate::exit::Failure;
 
-/// All models except the registers, which are a workload.
+/// All models except `register` and `cas-register`. The register workload handles those two.
 pub(super) static MODELS: [Subject; 17] = [
     model("append-list", |from, how| open::<Cells>(from, how, cells)),
     model("counter", |from, how| open::<Count>(from, how, objects)),
@@ -23,7 +23,7 @@ pub(super) static MODELS: [Subject; 17] = [
         open::<FencedMutex>(from, how, objects)
     }),
     model("fifo-queue", |from, how| open::<Fifo>(from, how, objects)),
-    // These functions identify a history of Porcupine's key-value stores, because no workload has them.
+    // This model can be detected from a file: Porcupine's key-value histories use this set of functions, and no workload does.
     Subject {
         functions: &["get", "put", "append"],
         fits: |shape| shape.has("get") && (shape.has("put") || shape.has("append")),
@@ -67,7 +67,7 @@ pub(super) const fn model(name: &'static str, open: fn(From<'_>, &Reading) -> Op
         about: "each call takes effect at one moment",
         expects: || vec!["linearizable"],
         workload: None,
-        // Most models cannot be detected from a file, because workloads have the same functions. The user has to name the model.
+        // Most models cannot be detected from a file, because workloads use the same function names. The user must name the model.
         functions: &[],
         fits: |_| false,
         usual: |_| None,

@@ -6,8 +6,8 @@
 //! {"state":null,"call":{"f":"write","value":3,"returned":3}}         {"states":[3]}
 //! {"state":3,"call":{"f":"read","value":null,"returned":4}}          {"states":[]}
 //! ```
-//! If several states are possible, all are kept. An order of calls is valid if at least one state is left at its end. Answers are
-//! cached, so that no question is asked twice.
+//! If several states are possible, all are kept. An order of calls is valid if at least one state is left after the last call.
+//! Answers are cached, so that no question is asked twice.
 
 use std::{
     collections::{BTreeSet, HashMap},
@@ -63,7 +63,7 @@ struct Said {
 impl Program {
     fn start(path: &Path) -> Result<Self, String> {
         let file = path.metadata().map_err(|e| e.to_string())?;
-        // Use the full path. Without a slash, the program would be searched in the PATH.
+        // Use the full path. A name without a slash would be looked up in PATH.
         let place = path.canonicalize().map_err(|e| e.to_string())?;
         let mut command = match path.extension().and_then(|e| e.to_str()) {
             _ if file.is_dir() => return Err("it is a directory".to_owned()),
@@ -118,8 +118,8 @@ impl Program {
         })
     }
 
-    /// Asks the program which states are possible next, and returns their indexes. After an error, every call counts as
-    /// possible, because the result is discarded anyway.
+    /// Asks the program which states are possible next, and returns their indexes. Once the program has failed, every call
+    /// is accepted and leaves the state unchanged, because the verdict will be discarded anyway.
     fn states(&mut self, of: u32, question: &Value, text: String) -> Vec<u32> {
         if let Some(known) = self.known.get(&(of, text.clone())) {
             return known.clone();
@@ -153,7 +153,7 @@ impl Program {
 }
 
 fn program() -> MutexGuard<'static, Program> {
-    let program = PROGRAM.get().expect("it is started when it is named");
+    let program = PROGRAM.get().expect("`subject` has started the program");
     program.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
@@ -215,7 +215,7 @@ impl Object for Own {
     }
 }
 
-/// Returns true if a name refers to a program.
+/// Returns true if the argument of `--model` refers to a program, and not to a built-in model.
 pub(super) fn is_meant_by(name: &str) -> bool {
     name.contains(['/', '.']) || Path::new(name).is_file()
 }

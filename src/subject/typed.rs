@@ -55,13 +55,13 @@ pub(crate) trait Typed: Send {
     fn verify(&self, ask: &Ask, certificate: &Certificate) -> Result<Result<(), Refusal>, Failure>;
     /// Writes the history.
     fn write(&self, to: Notation, out: &mut dyn Write) -> io::Result<()>;
-    /// Returns the history of these calls only.
+    /// Returns a history that contains only these calls.
     fn part(&self, calls: &[Index]) -> Box<dyn Typed>;
-    /// Returns a call with its context, by its number in the record.
+    /// Returns the call that begins or ends with event `number` of the recorded history, together with its context.
     fn op(&self, report: &Report, number: u64) -> Result<OpView, NoSuchOp>;
     /// Returns the number of calls.
     fn calls(&self) -> usize;
-    /// Returns what was assumed about the objects.
+    /// Returns the assumptions about facts that the history does not record.
     fn assumed(&self) -> Assumed;
     /// Returns notes on how the history was read.
     fn told(&self) -> &[String];
@@ -129,19 +129,20 @@ fn opened<O: Codec>(
     Ok(Box::new(Opened { read, by, looks }))
 }
 
-/// Creates the checkers of a history from the assumptions and the expected level.
+/// A function that creates the checkers of a history from the assumptions and the expected level.
 type MakesChecks<O> = fn(&History<O>, &Assumed, &str) -> Checks<O>;
 
-/// Changes a part of a history so that it is valid on its own, and says what was changed.
+/// A function that adjusts an excerpt of a history so that the excerpt shows its violation without the other calls. It also
+/// returns a description of the change.
 type StandsAlone<O> = fn(&History<O>, History<O>, &Assumed) -> (History<O>, Option<String>);
 
 /// The checkers of a kind of history.
 struct By<O: Codec> {
-    /// Checks linearizability, and can prove a pass.
+    /// The constructor of the linearizability checker, which can also certify a pass.
     judge: Option<MakesJudge<O>>,
-    /// Creates the checkers for all other levels.
+    /// The constructor of the checkers for all other levels.
     checkers: Option<MakesChecks<O>>,
-    /// Makes a part of the history valid on its own.
+    /// The function that makes an excerpt of the history self-contained.
     alone: StandsAlone<O>,
 }
 

@@ -85,8 +85,8 @@ fn a_finding_is_known_once_accepted_until_it_expires_and_no_mixture_masks_anothe
     shell.schism(&["index"]).code(0);
     assert!(page().contains("until 2126-01-01"));
 
-    // Check several files and runs with different results in one command. The table has the exit code for each combination. A
-    // known finding alone does not count as a violation.
+    // Check several files and runs with different results in one command. The table has the exit code for each combination. The
+    // run `stale` has only known findings, so it does not count as a violation.
     shell.schism(&NOTHING).code(3);
     conforms(&shell);
     shell.write("good.jsonl", &history("2"));
@@ -114,7 +114,7 @@ fn a_finding_is_known_once_accepted_until_it_expires_and_no_mixture_masks_anothe
         );
     }
 
-    // The run with the shortest proof of a finding is not deleted. If there is no terminal, nothing is deleted without `--yes`.
+    // `gc` keeps the run with the shortest proof of a finding. Outside a terminal, it deletes runs only if `--yes` is given.
     shell
         .schism(&["gc", "--keep", "0"])
         .code(0)
@@ -128,7 +128,7 @@ fn a_finding_is_known_once_accepted_until_it_expires_and_no_mixture_masks_anothe
     assert!(index(&shell).iter().any(|run| run["gone"] == true));
     shell.schism(&["index", "--rebuild"]).code(0).says("2 runs");
 
-    // After the acceptance of a finding has expired, the finding is a violation again, and the file says since when.
+    // After the acceptance of a finding has expired, the finding is a violation again. The output shows the expiry date.
     let yaml = std::fs::read_to_string(shell.path().join("baseline.yaml")).expect("written");
     shell.write("baseline.yaml", &yaml.replace("2126-01-01", "2026-01-01"));
     shell
@@ -290,7 +290,7 @@ fn the_surface_explains_itself() {
 #[ignore = "long"]
 fn runs_of_several_machines_merge_into_the_index_that_one_would_have_made() {
     let shell = Shell::new();
-    // Create twelve runs of three cases. One folder of runs has all twelve, and each of two other folders has some of them.
+    // Create twelve runs of three cases. The folder `one` has all twelve, and `shard1` and `shard2` have six each.
     for n in 0..12 {
         let (case, verdict) = (
             ["bank", "queue", "register"][n % 3],

@@ -43,7 +43,7 @@ pub(crate) fn violations(schema: &Value, value: &Value, at: &str) -> Vec<String>
                 }
             }
             "additionalProperties" => {
-                assert_eq!(rule, &Value::Bool(false), "nothing else is used");
+                assert_eq!(rule, &Value::Bool(false), "only `false` is supported");
                 let known = &schema["properties"];
                 for name in value.as_object().into_iter().flat_map(|o| o.keys()) {
                     if known.get(name).is_none() {
@@ -59,7 +59,7 @@ pub(crate) fn violations(schema: &Value, value: &Value, at: &str) -> Vec<String>
                     found.push(format!("{at}: not one of several: {}", nearest.join("; ")));
                 }
             }
-            other => panic!("{other:?} is not known to this test"),
+            other => panic!("this test does not support the keyword {other:?}"),
         }
     }
     found
@@ -74,6 +74,6 @@ fn is(value: &Value, kind: &str) -> bool {
         "integer" => value.is_u64() || value.is_i64(),
         "boolean" => value.is_boolean(),
         "null" => value.is_null(),
-        other => panic!("{other:?} is no type"),
+        other => panic!("{other:?} is not a JSON Schema type"),
     }
 }

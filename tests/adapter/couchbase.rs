@@ -1,5 +1,5 @@
-//! Tests the adapter for Couchbase, the program with which schism calls Couchbase. The tests use a mock of Couchbase's query
-//! service, because the real database is not available to them.
+//! Tests the Couchbase adapter, which is the program through which schism calls Couchbase. The real database is not available,
+//! so the tests use a mock of its query service.
 
 use std::{
     io::{BufRead, BufReader},
@@ -30,15 +30,15 @@ impl Mock {
             .args(options)
             .stdout(Stdio::piped())
             .spawn()
-            .expect("it is installed");
-        let out = child.stdout.take().expect("it is piped");
+            .expect("setpriv is installed");
+        let out = child.stdout.take().expect("stdout is piped");
         let mut port = String::new();
         BufReader::new(out).read_line(&mut port).expect("a line");
         let at = format!("127.0.0.1:{}", port.trim());
         Self { child, at }
     }
 
-    /// Runs the program against the mock, with the user and the password that the mock expects.
+    /// Runs schism against the mock, with the user and the password that the mock expects.
     fn schism(&self, shell: &Shell, args: &[&str]) -> Ended {
         let mut command = shell.command(&[args, &["--at", &self.at]].concat());
         command
@@ -52,7 +52,7 @@ impl Drop for Mock {
     fn drop(&mut self) {
         // Ignore an error: the mock may have ended by itself.
         let _ = self.child.kill();
-        self.child.wait().expect("it ends");
+        self.child.wait().expect("the mock ends");
     }
 }
 
@@ -92,13 +92,14 @@ type Run = (
 const RUNS: [Run; 8] = [
     ("register", None, &[], 0),
     ("counter", None, &[], 0),
-    // The option `--errors` makes the mock return errors after which nobody knows whether the call happened. A run must not take
-    // them for violations.
+    // The option `--errors` makes the mock return errors that leave the outcome of a call unknown. A run must not report these
+    // errors as violations.
     ("register", None, &["--errors", "0.05"], 0),
     ("counter", None, &["--errors", "0.05"], 0),
     ("register", None, &["--loses", "0.05"], 1),
     ("counter", None, &["--loses", "0.05"], 1),
-    // After the error 12009, the call may have happened. If an adapter reports `fail` for it, the run finds a violation.
+    // After the errors 12009 and 17019, the call may have happened. The next two runs change the adapter to report `fail` for
+    // one of these errors, and must therefore find a violation.
     (
         "register",
         Some(("(10000, 13014)", "(10000, 13014, 12009)")),

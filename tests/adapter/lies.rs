@@ -21,7 +21,7 @@ fn honest_adapters_pass_every_check() {
         let drill = checks
             .iter()
             .find(|c| c["name"] == "lie drill")
-            .expect("it is made");
+            .expect("the lie drill ran");
         assert!(
             drill["saw"]
                 .as_str()
@@ -49,7 +49,7 @@ const GONE: &str = r#"def gone(*_):
 
 class Redis:"#;
 
-/// A mistake: its description, the changes to the correct program that produce it, and the check that must find it.
+/// A mistake in an adapter: a description, the edits that put the mistake into the correct program, and the check that must find it.
 type Mistake = (
     &'static str,
     &'static [(&'static str, &'static str)],
@@ -180,7 +180,7 @@ fn is_caught((what, changes, check): &Mistake) {
     let told = checks
         .iter()
         .find(|c| c["name"] == *check)
-        .expect("it is there");
+        .expect("the check ran");
     assert!(
         !told["fix"].as_str().expect("text").is_empty(),
         "{what}: {told}"
@@ -247,8 +247,8 @@ fn where_there_is_no_node_it_says_what_to_do_and_ends_with_4() {
     }
 }
 
-/// Tests an adapter whose node loses its data when it is killed. The calls made during the kill then prove nothing, because data
-/// is lost even if the adapter is honest. If the adapter lies, the other calls must reveal the lie.
+/// Tests an adapter whose node loses its data when it is killed. Calls that are made during the kill prove nothing, because their
+/// data is lost even if the adapter is honest. So a lying adapter must be caught by the calls that are made during other faults.
 #[test]
 #[ignore = "long"]
 fn a_lie_about_time_limits_is_caught_where_the_node_forgets_its_data() {
@@ -267,7 +267,7 @@ fn a_lie_about_time_limits_is_caught_where_the_node_forgets_its_data() {
         with(&shell, &[&[forgets][..], lies].concat());
         let (_, checks) = tested(&shell, "redis.yaml", &[]);
         let drill = checks.iter().find(|c| c["name"] == "lie drill");
-        let drill = drill.expect("it is made");
+        let drill = drill.expect("the lie drill ran");
         match honest {
             true => {
                 assert_eq!(drill["mark"], "advice", "{drill}");

@@ -1,7 +1,7 @@
-//! Tests adapters, the files and programs that tell schism how to call a database. They call a real etcd, a real Redis, and a
-//! mock of Couchbase. Correct adapters pass their checks. Each wrong adapter tells one lie, and the check for this lie must
-//! fail. The tests need no root. If a database is not installed, its tests print a message and are skipped. They fail instead if
-//! CI has set `SCHISM_REQUIRE_ETCD`.
+//! Tests adapters, the files and programs that tell schism how to call a database. The adapters call a real etcd, a real Redis,
+//! and a mock of Couchbase. Correct adapters must pass the checks of `schism adapter test`. Each wrong adapter has one deliberate
+//! defect (a *lie*), and must fail the check for that defect. The tests do not need root. If a database is not installed, its
+//! tests print a message and are skipped. If `SCHISM_REQUIRE_ETCD` is set, as in CI, those tests fail instead.
 
 mod couchbase;
 mod lies;
@@ -20,7 +20,7 @@ fn examples() -> std::path::PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("examples/adapters")
 }
 
-/// Copies the example adapters to the folder of the test. Each change names a file, a text in it, and the text that replaces it.
+/// Copies the example adapters to the folder of the test. Each of the `changes` is `(file name, old text, new text)`.
 fn with(shell: &Shell, changes: &[(&str, &str, &str)]) {
     for entry in std::fs::read_dir(examples()).expect("the examples") {
         let entry = entry.expect("an entry");
@@ -34,7 +34,7 @@ fn with(shell: &Shell, changes: &[(&str, &str, &str)]) {
     }
 }
 
-/// Returns how the program ended, and the result of each check.
+/// Runs `schism adapter test` on `file`. Returns how schism ended, and the result of each check.
 fn tested(shell: &Shell, file: &str, more: &[&str]) -> (Ended, Vec<Value>) {
     let args = [
         &["adapter", "test", file, "--json", "--op-timeout", "2s"],

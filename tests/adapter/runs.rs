@@ -45,7 +45,7 @@ impl Redis {
             .arg(shell.path())
             .stdout(Stdio::null())
             .spawn()
-            .expect("it is installed");
+            .expect("setpriv is installed");
         let at = format!("127.0.0.1:{port}");
         let mut redis = Self { child, at };
         let mut ended = false;
@@ -61,12 +61,12 @@ impl Drop for Redis {
     fn drop(&mut self) {
         // Ignore an error: the server may have ended by itself.
         let _ = self.child.kill();
-        self.child.wait().expect("it ends");
+        self.child.wait().expect("Redis exits");
     }
 }
 
-/// A run against schism's embedded store, which serves as the user's database. The nodes of the run also answer the adapter's
-/// calls.
+/// A stand-in for the user's database: a background run of schism's embedded store. The nodes of this run also answer the calls
+/// of the adapter under test.
 struct Toy(Child);
 
 impl Toy {
@@ -81,7 +81,7 @@ impl Toy {
                 .stdout(Stdio::null())
                 .stderr(Stdio::null())
                 .spawn()
-                .expect("it starts"),
+                .expect("schism starts"),
         );
         let port = || {
             let places = std::fs::read_dir(shell.path()).ok()?.flatten();
@@ -101,14 +101,14 @@ impl Toy {
             eventually(Duration::from_secs(120), up),
             "the store does not serve"
         );
-        (toy, format!("127.0.0.1:{}", port().expect("it serves")))
+        (toy, format!("127.0.0.1:{}", port().expect("a port")))
     }
 }
 
 impl Drop for Toy {
     fn drop(&mut self) {
-        self.0.kill().expect("it is ours");
-        self.0.wait().expect("it ends");
+        self.0.kill().expect("the run can be killed");
+        self.0.wait().expect("the run exits");
     }
 }
 
@@ -209,14 +209,14 @@ fn nodes_that_others_run_are_asked_and_nothing_else() {
         shell.schism(&test).code(0);
     }
     let verdict = std::fs::read_to_string(shell.path().join("runs/latest/verdict.json"))
-        .expect("it is there");
+        .expect("the run wrote a verdict");
     let verdict: Value = serde_json::from_str(&verdict).expect("JSON");
     assert_eq!(verdict["case"], "register × none × redis", "{verdict}");
     // The final reads alone are 64 calls, because four clients read sixteen keys.
     assert!(verdict["ops"]["ok"].as_u64() > Some(64), "{verdict}");
     let calls = std::fs::read_to_string(shell.path().join("runs/latest/history.jsonl"))
-        .expect("it is there");
-    assert!(calls.contains("\"cas\""), "what the program offers is used");
+        .expect("the run wrote a history");
+    assert!(calls.contains("\"cas\""), "the run made no cas call");
 
     let refused = shell.schism(&["run", "--faults", "kill", "--time", "2s"]);
     refused

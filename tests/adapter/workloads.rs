@@ -53,7 +53,8 @@ fn honest_adapters_pass_the_checks_of_each_workload_that_they_serve() {
     }
 }
 
-/// A lie: its workload, the changes to the program that produce it, and what the checks say.
+/// A deliberate bug in the SQLite adapter: the workload, the text replacements that introduce the bug, and the message expected
+/// from the checks.
 type Lie = (
     &'static str,
     &'static [(&'static str, &'static str)],
@@ -115,7 +116,10 @@ fn a_lie_about_a_workload_is_caught_by_its_checks() {
         with(&shell, &changes);
         let (ended, checks) = tested(&shell, "sqlite.yaml", &["--workload", workload]);
         assert_eq!(ended.code, Some(1), "{workload}: {checks:#?}");
-        let caught = checks.iter().find(|c| c["mark"] == "bad").expect("one");
+        let caught = checks
+            .iter()
+            .find(|c| c["mark"] == "bad")
+            .expect("one check fails");
         let saw = caught["saw"].as_str().expect("text");
         assert!(saw.contains(told), "{workload}: {caught}");
     }
@@ -261,8 +265,8 @@ fn a_file_has_the_functions_of_any_workload() {
     let (ended, checks) = tested(&shell, "bank.yaml", &[]);
     assert_eq!(bad(&checks), [""; 0], "{checks:#?}");
     assert_eq!((ended.code, checks.len()), (Some(0), 6));
-    // This file reports `fail`, which means that the call did not happen, for a call that reached its time limit. Nobody can
-    // know that, so the check for lies must fail.
+    // Change the adapter file to report a timeout as `fail`, which claims that the call did not happen. A call that timed out
+    // may still have happened, so the check for lies must fail.
     let lies = "timeout: 1s\noutcomes: { fail: [refused, reset, timeout] }\nlaunch:";
     shell.write("bank.yaml", &BANK_FILE.replace("launch:", lies));
     let (_, checks) = tested(&shell, "bank.yaml", &[]);
@@ -306,7 +310,7 @@ fn what_new_makes_for_a_workload_runs_as_it_is() {
         "localhost:7000",
     ];
     shell.schism(&http).code(0);
-    let file = std::fs::read_to_string(shell.path().join("web/web.yaml")).expect("it is there");
+    let file = std::fs::read_to_string(shell.path().join("web/web.yaml")).expect("the file exists");
     assert!(file.contains("transfer: {"), "{file}");
     shell
         .schism(&["new", "no", "--workload", "bnak"])

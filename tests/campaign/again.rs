@@ -32,11 +32,11 @@ fn in_the_second(shell: &Shell, more: &[&str]) -> Child {
         let at_it = |record: Value| states(&record)[1] == "running";
         begun(shell, "runs").is_some_and(at_it) && second_has_a_run(shell)
     });
-    assert!(there, "the second case was never begun");
+    assert!(there, "the second case never started");
     child
 }
 
-/// Returns whether the clients of the second case already make calls. From then on, an interrupt lets the case heal its faults
+/// Returns whether the second case's clients have begun making calls. From then on, an interrupt lets the case heal its faults
 /// and write its verdict.
 fn second_has_a_run(shell: &Shell) -> bool {
     let parent = shell.path().join("runs/second/none");
@@ -51,7 +51,7 @@ fn pid(child: &Child) -> Pid {
 
 fn runner_of_second(record: &Value) -> u32 {
     let pid = record["cases"][1]["owner"]["pid"].as_u64();
-    u32::try_from(pid.expect("a process")).expect("a number")
+    u32::try_from(pid.expect("a PID")).expect("the PID fits")
 }
 
 #[test]
@@ -66,7 +66,7 @@ fn a_campaign_that_was_killed_goes_on_where_it_was() {
     kill_process(pid(&child), Signal::KILL).expect("killed");
     child.wait().expect("it ends");
     // The case runs in a process of its own. It notices the death of the campaign, heals its faults, and ends by itself.
-    // It stays a zombie if the first process of the PID namespace does not reap orphans.
+    // A zombie counts as ended, because the first process of the PID namespace may not reap orphans.
     let gone = eventually(PATIENCE, || {
         match std::fs::read_to_string(format!("/proc/{runner}/stat")) {
             Ok(stat) => stat.contains(") Z "),
@@ -88,7 +88,7 @@ fn a_campaign_that_was_killed_goes_on_where_it_was() {
     assert_eq!(states(&after), ["ended", "ended", "ended"]);
     assert_eq!(
         after["cases"][0]["run"], before["cases"][0]["run"],
-        "it was not run again"
+        "the first case must not run again"
     );
     let seeds = |record: &Value| -> Vec<String> {
         (0..3)
@@ -115,7 +115,7 @@ fn an_interrupt_ends_the_case_in_good_order_begins_no_other_and_says_how_to_go_o
     let record = suite(&shell, "runs");
     assert_eq!(states(&record), ["ended", "interrupted", "planned"]);
     assert_eq!(record["exit"], 130);
-    let run = record["cases"][1]["run"].as_str().expect("it was sealed");
+    let run = record["cases"][1]["run"].as_str().expect("a run ID");
     let verdict = shell
         .path()
         .join("runs/second/none")

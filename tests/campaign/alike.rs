@@ -11,8 +11,8 @@ use crate::support::Shell;
 
 /// The number of times that a group of runs is started.
 const TIMES: usize = 2;
-/// The number of runs in a group. They run at the same time. Only runs of one group are compared, because other work on the
-/// machine affects them all alike.
+/// The number of runs in a group. They run at the same time. Runs are compared only within their group, because other work
+/// on the machine affects simultaneous runs equally.
 const AT_ONCE: usize = 10;
 
 #[test]
@@ -45,7 +45,7 @@ fn of_pairs_of_identical_runs_at_most_one_in_twenty_is_told_to_differ() {
         ];
         let mut command = shell.command(&args);
         command.stdout(Stdio::piped()).stderr(Stdio::null());
-        command.spawn().expect("it starts")
+        command.spawn().expect("schism starts")
     };
     let id = |mut child: Child| -> String {
         let mut said = String::new();
@@ -55,7 +55,7 @@ fn of_pairs_of_identical_runs_at_most_one_in_twenty_is_told_to_differ() {
             .expect("piped")
             .read_to_string(&mut said)
             .expect("text");
-        child.wait().expect("it ends");
+        child.wait().expect("schism exits");
         let last: Value =
             serde_json::from_str(said.lines().last().expect("a verdict")).expect("JSON");
         last["run"].as_str().expect("a run").to_owned()
@@ -87,7 +87,7 @@ fn of_pairs_of_identical_runs_at_most_one_in_twenty_is_told_to_differ() {
     }
     assert!(
         told.len() * 20 <= pairs,
-        "{} of {pairs}:\n{}",
+        "{} of {pairs} pairs were reported to differ:\n{}",
         told.len(),
         told.join("\n")
     );

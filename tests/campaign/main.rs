@@ -1,6 +1,6 @@
-//! Tests campaigns, in which one command starts many runs: the selection of cases, the division into shards and their merging,
-//! time budgets, runs until the first violation, resumption after a kill, and exit codes. The runs are short and use the
-//! embedded store. They need no root.
+//! Tests campaigns, in which one command starts many runs. The tests cover selecting cases, sharding and merging, time budgets,
+//! running until the first violation, resuming after a kill, and exit codes. The runs are short, use the embedded store, and do
+//! not need root.
 
 mod again;
 mod alike;
@@ -15,7 +15,7 @@ use std::{collections::BTreeSet, path::Path};
 use serde_json::Value;
 use support::{Ended, Shell};
 
-/// Twelve runs of three cases. The runs of `calm` pass. The runs of `silent` make no calls, so they end without a conclusion.
+/// Twelve runs of three cases. The runs of `calm` pass. The runs of `silent` make no calls, so their verdict is `unknown`.
 /// The runs of `loose` find stale reads.
 const NIGHTLY: &str = "
 target: { nodes: 3 }
@@ -32,7 +32,7 @@ cases:
     run: { time: 4s }
 ";
 
-/// Cases with every possible result, and one that takes too long.
+/// Cases that cover every possible result, plus the case `long`, which does not fit into the tests' time budget.
 const MIXED: &str = "
 target: { nodes: 3 }
 workloads: { register: { keys: 2, rate: 40/s, concurrency: 3 } }
@@ -119,7 +119,7 @@ fn index(shell: &Shell, runs: &str) -> Vec<(String, String, String, String, bool
     index
 }
 
-/// Checks that values of one kind conform to their schema.
+/// Checks that the values in `said` conform to the JSON schema that `schism schema KIND` prints.
 fn conforms<'a>(shell: &Shell, kind: &str, said: impl IntoIterator<Item = &'a Value>) {
     let schema = shell.schism(&["schema", kind]).code(0).out;
     let schema: Value = serde_json::from_str(&schema).expect("JSON");
@@ -172,7 +172,7 @@ fn a_nightly_over_two_shards_merged_is_the_nightly_of_one_machine() {
     );
     let seeds: BTreeSet<&String> = one.iter().map(|line| &line.2).collect();
     assert_eq!(seeds.len(), 12, "every run has a seed of its own");
-    // The page contains every case. How often it names a failing case depends on the other findings of that case.
+    // `index.html` names every case. How often it names `loose` varies with that case's findings, so that count is not compared.
     let named = |runs: &str, case: &str| {
         let page = std::fs::read_to_string(shell.path().join(runs).join("index.html"));
         page.expect("a page").matches(case).count()
@@ -256,7 +256,7 @@ fn cases_are_chosen_by_name_and_expression_and_every_shard_has_its_own() {
         .says("was read as a target");
     assert!(
         !shell.path().join("runs/suites").exists(),
-        "nothing was begun"
+        "none of these commands may start a suite"
     );
 }
 
@@ -308,7 +308,7 @@ fn a_suite_ends_with_the_worst_of_its_cases() {
         .map(|case| case["reruns"].as_array().expect("a list").len())
         .collect();
     assert_eq!(reruns, [0, 2]);
-    let id = record["suite"].as_str().expect("its name");
+    let id = record["suite"].as_str().expect("the suite's ID");
     let text = |name: &str| {
         std::fs::read_to_string(shell.path().join("runs").join(name)).expect("readable")
     };
@@ -366,8 +366,8 @@ fn what_would_not_end_within_the_budget_is_not_begun_and_named() {
     let record = suite(&shell, "runs");
     assert_eq!(states(&record), ["ended", "left-out"]);
     assert_eq!(record["exit"], 3);
-    // For the exit code, a violation is more important than cases that were left out. The next campaign begins with the case
-    // that found the violation.
+    // A violation decides the exit code even if cases were left out. The next campaign begins with the case that found the
+    // violation.
     run(&shell, &["calm", "loose", "long", "--budget", "2m"]).code(1);
     let plan = run(&shell, &["--budget", "2m", "--dry-run"]).code(0).out;
     assert!(plan.starts_with("loose/partition"), "{plan}");

@@ -1,4 +1,4 @@
-//! Runs the scripts of `examples/ci/kubernetes.yaml` as its pods would: in a common folder, with the variables that Kubernetes
+//! Runs the scripts of `examples/ci/kubernetes.yaml` as its pods would: in a shared folder, with the variables that Kubernetes
 //! sets.
 
 use std::{path::Path, process::Command};
@@ -28,7 +28,7 @@ fn container(job: &str) -> Value {
     job.expect("a job of this name")["spec"]["template"]["spec"]["containers"][0].clone()
 }
 
-/// Returns a command that does what the container does, in this folder.
+/// Returns a command that does what the container does, in the folder `volume`.
 fn pod(container: &Value, volume: &Path) -> Command {
     let text = |value: &Value| value.as_str().expect("text").to_owned();
     let words = container["command"].as_sequence().expect("a list");
@@ -37,7 +37,7 @@ fn pod(container: &Value, volume: &Path) -> Command {
         .map(|word| text(word).replace("/config/", "../"))
         .collect();
     let ours = Path::new(env!("CARGO_BIN_EXE_schism")).parent();
-    let path = std::env::var("PATH").expect("a path");
+    let path = std::env::var("PATH").expect("PATH is set");
     let mut command = Command::new(&words[0]);
     command.args(&words[1..]).current_dir(volume).env(
         "PATH",
@@ -54,17 +54,17 @@ fn pods_of_kubernetes_run_each_case_once_and_their_runs_are_merged() {
     let shell = Shell::new();
     shell.write("schism.yaml", CONFIG);
     let volume = shell.path().join("volume");
-    std::fs::create_dir(&volume).expect("created");
+    std::fs::create_dir(&volume).expect("the folder is created");
     let shard = container("schism-shards");
     for pod_of in 0..4 {
         let mut pod = pod(&shard, &volume);
         pod.env("JOB_COMPLETION_INDEX", pod_of.to_string());
-        let ended = pod.output().expect("a shell");
+        let ended = pod.output().expect("the shell starts");
         assert_eq!(ended.status.code(), Some(0), "{ended:?}");
     }
     let ended = pod(&container("schism-merge"), &volume)
         .output()
-        .expect("a shell");
+        .expect("the shell starts");
     assert_eq!(ended.status.code(), Some(0), "{ended:?}");
     let runs = index(&shell, "volume/runs");
     assert_eq!(runs.len(), 6, "{runs:?}");
@@ -77,7 +77,7 @@ fn pods_of_kubernetes_run_each_case_once_and_their_runs_are_merged() {
 fn a_merge_of_shards_that_ran_nothing_is_unknown() {
     let shell = Shell::new();
     for empty in ["one", "two"] {
-        std::fs::create_dir(shell.path().join(empty)).expect("created");
+        std::fs::create_dir(shell.path().join(empty)).expect("the folder is created");
     }
     shell
         .schism(&["merge", "one", "two"])

@@ -7,8 +7,8 @@ use std::{
 
 use super::{PATIENCE, Shell, nothing_left, processes, support::eventually};
 
-/// A run in which every phase takes long enough for a kill. It makes so many calls that even the checks and the writing of the
-/// reports take a tenth of a second.
+/// The arguments of a run whose phases all last long enough for the test to kill schism during them. The run makes so many calls
+/// that even the phases `check` and `report` take a tenth of a second.
 const RUN: [&str; 12] = [
     "run",
     "embedded",
@@ -46,8 +46,8 @@ fn kill_when(shell: &Shell, reached: impl Fn() -> bool, in_time: impl Fn() -> bo
         .expect("the program starts");
     let deadline = Instant::now() + PATIENCE;
     while !reached() {
-        assert!(Instant::now() < deadline, "it never came so far");
-        if child.try_wait().expect("it is ours").is_some() {
+        assert!(Instant::now() < deadline, "kill point not reached in time");
+        if child.try_wait().expect("the child's status").is_some() {
             return false;
         }
         std::thread::sleep(Duration::from_micros(200));
@@ -91,7 +91,7 @@ fn a_run_killed_in_any_phase_is_healed_readable_and_sealed_when_it_is_judged() {
                 break;
             }
         }
-        assert!(killed, "{phase} is over too soon to be killed in");
+        assert!(killed, "{phase} always ended before the kill");
         assert!(
             eventually(Duration::from_secs(120), || processes(&shell).is_empty()),
             "{phase}: {:?}",
@@ -109,7 +109,7 @@ fn a_run_killed_in_any_phase_is_healed_readable_and_sealed_when_it_is_judged() {
             .says("it is complete now");
         let verdict = std::fs::read_to_string(runs.join("latest/verdict.json"));
         let verdict: serde_json::Value =
-            serde_json::from_str(&verdict.expect("sealed")).expect("JSON");
+            serde_json::from_str(&verdict.expect("a verdict")).expect("JSON");
         assert_eq!(verdict["verdict"], "unknown", "{phase}: {}", said.err);
         assert_eq!(verdict["interrupted"], true, "{phase}");
         let calls = verdict["ops"]["ok"].as_u64().expect("a number");
@@ -119,8 +119,8 @@ fn a_run_killed_in_any_phase_is_healed_readable_and_sealed_when_it_is_judged() {
         }
         let index = std::fs::read_to_string(runs.join("index.jsonl")).expect("an index");
         assert_eq!(index.lines().count(), 1, "{phase}: {index}");
-        // The first check has completed the interrupted run. Now the run is like any other run, so the message does not appear
-        // again.
+        // The first `schism check` wrote the files that the interrupted run lacked. So a second check must not say again that the
+        // run "is complete now".
         let again = shell.schism(&["check", "latest"]);
         assert!(
             !again.err.contains("it is complete now"),
@@ -149,7 +149,7 @@ fn a_run_killed_before_it_has_a_directory_leaves_nothing_that_heal_does_not_remo
         }
         shell.schism(&["heal"]).code(0);
     }
-    assert!(killed, "its directory is there too soon");
+    assert!(killed, "the run directory always appeared before the kill");
     assert!(
         eventually(Duration::from_secs(120), || processes(&shell).is_empty()),
         "{:?}",

@@ -1,4 +1,4 @@
-//! Tests the output of `--json`: every line conforms to the schema, and the last line is the verdict, however the run ends.
+//! Tests the output of `--json`: every line conforms to the schema, and the last line is the verdict, no matter how the run ends.
 
 use serde_json::Value;
 

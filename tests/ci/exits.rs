@@ -72,7 +72,7 @@ fn a_run_that_concludes_nothing_ends_as_was_asked_for() {
         let said = said.code(code).says("UNKNOWN");
         let warned = said.err.contains("⚠ not enough evidence to pass");
         assert_eq!(warned, wish == "warn", "{}", said.err);
-        // The verdict does not depend on the exit code that the user wants.
+        // `--on-unknown` changes only the exit code, not the verdict.
         assert_eq!(verdict(&shell)["verdict"], "unknown");
         assert_eq!(verdict(&shell)["exit_code"], code);
         let document = file(&shell, "junit.xml");
@@ -168,7 +168,7 @@ fn one_interrupt_heals_and_judges_and_a_second_does_without_the_judging() {
     assert_eq!(last["verdict"], "unknown", "{}", said.err);
     assert!(file(&shell, "faults.jsonl").contains("\"heal-verify\""));
     nothing_left(&shell);
-    // If the judging was left out, it can be done now.
+    // If the second signal prevented the judging, `schism check` can still judge the run.
     shell
         .schism(&["check", "latest"])
         .code(3)
@@ -196,8 +196,8 @@ fn a_third_interrupt_leaves_at_once_and_says_how_to_heal() {
     let shell = Shell::new();
     let child = start(&shell, &[&LONG[..], &["--json"]].concat());
     wait_for(&shell, "faults.jsonl", "\"verify\"");
-    // Stop the program while the first two signals are sent. When it continues, it gets both at once, so it has no time to heal
-    // the faults in between.
+    // Suspend the program with SIGSTOP while SIGINT and SIGTERM are sent. When it resumes, it gets both signals at once, so it has
+    // no time to heal the faults in between.
     signal(&child, "-STOP");
     signal(&child, "-INT");
     signal(&child, "-TERM");
@@ -264,7 +264,7 @@ fn a_gate_that_is_broken_ends_with_1_and_one_that_holds_with_0() {
         std::fs::create_dir_all(&run).expect("created");
         let mut lines = String::new();
         for n in 0..6_000_u64 {
-            // Vary the latencies a little, because the comparison measures differences against their noise.
+            // Vary the latencies a little, because `schism compare` weighs the difference between two runs against their noise.
             let (start, took) = (n * 10_000_000, latency + (n * 7919) % 100_000);
             let write = |index: u64, time: u64, kind: &str| {
                 format!(
@@ -334,7 +334,7 @@ fn a_bug_of_ours_ends_with_70_heals_and_leaves_a_dump() {
     assert!(!shell.path().join("runs/latest/report.html").exists());
     assert!(
         file(&shell, "summary.md").contains("FAIL"),
-        "the others are there"
+        "the other reports must still be written"
     );
 
     // A panic in a checker is a bug in schism, too. The recorded run can be judged again.
@@ -356,7 +356,7 @@ fn a_bug_of_ours_ends_with_70_heals_and_leaves_a_dump() {
     nothing_left(&shell);
     shell.schism(&["check", "latest"]).code(0).says("PASS");
 
-    // If a panic prevents a page from being written, the verdict is still a pass. But the exit code reports the bug.
+    // If a panic prevents `summary.md` from being written, the verdict is still a pass. But the exit code reports the bug.
     let said = shell
         .command(&calm)
         .env("SCHISM_PROPERTY_PANIC", "summary.md")

@@ -1,11 +1,12 @@
-//! Tests the output for a step of GitHub Actions.
+//! Tests what schism writes when it runs as a step in GitHub Actions: annotations, the step summary, step outputs and commands that
+//! mask secrets.
 
 use std::{path::Path, process::Command};
 
 use super::{NOTHING, STALE, Shell, support};
 
-/// Prepares a command as a step of GitHub Actions does: the file for the summary already contains text of another step, and the
-/// file for outputs is empty.
+/// Returns a schism command with the environment of a GitHub Actions step. The summary file already contains text from another
+/// step, and the outputs file is empty.
 fn step(shell: &Shell, args: &[&str]) -> Command {
     on_runner(shell, shell.command(args))
 }
@@ -22,7 +23,7 @@ fn on_runner(shell: &Shell, mut command: Command) -> Command {
 }
 
 fn read(shell: &Shell, name: &str) -> String {
-    std::fs::read_to_string(shell.path().join(name)).expect("there")
+    std::fs::read_to_string(shell.path().join(name)).expect("the file exists")
 }
 
 #[test]
@@ -39,12 +40,12 @@ fn a_failing_step_is_annotated_summed_up_and_has_outputs() {
     let lines: Vec<&str> = said.err.lines().collect();
     let at = |begin: &str| lines.iter().position(|l| l.starts_with(begin));
     let (fold, unfold) = (
-        at("::group::").expect("folded"),
-        at("::endgroup::").expect("to here"),
+        at("::group::").expect("a log group begins"),
+        at("::endgroup::").expect("the log group ends"),
     );
     let summary = at("✗ FAIL").expect("a summary");
     assert!(fold < unfold && unfold < summary, "{}", said.err);
-    assert!(unfold - fold > 3, "the log is within: {}", said.err);
+    assert!(unfold - fold > 3, "the group has the log: {}", said.err);
     let errors: Vec<&&str> = lines.iter().filter(|l| l.starts_with("::error ")).collect();
     assert!(!errors.is_empty() && errors.len() <= 9, "{}", said.err);
     for error in &errors {
@@ -71,7 +72,7 @@ fn a_failing_step_is_annotated_summed_up_and_has_outputs() {
     let page = read(&shell, "summary");
     assert!(page.starts_with("before\n## ✗ FAIL register"), "{page}");
 
-    // A finding that the baseline knows is reported, but not as an error.
+    // `schism accept` adds the findings to the baseline. From then on, they are reported as notices instead of errors.
     shell
         .schism(&["accept", "latest", "--expires", "2126-01-01"])
         .code(0);
@@ -87,12 +88,11 @@ fn a_failing_step_is_annotated_summed_up_and_has_outputs() {
         );
         assert!(!said.err.contains("::error "), "{}", said.err);
     }
-    // The second run may find another kind of violation than the first. The baseline does not contain it, so the exit code may
-    // be 1.
+    // The second run may find a new kind of violation, which is not in the baseline. In that case, the exit code is 1.
     assert!([Some(0), Some(1)].contains(&said.code), "{said:?}");
     assert!(
         read(&shell, "outputs").starts_with("verdict=fail\n"),
-        "the verdict is what it is"
+        "the baseline does not change the verdict"
     );
 }
 
@@ -134,8 +134,7 @@ fn only_who_asks_is_spoken_to() {
     let said = support::ended(step(&shell, &quiet).output().expect("it starts"));
     assert!(!said.err.contains("::"), "{}", said.err);
     assert_eq!(read(&shell, "summary"), "before\n");
-    // With `--ci github`, annotations are printed even outside of GitHub. The files of GitHub are missing there, which causes a
-    // warning.
+    // With `--ci github`, schism prints annotations even outside GitHub. It also warns that `GITHUB_STEP_SUMMARY` is not set.
     let mut forced = shell.command(&[&NOTHING[..], &["--ci", "github"]].concat());
     for name in ["GITHUB_ACTIONS", "GITHUB_STEP_SUMMARY", "GITHUB_OUTPUT"] {
         forced.env_remove(name);
@@ -164,8 +163,8 @@ fn secrets_are_masked_before_anything_is_said_and_only_on_a_runner() {
         "::add-mask::third",
     ];
     assert_eq!(lines, masks, "{}", said.err);
-    // A command that masks a secret contains the secret. Only GitHub's runner removes this command from the log. So elsewhere,
-    // schism must not print it.
+    // An `::add-mask::` line contains the secret itself, and only GitHub's runner removes the line from the log. So schism must
+    // not print these lines anywhere else.
     let mut elsewhere = shell.command(&[&args[..], &["--ci", "github"]].concat());
     elsewhere
         .env("SUDO_WORD", "third")

@@ -31,7 +31,7 @@ const LONG: [&str; 8] = [
     "--progress",
     "none",
 ];
-/// The longest time that a test waits for anything. Whatever takes longer is broken.
+/// The usual time limit for anything that a test waits for. The test fails if the limit expires.
 const PATIENCE: Duration = Duration::from_secs(60);
 
 fn stale(shell: &Shell) -> Ended {
@@ -62,7 +62,7 @@ fn start(shell: &Shell, args: &[&str]) -> Child {
 fn wait_for(shell: &Shell, name: &str, what: &str) {
     let path = shell.path().join("runs/latest").join(name);
     let said = || std::fs::read_to_string(&path).is_ok_and(|text| text.contains(what));
-    assert!(eventually(PATIENCE, said), "{what} never was in {name}");
+    assert!(eventually(PATIENCE, said), "{name} never contained {what}");
 }
 
 /// Sends a signal to a process that the test started.
@@ -74,7 +74,7 @@ fn signal(child: &Child, name: &str) {
 }
 
 fn finish(child: Child) -> Ended {
-    ended(child.wait_with_output().expect("it ends"))
+    ended(child.wait_with_output().expect("the program ends"))
 }
 
 /// Returns the command lines of all processes that mention the test's directory.

@@ -2,10 +2,10 @@
 
 use super::{NOTHING, Shell, support};
 
-/// Returns a history with a stale read, with this key and this node.
+/// Returns a history that contains a stale read. All its calls use `key` and go to `node`.
 fn history(key: &str, node: &str) -> String {
-    let key = serde_json::to_string(key).expect("a text");
-    let node = serde_json::to_string(node).expect("a text");
+    let key = serde_json::to_string(key).expect("a string can be serialized");
+    let node = serde_json::to_string(node).expect("a string can be serialized");
     let line = |n: u32, process: u32, kind: &str, call: &str| {
         format!(
             "{{\"index\":{n},\"time\":{}000000,\"process\":{process},\"type\":\"{kind}\",{call},\"key\":{key},\"node\":{node}}}\n",
@@ -45,14 +45,14 @@ fn check(shell: &Shell, env: Env<'_>, more: &[&str]) -> support::Ended {
         command.env_remove(name);
     }
     command.envs(env.iter().copied());
-    support::ended(command.output().expect("it starts")).code(1)
+    support::ended(command.output().expect("schism starts")).code(1)
 }
 
 type Env<'a> = &'a [(&'a str, &'a str)];
 
 const UTF8: (&str, &str) = ("LC_ALL", "C.UTF-8");
 
-/// Compares the output with the expected output in a checked-in file. With `UPDATE_SCREENS=1`, writes the file again instead.
+/// Compares the output with the expected output in a checked-in file. With `UPDATE_SCREENS=1`, overwrites the file instead.
 #[track_caller]
 fn as_kept(name: &str, screen: &str) {
     let path = std::path::Path::new(env!("CARGO_MANIFEST_DIR"))
@@ -64,7 +64,7 @@ fn as_kept(name: &str, screen: &str) {
     let kept = std::fs::read_to_string(&path).unwrap_or_default();
     assert!(
         kept == screen,
-        "{} is not what is shown now:\n{screen}",
+        "{} differs from the current output:\n{screen}",
         path.display()
     );
 }
@@ -104,7 +104,7 @@ fn colour_is_only_where_it_is_wanted() {
     for (env, more, coloured) in table {
         let said = check(&shell, env, more);
         assert_eq!(said.out.contains('\x1b'), coloured, "{env:?} {more:?}");
-        // Without colours, the text is the same. No meaning depends on a colour alone.
+        // Stripping the colour codes must give the plain output, so that no information is conveyed by colour alone.
         let mut parts = said.out.split("\x1b[");
         let first = parts.next().unwrap_or_default().to_owned();
         let bare = parts
@@ -122,7 +122,7 @@ fn every_line_fits_and_a_locale_without_utf_8_gets_ascii() {
     shell.write("h.jsonl", &history("x", "n1"));
     let narrow = check(&shell, &[UTF8, ("COLUMNS", "60")], &[]).out;
     for line in narrow.lines() {
-        // Commands are not wrapped, because they are copied.
+        // Commands are not wrapped, so that users can copy and paste them.
         assert!(
             line.chars().count() <= 60 || line.matches("schism ").count() == 1,
             "{line:?}"
@@ -142,7 +142,7 @@ fn every_line_fits_and_a_locale_without_utf_8_gets_ascii() {
         );
         assert!(
             !said.out.contains("\\u{"),
-            "a sign of ours without a likeness: {}",
+            "schism printed a symbol that has no ASCII replacement: {}",
             said.out
         );
     }
@@ -151,7 +151,7 @@ fn every_line_fits_and_a_locale_without_utf_8_gets_ascii() {
     // Also check the output of a whole run, with its phases, warnings and summary.
     let mut run = shell.command(&[&NOTHING[..], &["--on-unknown", "warn"]].concat());
     run.env("LC_ALL", "C").env("COLUMNS", "60");
-    let said = support::ended(run.output().expect("it starts")).code(0);
+    let said = support::ended(run.output().expect("schism starts")).code(0);
     assert!(
         said.err.is_ascii() && !said.err.contains("\\u{"),
         "{}",
@@ -205,7 +205,7 @@ fn hostile_text_is_inert_in_everything_that_the_program_says_of_it() {
                 assert!(whole.is_ok(), "{attack:?}: {}", said.out);
             }
         }
-        // The minimal history contains the same text, and shows the same violation.
+        // The minimal history contains the hostile text unchanged, and shows the same violation.
         let minimal = std::fs::read_to_string(shell.path().join("minimal.jsonl")).expect("written");
         for line in minimal.lines() {
             let line: serde_json::Value = serde_json::from_str(line).expect("JSON");

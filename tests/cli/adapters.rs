@@ -43,7 +43,7 @@ fn what_the_adapter_was_is_kept_without_its_secrets_and_what_it_says_can_be_hear
     ];
     let quiet = shell.schism(&[&run[..], &["--progress", "none"]].concat());
     let heard = ["adapter of n1: no route to heaven", "closed on Sundays"];
-    // Returns whether the output has a line for a single refused call. By default, refused calls are only summarized at the end.
+    // Returns whether any refused call has its own line in the output. By default, refused calls are only summarized at the end.
     let told = |err: &str| {
         err.lines()
             .any(|l| l.contains("  p") && l.contains(heard[1]))
@@ -111,7 +111,7 @@ fn a_run_that_is_stopped_before_the_database_serves_ends_at_once_with_a_verdict_
         .args(["-INT", &child.id().to_string()])
         .status();
     assert!(kill.expect("kill runs").success());
-    let said = ended(child.wait_with_output().expect("it ends")).code(130);
+    let said = ended(child.wait_with_output().expect("schism ends")).code(130);
     assert!(waited, "{}", said.err);
     let last: serde_json::Value =
         serde_json::from_str(said.out.lines().last().expect("a line")).expect("JSON");

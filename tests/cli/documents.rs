@@ -1,5 +1,5 @@
-//! Tests that the links in the documents lead somewhere, and that the README's table of systems agrees with the output of the
-//! program.
+//! Tests that the documentation has no broken links, and that the README's table of systems agrees with the output of
+//! `schism list targets`.
 
 use std::{
     fs,
@@ -31,7 +31,7 @@ fn pages() -> Vec<PathBuf> {
         .collect()
 }
 
-/// Returns whether a link on a page leads to a file, and to a heading in it if the link names one.
+/// Returns whether a link on a page points to an existing file. If the link has an anchor, that heading must exist too.
 fn leads_somewhere(page: &Path, link: &str) -> bool {
     let (file, anchor) = link.split_once('#').unwrap_or((link, ""));
     let file = match file {
@@ -69,7 +69,10 @@ fn every_link_leads_to_a_file_or_a_heading() {
             }
         }
     }
-    assert!(seen > 100 && dead.is_empty(), "of {seen} links: {dead:#?}");
+    assert!(
+        seen > 100 && dead.is_empty(),
+        "checked {seen} links, and these are broken: {dead:#?}"
+    );
     for link in ["docs/none.md", "#no-such-heading"] {
         assert!(!leads_somewhere(&root().join("README.md"), link));
     }

@@ -1,4 +1,5 @@
-//! Tests input files in all forms in which people save and compress them, and output to places that are not regular files.
+//! Tests how schism handles files: input in unusual encodings or from a pipe, output to links, pipes and a full disk, the
+//! ownership of results under sudo, and models in the user's own script files.
 
 use std::{
     fs,
@@ -158,7 +159,7 @@ fn a_history_comes_through_a_pipe() {
             .spawn()
             .expect("the program starts");
         let mut input = child.stdin.take().expect("a pipe");
-        input.write_all(STALE.as_bytes()).expect("it reads");
+        input.write_all(STALE.as_bytes()).expect("schism reads");
         drop(input);
         let said = ended(child.wait_with_output().expect("it ends"));
         said.code(1).says("stale read on key x");
@@ -171,7 +172,7 @@ fn what_is_written_leaves_links_modes_and_pipes_as_they_were() {
     let at = |name: &str| shell.path().join(name);
     shell.write("h.jsonl", STALE);
     shell.write("own.edn", "old");
-    fs::set_permissions(at("own.edn"), fs::Permissions::from_mode(0o600)).expect("it is ours");
+    fs::set_permissions(at("own.edn"), fs::Permissions::from_mode(0o600)).expect("our own file");
     std::os::unix::fs::symlink("own.edn", at("link.edn")).expect("a link");
     let export = ["export", "h.jsonl", "-o", "link.edn"];
     shell.schism(&export).code(0);
@@ -245,7 +246,7 @@ fn names_that_are_no_text_break_nothing() {
     said.code(2);
 }
 
-/// Tests a disk that is full before the run ends. The test mounts the disk in a separate namespace, in which this needs no root.
+/// Tests a disk that fills up before the run ends. The test mounts the disk in a user namespace, so it does not need root.
 #[test]
 fn a_full_disk_does_not_hide_a_verdict() {
     let shell = Shell::new();
@@ -287,7 +288,7 @@ fn a_full_disk_does_not_hide_a_verdict() {
             std::io::stderr(),
             "!!! NOT RUN: no disk can be mounted here"
         )
-        .expect("told");
+        .expect("stderr is writable");
         return;
     }
     let said = said.says("No space left on device");
@@ -303,7 +304,7 @@ fn a_full_disk_does_not_hide_a_verdict() {
 #[test]
 fn runs_belong_to_the_user_who_called_sudo() {
     if !rustix::process::geteuid().is_root() {
-        writeln!(std::io::stderr(), "!!! NOT RUN: this needs root").expect("told");
+        writeln!(std::io::stderr(), "!!! NOT RUN: this needs root").expect("writable");
         return;
     }
     // Run the program as if the user `nobody` had called sudo, in a folder that belongs to `nobody`.
@@ -364,7 +365,7 @@ fn a_program_of_ones_own_says_what_is_right() {
         .says("no order explains the calls on key x");
     shell.write("forgetful.py", FORGETFUL);
     check("./forgetful.py").code(0).says("no violation found");
-    // A model that fails says nothing about the history.
+    // If the model program crashes, the result is an error and not a verdict on the history.
     shell.write(
         "broken.py",
         &FORGETFUL.replace("[now, before]] if", "now] if 1/0 or"),

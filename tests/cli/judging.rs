@@ -2,7 +2,7 @@
 
 use crate::support::Shell;
 
-/// Returns a history in EDN. Each element of `calls` is a call that ended at once: its function, its argument, and its result.
+/// Returns a history in EDN. Each element of `calls` is the function, argument and result of a call that succeeds at once.
 fn edn(calls: &[(&str, &str, &str)]) -> String {
     let line = |(i, (f, asked, answered)): (usize, &(&str, &str, &str))| {
         let process = i % 2;
@@ -312,7 +312,7 @@ fn what_cannot_be_told_apart_is_asked_for() {
         .schism(&["check", "odd.edn"])
         .code(2)
         .says("no known workload has the functions levitate");
-    // This history is like one that comes with elle-cli: its elements are pairs, but its reads return numbers.
+    // This history imitates an example from elle-cli: the added elements are pairs, but the reads return numbers.
     shell.write(
         "pairs.edn",
         &edn(&[("add", "[0 1]", "[0 1]"), ("read", "[0 nil]", "[0 1 2]")]),
@@ -360,7 +360,7 @@ fn what_is_expected_decides() {
         }
     }
     shell.write("r.edn", &edn(&[("read", "nil", "5"), ("write", "1", "1")]));
-    // A value that is read before any write is the initial value, unless the user gives another one.
+    // A value that is read before any write counts as the initial value, unless the user passes `--initial`.
     let said = shell.schism(&["check", "r.edn"]).code(0);
     said.says("read before anybody wrote: each register holds 5 at first");
     shell
@@ -542,7 +542,7 @@ fn the_calls_of_a_finding_are_judged_alone() {
         "✗ fail  h.edn          register, linearizable  5 calls  stale read on key 0\n\
          ✗ fail  minimal.jsonl  register, linearizable  3 calls  stale read on key 0\n"
     );
-    // The suggested command for the minimal history states the same assumptions as for the whole history.
+    // The suggested command for the minimal history spells out the assumptions that were made for the whole history.
     said.says("schism check minimal.jsonl --workload register --initial 0\n");
     let elsewhere = [&finding[..], &["--minimal=small.jsonl"]].concat();
     shell.schism(&elsewhere).code(1).says("small.jsonl");

@@ -49,7 +49,7 @@ fn checkers_say_what_they_decide_of_what_and_how_far_to_trust_them() {
     // Every name in the list can be used in a command, exactly as it is written there.
     shell.write("h.jsonl", super::STALE);
     let of_registers = all.iter().filter(|c| c["checker"] == "linearizable");
-    assert!(of_registers.count() > 1, "registers, and models");
+    assert!(of_registers.count() > 1, "listed for registers and models");
     shell
         .schism(&["list", "checkers"])
         .code(0)
@@ -141,8 +141,8 @@ cases:
     );
     assert_eq!(row("never"), None);
 
-    // The track record keeps the table of a system that has no runs on this machine. A file that is not a track record is not
-    // overwritten.
+    // Updating the track record keeps the existing table of a system that has no runs on this machine. The command refuses to
+    // overwrite a file that is not a track record.
     let elsewhere = "\n## other 1.2\n\n| Case |\n|---|\n| theirs |\n";
     shell.write("record.md", &format!("{page}{elsewhere}"));
     shell.schism(&record).code(0);

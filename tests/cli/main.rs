@@ -1,4 +1,4 @@
-//! Tests the program without a cluster, as its users call it: arguments, configuration, history files, and exit codes.
+//! Tests the `schism` command line without a cluster: arguments, configuration, history files, and exit codes.
 
 mod adapters;
 mod documents;
@@ -12,7 +12,7 @@ mod support;
 
 use support::Shell;
 
-/// A history of two clients: after a write was acknowledged, a read returns the value before it.
+/// A history of two clients: after a write was acknowledged, a read still returns the previous value.
 const STALE: &str = r#"{"index":0,"time":1000000,"process":0,"type":"invoke","f":"write","key":"x","value":1,"node":"n1"}
 {"index":1,"time":2000000,"process":0,"type":"ok","f":"write","key":"x","value":1,"node":"n1"}
 {"index":2,"time":3000000,"process":0,"type":"invoke","f":"write","key":"x","value":2,"node":"n1"}

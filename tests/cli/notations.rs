@@ -2,7 +2,8 @@
 
 use crate::support::Shell;
 
-/// A journal (a recorded history) for each workload. Its calls use every function, and end in every possible way.
+/// A journal (a recorded history) for each workload, with calls of the workload's functions. The journal of `register` also shows
+/// every way in which a call can end: `ok`, `fail`, `info`, or no answer at all.
 const JOURNALS: [(&str, &str); 15] = [
     (
         "register",
@@ -209,7 +210,7 @@ fn a_history_is_never_written_over_itself() {
         .schism(&["export", "h.jsonl", "-o", "./h.jsonl"])
         .code(2)
         .says("is the input file");
-    let there = std::fs::read_to_string(shell.path().join("h.jsonl")).expect("there");
+    let there = std::fs::read_to_string(shell.path().join("h.jsonl")).expect("the input file");
     assert_eq!(there, JOURNALS[6].1);
     shell
         .schism(&["export", "h.jsonl", "-o", "no/such/dir.edn"])

@@ -4,7 +4,8 @@ use std::io::Write as _;
 
 use crate::support::Shell;
 
-/// A history in EDN or JSON, the options for the check, the exit code, and a part of the output.
+/// A test case: its name, a history in EDN or JSON, the options for `schism check`, the expected exit code, and a text that the
+/// output must contain.
 type Row = (
     &'static str,
     &'static str,

@@ -1,7 +1,7 @@
 #!/bin/sh
 # Runs a command in isolation, with its own processes, networks, firewall, mounts and /run. No route leads out of these networks,
-# and everything that the command starts ends with it. The exported variable GROUP names the control group in which the command
-# should put its containers.
+# and all processes that the command starts are killed when the command ends. The exported variable GROUP names the control group
+# in which the command should put its containers.
 set -eu
 export PATH="$PATH:/usr/sbin:/sbin"
 GROUP=schism-test-$(od -An -N4 -tx4 /dev/urandom | tr -d ' ')

@@ -1,7 +1,7 @@
 #!/bin/sh
 # Runs a command with its own Docker engine, which ends with the command. $1 is the folder for the engine's files, and the other
 # arguments are the command. The engine has its own processes, networks, firewall and mounts, separate from those of the machine.
-# It has one image, lab/etcd, which is made of files of this machine.
+# The engine starts with one image, lab/etcd, which is built from this machine's etcd and its libraries.
 set -eu
 here=$(dirname "$0")
 [ "$1" = inside ] || exec "$here/apart.sh" sh "$0" inside "$@"

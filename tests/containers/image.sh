@@ -1,6 +1,6 @@
 #!/bin/bash
 # Writes a container image to standard output, as a tar archive that Docker, Podman and containerd can load. The image consists of
-# programs of this machine and their libraries.
+# the given programs and their libraries, copied from this machine.
 #   image.sh NAME COMMAND PROGRAM...      COMMAND is the default command, as a JSON list
 set -euo pipefail
 name=$1 command=$2

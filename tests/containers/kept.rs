@@ -60,7 +60,7 @@ pub(crate) fn a_container_that_its_policy_started_again_is_told(members: &Member
     });
 }
 
-/// Two faults that are active at the same time when schism is killed.
+/// A run with two faults, which are both still active when the test kills schism.
 const BOTH: &str = "
 target: etcd
 cluster: { compose: docker-compose.yml, lease: 6s }

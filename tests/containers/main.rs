@@ -1,7 +1,8 @@
 //! Tests schism on clusters whose nodes are containers.
 //!
 //! For Docker containers, the tests start a private Docker engine with its own processes, networks and mounts (`engine.sh`). The
-//! containers consist of files of this machine, so nothing is downloaded. Needs root, Docker, docker-compose, nftables and etcd.
+//! containers are built from this machine's files, so nothing is downloaded. These tests need root, Docker, docker-compose,
+//! nftables and etcd.
 //!
 //! For Kubernetes pods, a stand-in for `kubectl` replays the recorded answers of a cluster (`pods.rs`, `pod_runs.rs`).
 //!
@@ -27,8 +28,8 @@ const COMPOSE: &str = concat!(
     "/examples/containers/docker-compose.yml"
 );
 
-/// Returns whether the programs of the engine are installed. Panics if one is missing and `SCHISM_REQUIRE_DOCKER` is set, as in
-/// CI.
+/// Returns whether the programs that the Docker tests need are installed. Panics if a program is missing and
+/// `SCHISM_REQUIRE_DOCKER` is set, as it is in CI.
 #[expect(clippy::print_stderr, reason = "a test that did not run must say so")]
 fn have_docker() -> bool {
     let looks = ["dockerd", "docker", "docker-compose", "nft", "etcd"].map(|program| {
@@ -46,7 +47,7 @@ fn have_docker() -> bool {
     }
     assert!(
         std::env::var_os("SCHISM_REQUIRE_DOCKER").is_none(),
-        "this test must run here, and cannot: {missing:?} are missing"
+        "SCHISM_REQUIRE_DOCKER is set, but {missing:?} are missing"
     );
     eprintln!("\n!!! NOT RUN: {missing:?} are missing.\n");
     false
@@ -100,7 +101,7 @@ fn containers_are_nodes_and_nothing_is_left_of_them() {
         ])
         .status()
         .expect("sh starts");
-    assert!(ended.success(), "the tests inside have failed");
+    assert!(ended.success(), "the tests in the private engine failed");
     root::assert_nothing_left(shell.path());
 }
 
@@ -110,7 +111,7 @@ struct Members {
 }
 
 impl Members {
-    /// Returns a folder with a Compose file. Nothing runs yet.
+    /// Creates a folder with the cluster's Compose file, but does not start the containers.
     fn new() -> Self {
         let shell = Shell::new();
         fs::copy(COMPOSE, shell.path().join("docker-compose.yml")).expect("the example");
@@ -122,7 +123,7 @@ impl Members {
     fn does(&self, program: &str, args: &[&str]) -> String {
         let mut command = Command::new(program);
         command.args(args).current_dir(self.shell.path());
-        let said = in_project(&mut command).output().expect("it is installed");
+        let said = in_project(&mut command).output().expect("the program runs");
         assert!(said.status.success(), "{program} {args:?}: {said:?}");
         String::from_utf8(said.stdout).expect("text")
     }
@@ -130,7 +131,7 @@ impl Members {
     /// Runs schism in the folder.
     fn schism(&self, args: &[&str]) -> support::Ended {
         let mut command = self.shell.command(args);
-        support::ended(in_project(&mut command).output().expect("it starts"))
+        support::ended(in_project(&mut command).output().expect("schism runs"))
     }
 
     /// Returns the text of a file of the latest run, if it exists already.
@@ -149,13 +150,13 @@ impl Members {
         events.collect::<Result<_, _>>().expect("JSON lines")
     }
 
-    /// Returns the tables of packet filters in all running containers.
+    /// Lists the nftables tables of all running containers.
     fn tables(&self) -> String {
         let each = "for id in $(docker ps -q); do nsenter -t \"$(docker inspect -f '{{.State.Pid}}' \"$id\")\" -n nft list tables; done";
         self.does("sh", &["-c", each])
     }
 
-    /// Checks that no fault is left, and also no file, process or packet filter that faults needed.
+    /// Checks that all faults are healed: all three containers run, and schism has left no nftables table or state directory.
     #[track_caller]
     fn are_healed(&self) {
         let running = self.does("docker", &["ps", "-q", "--filter", "status=running"]);

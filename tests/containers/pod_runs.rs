@@ -1,4 +1,4 @@
-//! Tests whole runs whose nodes are Kubernetes pods, with the stand-in for `kubectl` from `pods.rs`. The members of a real etcd
+//! Tests whole runs whose nodes are Kubernetes pods, using the fake `kubectl` from `pods.rs`. The members of a real etcd
 //! cluster listen at the addresses of the pods.
 
 use std::{
@@ -16,7 +16,7 @@ use crate::{
     support::{eventually, have},
 };
 
-/// Three members of etcd at the addresses of the pods. They end when this value is dropped.
+/// Three members of etcd at the addresses of the pods. Dropping this value kills them.
 struct Members(Vec<Child>);
 
 impl Members {
@@ -106,7 +106,7 @@ fn faults_on_pods_are_seen_to_take_effect_and_to_heal() {
     pods.schism(&run).code(0);
     let steps = pods.steps("partition");
     let verify = steps.iter().find(|(step, ..)| step == "verify");
-    let (_, took_effect, detail) = verify.expect("it was verified");
+    let (_, took_effect, detail) = verify.expect("the partition has a verify step");
     assert!(
         !took_effect && detail.contains("probes crossed"),
         "{detail}"
@@ -132,7 +132,7 @@ fn cuts_in_pods_are_healed_when_schism_is_killed() {
     pods.shell.write("long.yaml", LONG);
     let mut command = pods.command(&["run", "long.yaml"]);
     command.stdout(Stdio::null()).stderr(Stdio::null());
-    let mut run = command.spawn().expect("it starts");
+    let mut run = command.spawn().expect("schism starts");
     let cuts = || {
         let all = ["etcd-0", "etcd-1", "etcd-2"]
             .map(|pod| pods.shell.path().join("state/cuts-".to_owned() + pod));
@@ -140,16 +140,16 @@ fn cuts_in_pods_are_healed_when_schism_is_killed() {
         all.iter().filter(|file| cut(file)).count()
     };
     let made = eventually(Duration::from_secs(60), || cuts() == 3);
-    run.kill().expect("it runs");
-    run.wait().expect("it ended");
+    run.kill().expect("schism can be killed");
+    run.wait().expect("schism ends");
     assert!(made);
     assert!(eventually(Duration::from_secs(60), || cuts() == 0));
     let healed = pods.schism(&["heal"]).code(0);
     healed.says("partition").says("removed schism_");
 }
 
-/// Tests the script with which schism pauses processes from inside a pod. The test runs it on this machine, with a control group
-/// that has the ID of a container in its name.
+/// Tests the script with which schism pauses processes from inside a pod. The test runs the script on this machine. A control
+/// group with a container ID in its name stands in for the container.
 #[test]
 fn all_processes_of_one_container_are_stopped_and_continue() {
     let Some(_alone) = root::or_skip() else {
@@ -164,7 +164,7 @@ fn all_processes_of_one_container_are_stopped_and_continue() {
         .expect("control groups")
         .join(format!("schism-test-{id}"));
     fs::create_dir(&group).expect("root may create groups");
-    let mut sleep = Command::new("sleep").arg("60").spawn().expect("it starts");
+    let mut sleep = Command::new("sleep").arg("60").spawn().expect("sleep runs");
     let pid = sleep.id().to_string();
     let entered = fs::write(group.join("cgroup.procs"), &pid);
     let script = include_str!("../../src/containers/pods/scripts/processes.sh");
@@ -180,8 +180,8 @@ fn all_processes_of_one_container_are_stopped_and_continue() {
     seen.push(state("paused"));
     says("CONT");
     seen.push(state("running"));
-    sleep.kill().expect("it runs");
-    sleep.wait().expect("it ended");
+    sleep.kill().expect("sleep can be killed");
+    sleep.wait().expect("sleep ends");
     assert!(eventually(Duration::from_secs(5), || fs::remove_dir(
         &group
     )

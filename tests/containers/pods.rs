@@ -1,5 +1,5 @@
-//! Tests that schism refuses Kubernetes pods that it cannot use, and faults that are impossible on pods. There is no cluster: a
-//! stand-in for `kubectl` gives recorded answers, and refuses every other call (`kubectl/README.md`).
+//! Tests that schism refuses unusable Kubernetes pods, and refuses faults that are impossible on pods. The tests need no cluster: a
+//! fake `kubectl` replays recorded answers, and rejects any call for which it has no answer (`kubectl/README.md`).
 
 use std::{
     fs,
@@ -28,13 +28,13 @@ impl Pods {
         Self { shell }
     }
 
-    /// Writes a state file that changes the answers of the stand-in for `kubectl`.
+    /// Writes a state file that changes the answers of the fake `kubectl`.
     pub(crate) fn with(self, file: &str, text: &str) -> Self {
         self.shell.write(&format!("state/{file}"), text);
         self
     }
 
-    /// Returns a command that runs schism with the stand-in.
+    /// Returns a command that runs schism with the fake `kubectl`.
     pub(crate) fn command(&self, args: &[&str]) -> Command {
         let path = std::env::var("PATH").expect("a path");
         let mut command = self.shell.command(args);
@@ -47,10 +47,10 @@ impl Pods {
         command
     }
 
-    /// Runs schism. Panics if schism made a call for which the stand-in has no answer.
+    /// Runs schism. Panics if schism made a call for which the fake `kubectl` has no answer.
     #[track_caller]
     pub(crate) fn schism(&self, args: &[&str]) -> Ended {
-        let done = ended(self.command(args).output().expect("it starts"));
+        let done = ended(self.command(args).output().expect("schism starts"));
         let refused = fs::read_to_string(self.shell.path().join("state/refused"));
         assert!(refused.is_err(), "{refused:?}\n{}", done.err);
         done
@@ -75,7 +75,7 @@ impl Pods {
         fs::read_to_string(path).expect("written by the run")
     }
 
-    /// Returns the steps of all faults of one kind: the step, whether it succeeded, and the details.
+    /// Returns the steps of all faults of one kind. Each entry holds the name of the step, whether it succeeded, and its details.
     pub(crate) fn steps(&self, kind: &str) -> Vec<(String, bool, String)> {
         let text = self.read("faults.jsonl");
         let events = text.lines().map(serde_json::from_str::<Value>);
@@ -155,11 +155,12 @@ fn the_doctor_checks_the_pods_and_their_faults() {
         .says("kubectl is not allowed to delete pods");
 }
 
-/// Tests that the file `written/listed`, which was not recorded from a cluster, has the same facts as the recorded answer in
-/// `recorded/pods.out`.
+/// Tests that `written/listed.out` states the same facts as `recorded/pods.out`. Only the second file was recorded from a real
+/// cluster.
 #[test]
 fn the_written_list_of_pods_has_the_recorded_facts() {
-    let read = |name: &str| fs::read_to_string(format!("{ANSWERS}/{name}")).expect("it exists");
+    let read =
+        |name: &str| fs::read_to_string(format!("{ANSWERS}/{name}")).expect("the file exists");
     let recorded: Value = serde_json::from_str(&read("recorded/pods.out")).expect("JSON");
     let lines: Vec<String> = recorded["items"]
         .as_array()

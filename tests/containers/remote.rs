@@ -15,8 +15,8 @@ fn a_host_needs_containers_and_goes_when_flags_name_other_nodes() {
         .schism(&["run", "alone.yaml"])
         .code(2)
         .says("specify the containers on this host");
-    // `--lab` overrides the host in the file. The number of nodes is checked after the host, so this error shows that the host
-    // was dropped.
+    // `--lab` overrides `engine_host` in the file. schism validates the host before the number of nodes, so an error about the
+    // number of nodes shows that the host was ignored.
     shell
         .schism(&["run", "alone.yaml", "--lab", "0"])
         .code(2)
@@ -34,8 +34,8 @@ fn a_password_does_not_leave_the_machine_unless_the_user_chooses_how() {
         "target: { adapter: etcd, user: root, password: '${env:WORD}' }\n",
     );
     let mut run = shell.command(&["run", "login.yaml", "--engine-host", &at, "--docker", "n1"]);
-    ended(run.env("WORD", "sesame").output().expect("it starts"))
+    ended(run.env("WORD", "sesame").output().expect("schism starts"))
         .code(2)
         .says("connections to 127.0.0.1 leave this machine");
-    assert!(host.accept().is_err(), "it was called");
+    assert!(host.accept().is_err(), "schism connected to the host");
 }

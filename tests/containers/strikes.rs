@@ -15,9 +15,9 @@ use crate::{
     support::{Shell, ended},
 };
 
-/// A configuration with three faults, which all hit only n1. The long pauses between them give a busy engine time to start the
-/// container again. The partition is the last fault, because a member that was cut off may need several seconds to find the
-/// others again.
+/// A configuration with three faults, which all hit only n1. The long gaps between the faults give a busy container engine time to
+/// restart the container. The partition is the last fault, because an etcd member that was cut off may need several seconds to
+/// find the other members again.
 const ONE_AFTER_THE_OTHER: &str = "
 target: etcd
 cluster: { compose: docker-compose.yml }
@@ -29,7 +29,7 @@ schedule:
     - { at: 24s, inject: partition@n1, for: 6s }
 ";
 
-/// Asks a member whether it takes part in the cluster.
+/// Asks the etcd member at this port whether it is healthy.
 fn is_healthy(port: u16) -> bool {
     let ask = || -> std::io::Result<String> {
         let (at, wait) = (([127, 0, 0, 1], port).into(), Duration::from_millis(400));
@@ -51,7 +51,7 @@ fn now() -> f64 {
 /// The health of a member over time. Each pair has the time of a request, and whether the member was healthy.
 type Seen = Vec<(f64, bool)>;
 
-/// A guard that stops the health checks when it is dropped, even if the action during the checks panics.
+/// A guard that stops the health checks when it is dropped, so that they also stop after a panic.
 struct Watching<'a>(&'a AtomicBool);
 
 impl Drop for Watching<'_> {
@@ -60,7 +60,7 @@ impl Drop for Watching<'_> {
     }
 }
 
-/// Asks two members for their health again and again while an action runs.
+/// Polls the health of n1 and n2 while `during` runs.
 fn watched(during: impl FnOnce()) -> [Seen; 2] {
     let over = AtomicBool::new(false);
     let watch = |port| {
@@ -76,7 +76,7 @@ fn watched(during: impl FnOnce()) -> [Seen; 2] {
         let until = Watching(&over);
         during();
         drop(until);
-        watching.map(|watching| watching.join().expect("it only asks"))
+        watching.map(|watching| watching.join().expect("no panic"))
     })
 }
 
@@ -89,7 +89,7 @@ pub(crate) fn every_fault_hits_its_container_alone_and_heals(members: &Members) 
     assert_eq!(
         members.does("docker", &["ps", "-aq"]),
         "",
-        "they were started for the run"
+        "the run must remove the containers that it started"
     );
     let log = members.read("nodes/n1/container.log");
     assert!(log.contains("etcd"), "{log}");
@@ -185,7 +185,7 @@ pub(crate) fn what_cannot_be_a_node_is_refused(members: &Members) {
 
     let with_engine = |at: String| {
         let mut command = missing.command(&run);
-        ended(command.env("DOCKER_HOST", at).output().expect("it starts"))
+        ended(command.env("DOCKER_HOST", at).output().expect("an output"))
     };
     // Schism must not even connect to an engine that may be on another machine.
     let engine = TcpListener::bind("127.0.0.1:0").expect("a port");
@@ -193,7 +193,7 @@ pub(crate) fn what_cannot_be_a_node_is_refused(members: &Members) {
     let address = engine.local_addr().expect("bound");
     let elsewhere = with_engine(format!("tcp://{address}"));
     elsewhere.code(2).says("run it there");
-    assert!(engine.accept().is_err(), "it was called");
+    assert!(engine.accept().is_err(), "schism connected to the engine");
     let nobody = missing.path().join("nobody.sock");
     let silent = with_engine(format!("unix://{}", nobody.display()));
     silent.code(4).says("docker does not answer");

@@ -1,5 +1,6 @@
-//! Tests that histories from other projects get the same verdicts as in those projects. The variable `SCHISM_CORPORA` says where
-//! the histories are. Without it, the test only prints a message.
+//! Tests that histories from other projects get the same verdicts as in those projects. The variable `SCHISM_CORPORA` names the
+//! directory with the histories and with `corpora.tsv`, the table of their expected verdicts. If the variable is not set, the test
+//! only prints a message.
 #![expect(
     clippy::print_stderr,
     reason = "the absence of the corpora is said aloud"
@@ -12,15 +13,15 @@ use serde_json::Value;
 use crate::support::Shell;
 
 /// Isolation levels, the weakest first, each with its name in the table of histories and its name in schism. Some rows of the
-/// table name the strongest of these levels that a history satisfies. The first two levels come from the tool AWDIT. It also
-/// checks the order of sessions, so their names in schism begin with `strong-session`.
+/// table name the strongest of these levels that a history satisfies. The first two levels come from the tool AWDIT, which
+/// also enforces session order. That is why schism's names for these two levels begin with `strong-session`.
 const STRONGER: [(&str, &str); 3] = [
     ("read-committed", "strong-session-read-committed"),
     ("read-atomic", "strong-session-read-atomic"),
     ("causal", "causal"),
 ];
 
-/// A check of a history: its options, and the verdict that the source gives.
+/// A check of a history: its options, and the verdict that the original project gives.
 #[derive(Debug, PartialEq)]
 struct Question {
     options: Vec<String>,
@@ -57,7 +58,7 @@ fn questions(path: &str, model: &str, expected: &str) -> Vec<Question> {
         ["cas-register" | "multi-register", ..] => {
             vec![asked(&[&["--model"], &words[..]].concat(), passes)]
         }
-        _ => panic!("{path}: nobody knows {model:?} here"),
+        _ => panic!("{path}: unknown model {model:?}"),
     }
 }
 

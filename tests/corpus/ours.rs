@@ -1,5 +1,5 @@
-//! Tests `schism check` on the example histories that were written for schism. Each has a text drawing of its calls, the journal
-//! that the drawing describes, and the complete verdict.
+//! Tests `schism check` on the example histories that were written for schism. Each example consists of a text drawing of its
+//! calls, the journal that the drawing describes, and the complete verdict.
 //!
 //! The file `tests/histories/WORKLOAD/NAME.txt` has up to three parts: a comment about the history, then the options for `schism
 //! check`, if it needs any, and then the drawing. Each column of the drawing stands for ten milliseconds. In the same folder,
@@ -70,12 +70,12 @@ impl Ours {
             "monotonic" => drawn::<Monotonic>,
             "log" | "watch" => drawn::<Log>,
             "dirty-read" => drawn::<Documents>,
-            other => panic!("{other}: say here which operation that is"),
+            other => panic!("add the workload {other} to this match"),
         };
         drawn(&self.drawing).unwrap_or_else(|e| panic!("{}: {e}", self.at.display()))
     }
 
-    /// Checks one of the history's files with the program.
+    /// Runs `schism check` on `file`, with this history's workload and options.
     fn checked(&self, shell: &Shell, file: &str, more: &[&str]) -> Ended {
         let options = self.options.iter().map(String::as_str);
         let told = ["check", file, "--json", "--workload", &self.workload];
@@ -118,7 +118,7 @@ fn all() -> Vec<Ours> {
     names(&root).into_iter().flat_map(of).collect()
 }
 
-/// Returns the content of a file. If `UPDATE_HISTORIES` is set, writes the file first.
+/// Returns the content of a file. If `UPDATE_HISTORIES` is set, first overwrites the file with `now`.
 fn expected(path: &Path, now: &str) -> String {
     if env::var_os("UPDATE_HISTORIES").is_some() {
         fs::write(path, now).expect("writable");
@@ -133,7 +133,7 @@ fn each_history_of_ours_gets_its_verdict_whole() {
         let (file, at) = (format!("{}.jsonl", ours.name), ours.at.display());
         let journal = ours.journal();
         let recorded = expected(&ours.at.with_extension("jsonl"), &journal);
-        assert_eq!(recorded, journal, "{at} draws another history");
+        assert_eq!(recorded, journal, "{at} does not match its .jsonl file");
         shell.write(&file, &recorded);
         let said = ours.checked(&shell, &file, &[]);
         let verdict = expected(&ours.at.with_extension("json"), &said.out);
@@ -161,7 +161,7 @@ fn each_history_of_ours_is_judged_alike_in_edn() {
             let said = ours.checked(&shell, file, more);
             let mut json: Value = serde_json::from_str(&said.out)
                 .unwrap_or_else(|e| panic!("{}: {e}: {}", ours.at.display(), said.err));
-            // Do not compare the name of the file and the notes about its notation, because they differ.
+            // Ignore the file name and the notes about the file format, because they differ between the two formats.
             for apart in ["run", "notes"] {
                 json[apart] = Value::Null;
             }
@@ -218,7 +218,9 @@ fn each_workload_has_a_good_history_and_a_bad_one() {
     let list = asked.err.split("workloads:\n").nth(1).expect("a list");
     for line in list.lines() {
         let name = line.split_whitespace().next().expect("a name");
-        let words = words.get(name).unwrap_or_else(|| panic!("{name} has none"));
+        let words = words
+            .get(name)
+            .unwrap_or_else(|| panic!("{name} has no example history"));
         assert!(
             words.contains("pass") && words.contains("fail"),
             "{name}: {words:?}"

@@ -3,8 +3,8 @@
 
 use crate::support::Shell;
 
-/// A store with five replicas that reads from two of them and writes to three. Without a partition, no read is stale. During a
-/// partition, many reads are stale. So only one of the four faults is necessary for the violation.
+/// A run with three pauses and one partition. The store has five replicas; it reads from two and writes to three. Many reads are
+/// stale during a partition, and none otherwise. So the partition is the only fault that is necessary for the violation.
 const FOUR_FAULTS: &str = "
 target: { adapter: embedded, mode: quorum, read_quorum: 2, write_quorum: 3 }
 workloads: { register: { keys: 4, rate: 400/s, concurrency: 4n } }
@@ -69,7 +69,7 @@ fn a_violation_is_reproduced_with_the_recorded_faults_and_its_rate_is_told() {
     // The repetition hit the same nodes.
     let aimed = |run: &str| {
         let faults =
-            std::fs::read_to_string(shell.path().join(run).join("faults.jsonl")).expect("a track");
+            std::fs::read_to_string(shell.path().join(run).join("faults.jsonl")).expect("the log");
         let events = faults.lines().map(json);
         let planned = events.filter(|e| e["step"] == "plan" && e["ok"] == true);
         planned.map(|e| e["what"].to_string()).collect::<Vec<_>>()
@@ -103,7 +103,7 @@ fn of_four_faults_the_one_that_matters_is_left() {
         .says("partition {n1 n2} | {n3 n4 n5}")
         .says("to reproduce it: schism repro least.yaml");
     let calls = shell.path().join("least.jsonl");
-    assert!(calls.is_file(), "the calls that prove it");
+    assert!(calls.is_file(), "`shrink` writes the calls of the proof");
     shell
         .schism(&["check", "least.jsonl", "--workload", "register"])
         .code(1);

@@ -61,7 +61,7 @@ fn designs_are_compared_in_the_terminal_and_on_a_page_that_links_to_their_report
     let shell = Shell::new();
     let said = shell.judged(&["demo", "--all"]).code(0).says("as expected");
     let runs = shell.path().join("runs");
-    let page = std::fs::read_to_string(runs.join("designs.html")).expect("written");
+    let page = std::fs::read_to_string(runs.join("designs.html")).expect("the page exists");
     let links: Vec<&str> = page
         .split("href=\"")
         .skip(1)

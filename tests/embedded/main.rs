@@ -14,7 +14,7 @@ use support::{Shell, ended, eventually};
 
 fn verdict(shell: &Shell) -> serde_json::Value {
     let text = std::fs::read_to_string(shell.path().join("runs/latest/verdict.json"))
-        .expect("a sealed run");
+        .expect("the run has written its verdict");
     serde_json::from_str(&text).expect("JSON")
 }
 
@@ -79,7 +79,7 @@ fn a_quorum_of_one_under_partition_returns_a_stale_read() {
         words.next()?.strip_prefix('p')?.parse::<u32>().ok()?;
         Some(number.to_owned())
     });
-    let call = proof.expect("the number of a call of the proof");
+    let call = proof.expect("the proof lists a call with its number");
     shell
         .schism(&["show", &format!("latest/op/{call}")])
         .code(0)
@@ -132,12 +132,15 @@ fn a_violation_shows_while_the_run_goes_on_and_ends_it_where_one_is_enough() {
             .expect("JSON");
     let until = meta["phases"]["workload"]["until"]
         .as_u64()
-        .expect("it ended");
+        .expect("the workload phase has an end time");
     assert!(until < 55_000_000_000, "stopped after {until} ns of 60 s");
-    assert_eq!(meta["interrupted"], false, "nobody interrupted it");
+    assert_eq!(
+        meta["interrupted"], false,
+        "--fail-fast is not an interrupt"
+    );
     assert!(
         meta["phases"]["final_reads"].is_object(),
-        "it read once more"
+        "the run must still make its final reads"
     );
     let events = std::fs::read_to_string(dir.join("events.jsonl")).expect("written");
     assert!(events.contains(r#""type":"violation""#), "{events}");
@@ -280,7 +283,7 @@ fn a_store_that_ends_by_itself_is_started_again_for_the_final_reads_and_it_is_to
         }),
         "no call succeeded"
     );
-    // Kill the process of n2 as a crash would, and not through schism. Schism must notice this by itself.
+    // Simulate a crash of n2 by killing its process directly, not through schism. Schism must notice the crash by itself.
     let here = shell.path().to_str().expect("UTF-8");
     let is_n2 = |c: &str| c.contains(here) && c.contains("embedded serve") && c.contains(" n2");
     let found = std::fs::read_dir("/proc")
@@ -338,8 +341,7 @@ fn the_same_seed_asks_the_same_calls() {
         let calls = text
             .lines()
             .map(|l| serde_json::from_str::<serde_json::Value>(l).expect("JSON"));
-        // Compare only the first calls. How many calls follow in this time depends on the speed of the machine, and so do the
-        // final reads.
+        // Compare only the first calls. Both the total number of calls and the final reads depend on the speed of the machine.
         let calls = calls
             .filter(|e| e["type"] == "invoke" && e["f"] != "cas")
             .filter(|e| e["time"].as_u64().is_some_and(|t| t < until))
@@ -365,14 +367,14 @@ fn what_faults_take_time_for_is_not_taken_for_silence_and_what_is_left_out_is_on
     )
     .expect("it can be written");
     // The first fault kills n1, and the second one changes the clock of n1. Schism cannot check the clock of a killed node, so
-    // healing the second fault lasts until it times out. Normally, schism warns if no call has ended for that long. But it must
-    // not warn while it waits for a fault.
+    // the attempt to heal the second fault runs into its timeout. If client calls stalled for that long, schism would print a
+    // warning. It must not print this warning while it only waits for a fault to be healed.
     let args = ["run", "schism.yaml", "--mode", "quorum", "--time", "11s"];
     let ran = shell.schism(&args);
     let orders = std::fs::read_to_string(shell.path().join("runs/latest/orders.jsonl"));
     let text = orders.expect("orders were given");
     let clocks = text.matches("\"clock\"").count();
-    assert!(clocks > 0, "no clock was ordered: {text}");
+    assert!(clocks > 0, "no clock fault was ordered: {text}");
     assert!(!ran.err.contains("no call has ended"), "{}", ran.err);
 
     std::fs::remove_file(shell.path().join("schism.yaml")).expect("it is there");

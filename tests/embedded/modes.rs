@@ -1,14 +1,14 @@
-//! Tests each mode of replication of the embedded store. A mode must show the violations that its theory predicts, and must keep
-//! what it promises. `docs/theory.md` shows the same commands.
+//! Tests each replication mode of the embedded store. A mode must show the violations that theory predicts for it, and must keep
+//! the guarantees that it promises. `docs/theory.md` shows the same commands.
 
 use crate::{
     support::{Ended, Shell},
     verdict,
 };
 
-/// Runs a workload on the store, with these further arguments.
+/// Runs a workload on the store, with `args` as additional arguments.
 fn run(shell: &Shell, args: &str) -> Ended {
-    let args = shlex::split(args).expect("a shell takes it");
+    let args = shlex::split(args).expect("valid shell syntax");
     let args: Vec<&str> = args.iter().map(String::as_str).collect();
     let all = ["run", "embedded", "--op-timeout", "2s"];
     shell.judged(&[&all[..], &args].concat())
@@ -31,7 +31,7 @@ fn breaks_in_a_way(args: &str, names: &[&str]) {
     shell.schism(&["check", "latest"]).code(1).says(name);
 }
 
-/// Tests that the run finds no violation, although there were faults and calls succeeded. Returns its verdict.
+/// Tests that the run finds no violation, that a fault was verified, and that more than 20 calls succeeded. Returns the verdict.
 #[track_caller]
 fn keeps(args: &str) -> serde_json::Value {
     let shell = Shell::new();

@@ -1,5 +1,5 @@
-//! Tests every workload that the embedded store serves. If the store uses consensus, the workloads pass under faults. If it uses
-//! quorums of a single node, they fail.
+//! Tests every workload of the embedded store, the replicated database that is built into schism. If the store uses consensus,
+//! the workloads pass under faults. If it uses quorums of a single node, the workloads fail.
 
 use std::sync::{Mutex, PoisonError};
 
@@ -7,11 +7,11 @@ use serde_json::Value;
 
 use crate::{support::Shell, verdict};
 
-/// The lock that lets only one of these tests run at a time, because five nodes and their clients need much of the machine.
-/// Other tests may run at the same time.
+/// A lock that lets only one `consensus` test run at a time, because five nodes and their clients load the machine heavily.
+/// The remaining tests do not take this lock.
 static ALONE: Mutex<()> = Mutex::new(());
 
-/// Runs a workload against the store with consensus, and checks the record of the run again.
+/// Runs a workload against the store in consensus mode, and then rechecks the recorded run with `schism check`.
 fn consensus(workload: &str) {
     let _alone = ALONE.lock().unwrap_or_else(PoisonError::into_inner);
     let shell = Shell::new();
@@ -36,7 +36,7 @@ fn consensus(workload: &str) {
     shell.schism(&["check", "latest"]).code(0).says("PASS");
 }
 
-/// Checks that a workload fails in the mode `quorum`, and that the program then says `words`. By default, a quorum in this mode
+/// Checks that a workload fails in the mode `quorum`, and that schism's output contains `words`. By default, a quorum in this mode
 /// is a single node: a read or a write waits for one answer.
 fn quorum(workload: &str, words: &str) {
     let shell = Shell::new();
@@ -108,7 +108,7 @@ fn a_lock_protects_only_what_looks_at_its_tokens() {
         .schism(&[&args[..], &fenced].concat())
         .code(0)
         .says("PASS");
-    // A run that must find a violation stops as soon as it has one, so a long time limit makes the test no slower.
+    // With `--fail-fast`, the run stops at the first violation, so the long time limit does not slow the test down.
     let unfenced = ["--time", "90s", "--fail-fast", "--set"];
     let how = ["workloads.lock.fenced=false"];
     shell

@@ -1,5 +1,5 @@
 //! Tests the scripts that control daemons on nodes, with the shell and the tools of BusyBox. `tests/hosts/run` tests all faults
-//! on such nodes.
+//! on nodes that have only BusyBox.
 
 use std::{fs, os::unix::fs::PermissionsExt as _, process::Command as Process};
 
@@ -23,13 +23,13 @@ fn tools() -> Shell {
     for (name, script) in STAND_INS {
         tools.write(name, &format!("#!/bin/sh\n{script}\n"));
         fs::set_permissions(tools.path().join(name), fs::Permissions::from_mode(0o755))
-            .expect("it is ours");
+            .expect("the script can be made executable");
     }
     let linked = Process::new("busybox")
         .args(["--install", "-s"])
         .arg(tools.path())
         .status();
-    assert!(linked.expect("it is installed").success());
+    assert!(linked.expect("BusyBox is installed").success());
     tools
 }
 
@@ -37,7 +37,7 @@ fn tools() -> Shell {
 fn run(tools: &Shell, script: &Command) -> Ended {
     let mut shell = Process::new(tools.path().join("sh"));
     shell.args(&script.argv[1..]).env("PATH", tools.path());
-    ended(shell.output().expect("it starts"))
+    ended(shell.output().expect("the shell starts"))
 }
 
 #[test]
@@ -58,7 +58,7 @@ fn a_daemon_goes_through_its_life_under_busybox() {
             scope.spawn(|| run(&tools, &daemon.start()).code(0));
         }
     });
-    let log = fs::read_to_string(&daemon.log).expect("written");
+    let log = fs::read_to_string(&daemon.log).expect("the log exists");
     assert_eq!(log.matches("schism starts").count(), 1, "{log}");
     let fenced = daemon.while_gone("echo \"$1\"", ["fenced"]);
     run(&tools, &fenced).code(1).says("it is running");

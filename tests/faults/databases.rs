@@ -15,8 +15,8 @@ use history::{
 
 use crate::space::{Space, eventually};
 
-/// Four power losses, each with a word that says which of the unsynced writes survive. Real disks may behave in all of these
-/// ways.
+/// A sequence of four power losses. Each entry is a value of `--survive`, which says which unsynced writes survive the power loss.
+/// Real disks may behave in all of these ways.
 const LOSSES: [&str; 4] = ["none", "any", "torn", "none"];
 
 /// The record of calls that were made one after the other.
@@ -90,8 +90,8 @@ impl<'a> Database<'a> {
     }
 }
 
-/// The power losses for a Redis that never syncs its log, as in [`LOSSES`]. Either no unsynced write survives, or only the first
-/// ones, because Redis would not start if its log had holes.
+/// The replacement for [`LOSSES`] when Redis never syncs its log. Redis would not start if its log had holes, so each power loss
+/// keeps either none of the unsynced writes or a prefix of them.
 const GENTLE: [&str; 4] = ["none", "prefix", "none", "prefix"];
 
 /// Adds elements to Redis between power losses. Returns the verdict and the number of lost bytes; `None` if the test cannot run

@@ -1,5 +1,6 @@
 //! Tests that nodes return to their earlier state if schism is killed by SIGKILL, at any moment and under every kind of fault.
-//! Either the nodes heal themselves when their lease expires (a timeout for contact with schism), or `schism heal` heals them.
+//! Either `schism heal` heals the nodes, or they heal themselves when their lease expires. The lease is a timeout for contact with
+//! schism.
 
 use std::{
     process::{Child, Stdio},
@@ -15,8 +16,8 @@ use crate::{
 const LEASE: &str = "3s";
 
 /// A script that prints everything on a node that faults can change: packet filter, packet queues, mounts, processes (without
-/// those of the database), schism's files, and frozen groups. It leaves out what changes without a fault, such as counters,
-/// pids, and one of the options of mounts.
+/// those of the database), schism's files, and frozen cgroups. It leaves out what changes without a fault, such as counters,
+/// pids, and the mount option `uuid`.
 const STATE: &str = r#"
 nft list ruleset | sed 's/counter packets [0-9]* bytes [0-9]*/counter/' |
   grep -v '^table ip6* \(mangle\|raw\|filter\) {$\|^[[:space:]]chain [A-Z]* {$\|policy accept;$\|^[[:space:]]*}$\|^$'
@@ -57,14 +58,14 @@ fn start(shell: &Shell, lab: &Lab<'_>, faults: &str, time: &str) -> Child {
 }
 
 fn kill(mut child: Child) {
-    let ended = child.try_wait().expect("it is ours");
+    let ended = child.try_wait().expect("the status can be read");
     assert_eq!(ended, None, "the run ended before it was killed");
     child.kill().expect("it runs");
     child.wait().expect("it ends");
 }
 
-/// Returns a state without the line for schism's own folder. The folder may remain on a node if it is empty, so the lines for any
-/// files in it are kept.
+/// Removes the line for schism's own folder from a state, because the empty folder may remain on a node. Keeps the lines for any
+/// files in the folder, because those must not remain.
 fn without_folder(state: &str) -> String {
     state
         .lines()
@@ -116,8 +117,8 @@ fn under_each_fault_the_nodes_heal_within_the_lease() {
     let before = state(&lab);
     let faults = possible(&shell, &lab);
     assert!(faults.len() >= 3, "{faults:?}");
-    // The test of each fault takes a while. If `SCHISM_REQUIRE_ROOT` is set, as in CI, all faults are tested, and otherwise only
-    // the most common ones.
+    // The test of each fault takes a while. So all faults are tested only if `SCHISM_REQUIRE_ROOT` is set, as in CI.
+    // Otherwise, the test covers just the most common faults.
     let few = std::env::var_os("SCHISM_REQUIRE_ROOT").is_none();
     let only = std::env::var("SCHISM_PROPERTY_FAULT")
         .ok()
@@ -142,7 +143,7 @@ fn under_each_fault_the_nodes_heal_within_the_lease() {
         kill(run);
         assert!(
             bitten,
-            "{fault} was not seen to bite: {:?}",
+            "no probe confirmed that {fault} took effect: {:?}",
             std::fs::read_to_string(&record)
         );
         heals_by_itself(&lab, &before, &fault);
@@ -176,7 +177,7 @@ fn killed_at_any_moment_nothing_is_left_behind() {
     println!("{injected} faults had been injected before {kills} kills");
     assert!(
         injected as u64 >= kills / 2,
-        "{injected} faults in {kills} kills"
+        "only {injected} faults were injected in {kills} killed runs"
     );
 }
 
@@ -212,7 +213,7 @@ fn kill_again_and_again(seed: u64, kills: u64) -> usize {
     injected
 }
 
-/// A script that replaces schism on a node with another program, which records that it was run.
+/// A script that replaces schism on a node with another program. If that program is ever run, it creates `/var/lib/foreign`.
 const FOREIGN: &str = r#"
 umount /usr/lib/schism/schism
 printf '#!/bin/sh\necho run >/var/lib/foreign\necho pong\n' >/usr/lib/schism/schism
@@ -238,8 +239,8 @@ fn a_program_that_was_sent_to_the_nodes_is_gone_whenever_schism_dies() {
             .all(|n| sent(n).contains("schism-helper-"))
     };
 
-    // Kill schism while it copies its program to the nodes. There is no list of faults yet, and the only timer on a node is the
-    // one that removes the copy.
+    // Kill schism while it copies its program to the nodes. The run has not recorded any faults yet, so the only cleanup timer
+    // on a node is the one that removes the copy.
     let run = start(&shell, &lab, "cpu", "60s");
     assert!(eventually(Duration::from_secs(120), || sent("n1")
         .contains("schism-helper-")));
@@ -261,21 +262,21 @@ fn a_program_that_was_sent_to_the_nodes_is_gone_whenever_schism_dies() {
         };
         assert!(
             eventually(Duration::from_secs(120), injected),
-            "no fault came"
+            "no fault was injected"
         );
         kill(run);
     };
     faulty();
     heals_by_itself(&lab, &before, "a death under a fault");
-    // The list of faults on this machine does not say that the nodes have healed themselves. `heal` therefore heals the faults
-    // again. For this, it copies the program to the nodes once more, and the copy must be removed again.
+    // The run's record on this machine does not say that the nodes have healed themselves, so `heal` heals the faults again. To
+    // do so, `heal` copies the program to the nodes once more. This new copy must be removed too.
     shell.schism(&["heal"]).code(0);
     heals_by_itself(&lab, &before, "a death under a fault and heal");
     std::fs::remove_file(shell.path().join("runs/latest/faults.jsonl")).expect("it was there");
 
     // `heal` works at once, without waiting until the nodes heal themselves.
     faulty();
-    assert!(all_sent(), "it was needed until now");
+    assert!(all_sent(), "the program was removed before `heal` ran");
     shell.schism(&["heal"]).code(0);
     assert!(
         !["n1", "n2", "n3"]

@@ -1,4 +1,4 @@
-//! Tests that `schism doctor` and `schism run` agree on what a lab (a cluster that schism creates on this machine) needs.
+//! Tests that `schism doctor` and `schism run` agree on what a lab needs. A lab is a cluster that schism creates on this machine.
 
 use std::process::Command;
 
@@ -22,7 +22,7 @@ fn a_fresh_machine_gets_one_list_of_all_that_is_missing() {
             unshare
                 .current_dir(shell.path())
                 .output()
-                .expect("it starts"),
+                .expect("unshare starts"),
         );
         said.code(4)
             .says("apt-get install")

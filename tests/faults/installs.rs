@@ -5,8 +5,8 @@ use control::{Processes, RemoteExt, System, quote};
 
 use crate::nodes::{World, soon};
 
-/// Replaces `apt-get` with a script that installs a program with a service, as packages do. The script records whether the
-/// service was allowed to start.
+/// A script that creates a fake `apt-get`. The fake installs a program and enables its service, as a real package would. It also
+/// records the exit code of `policy-rc.d`, where 101 means that the service is not allowed to start.
 const PACKAGES: &str = r#"
 rm -f /usr/sbin/policy-rc.d
 cat >/usr/local/sbin/apt-get <<'END'
@@ -20,7 +20,7 @@ while [ -e /var/tmp/slow ]; do sleep 0.1; done
 printf '#!/bin/sh\n' >/usr/local/bin/stray && chmod 755 /usr/local/bin/stray
 END
 chmod 755 /usr/local/sbin/apt-get"#;
-/// Lists what is left of the installation, and prints whether the service was allowed to start.
+/// A script that lists the files left over from the installation, and prints the recorded exit code of `policy-rc.d`.
 const LEFT: &str = r#"
 ls /usr/sbin/policy-rc.d /etc/systemd/system/multi-user.target.wants/stray.service /run/schism-install 2>/dev/null
 cat /var/tmp/policy; exit 0"#;
@@ -32,7 +32,7 @@ pub(crate) fn leave_nothing<S: System + Processes + 'static>(world: &World<S>) {
     let remote = world.cluster.remote("n1");
     remote.run(&install).expect("it installs");
     assert_eq!(world.on("n1", "command -v stray"), "/usr/local/bin/stray");
-    assert_eq!(world.on("n1", LEFT), "101", "nothing might be started");
+    assert_eq!(world.on("n1", LEFT), "101", "no service may start");
 
     let line = quote(&install.argv).expect("a line");
     let killed = format!(
@@ -42,6 +42,6 @@ pub(crate) fn leave_nothing<S: System + Processes + 'static>(world: &World<S>) {
          kill -9 $!; sleep 0.5; /usr/sbin/policy-rc.d; echo $?; rm /var/tmp/slow"
     );
     let during = world.on("n1", &killed);
-    assert_eq!(during, "101", "apt-get goes on, and still starts nothing");
+    assert_eq!(during, "101", "no service may start while apt-get runs");
     soon("the node has cleared up", || world.on("n1", LEFT) == "101");
 }

@@ -1,6 +1,6 @@
-//! Tests the fault that makes a clock wrong with the library libfaketime. A PostgreSQL server that was started with the library
-//! must show the wrong time in its answers to queries. The library has no effect on programs in Go, so the fault must be refused
-//! for them.
+//! Tests the clock fault that uses the library libfaketime to skew a server's clock. A PostgreSQL server that was started with
+//! the library must show the wrong time in its answers to queries. The library has no effect on Go programs, so schism must
+//! refuse the fault for them.
 
 use std::time::{Duration, Instant};
 
@@ -120,7 +120,7 @@ fn shows(world: &World<Postgres>, node: &str, milliseconds: i64) {
     let (least, most) = wrong_by(world, node);
     assert!(
         (least - 1..=most + 1).contains(&milliseconds),
-        "{node} is wrong by {least} to {most} ms, and not by {milliseconds}"
+        "the clock of {node} is off by {least} to {most} ms; expected {milliseconds} ms"
     );
 }
 
@@ -186,8 +186,8 @@ fn a_database_that_was_started_with_libfaketime_goes_by_a_wrong_clock_in_a_lab()
     }
     a_program_in_go_is_refused(&world);
 
-    // After the death of the injector (schism's part that injects faults), the node heals the fault by itself, and the server's
-    // clock is right again.
+    // Simulate the death of schism while a fault is in force. The node must heal the fault by itself, so that the server's clock
+    // is right again.
     world.inject(2);
     shows(&world, "n2", 250);
     world.die();
@@ -197,14 +197,15 @@ fn a_database_that_was_started_with_libfaketime_goes_by_a_wrong_clock_in_a_lab()
         shows(&world, node, 0);
         assert_eq!(with_library(&world, node), 0);
     }
-    world.lab.down().expect("it goes");
+    world.lab.down().expect("the lab can be removed");
 }
 
 fn soon_within_the_lease(world: &World<Postgres>) {
     let left =
         format!("ls {ENVIRONMENT} {ENVIRONMENT}.clock /dev/shm/*schism-clock* 2>/dev/null | wc -l");
     let gone = || ["n1", "n2"].map(|node| world.on(node, &left)) == ["0", "0"];
-    // Wait twice as long as usual: the nodes heal themselves only after their lease has expired, and must then undo two faults.
+    // Wait twice as long as usual. The nodes heal themselves only after their lease (a timeout for contact with schism) has
+    // expired, and they then have two faults to undo.
     if !crate::support::eventually(Duration::from_secs(120), gone) {
         soon("nothing of libfaketime is left", gone);
     }
@@ -215,22 +216,22 @@ fn a_program_in_go_is_refused(world: &World<Postgres>) {
     let faults: Faults = serde_yaml::from_str("clock: { with: libfaketime }").expect("faults");
     let etcd = Etcd::new(world.cluster.nodes().to_vec());
     let refused = preflight(&faults, &world.cluster, &etcd, &program());
-    let refused = refused.err().expect("it is impossible")[0].to_string();
+    let refused = refused.err().expect("the fault is refused")[0].to_string();
     assert!(
         refused.contains("without the C library") && refused.contains("leave `with` out"),
         "{refused}"
     );
-    // Otherwise, schism's helper on the node refuses the fault when it sees the running program.
+    // If the target does not say so, schism's helper on the node recognizes the running Go program and refuses the fault.
     let helper = program().display().to_string();
     world
         .cluster
         .remote("n1")
         .upload(
-            &std::fs::read(&helper).expect("it is there"),
+            &std::fs::read(&helper).expect("the helper program exists"),
             "/var/tmp/schism-test",
             0o755,
         )
-        .expect("there is room");
+        .expect("the helper can be uploaded");
     let said = world.on("n1", &format!(
         r#"
         cd /tmp

@@ -1,6 +1,6 @@
 //! Tests faults on real systems, mostly on etcd. The systems run in labs: clusters that schism creates on this machine. If schism
-//! itself dies, the nodes must heal themselves within a time limit (the lease), and `schism heal` must finish the rest. Needs
-//! root, sshd, nftables and etcd. A few tests also need Redis, or PostgreSQL and libfaketime.
+//! itself dies, the nodes must heal themselves within a time limit (the lease), and `schism heal` must finish the cleanup.
+//! The tests need root, sshd, nftables and etcd. A few tests also need Redis, or PostgreSQL and libfaketime.
 #![expect(
     clippy::print_stdout,
     reason = "how long nodes take to heal is worth knowing, and never asserted"
@@ -94,7 +94,7 @@ fn tables(lab: &Lab<'_>) -> String {
         .concat()
 }
 
-/// Starts a run, and kills it with SIGKILL as soon as a fault has been seen to take effect.
+/// Starts a run, and kills it with SIGKILL as soon as the run has verified that a fault took effect.
 fn kill_during_a_fault(shell: &Shell, lab: &str, faults: &str) {
     let mut child = shell
         .command(&[
@@ -110,8 +110,8 @@ fn kill_during_a_fault(shell: &Shell, lab: &str, faults: &str) {
         eventually(Duration::from_secs(120), verified),
         "no fault was injected"
     );
-    child.kill().expect("it runs");
-    child.wait().expect("it ends");
+    child.kill().expect("the run can be killed");
+    child.wait().expect("the killed run exits");
 }
 
 #[test]
@@ -129,7 +129,7 @@ fn a_killed_run_heals_by_itself_within_the_lease_and_heal_finishes_the_rest() {
     );
     let began = Instant::now();
     let healed = eventually(Duration::from_secs(60), || !tables(&lab).contains("schism"));
-    assert!(healed, "no node healed itself: {}", tables(&lab));
+    assert!(healed, "some nodes did not heal: {}", tables(&lab));
     println!(
         "the nodes healed themselves {:?} after schism was killed",
         began.elapsed()

@@ -31,20 +31,20 @@ fn a_minority_of_five_members_leaves_and_comes_back_in_a_lab() {
         let lists = (1..=5).map(|node| ctl(node, "member list | cut -d, -f1,3 | sort"));
         lists.max_by_key(|list| list.lines().count())
     };
-    let first = members().expect("five asked");
+    let first = members().expect("five members were queried");
     assert_eq!(first.lines().count(), 5, "{first}");
     world.inject(0);
     let began = Instant::now();
     world.heal(0);
     println!("two members came back within {:?}", began.elapsed());
     world.healthy();
-    let again = members().expect("five asked");
+    let again = members().expect("five members were queried");
     assert_eq!(again.lines().count(), 5, "{again}");
     let stayed = first.lines().filter(|line| again.contains(line)).count();
-    assert_eq!(stayed, 3, "two are new: {first}\n{again}");
+    assert_eq!(stayed, 3, "two members must be new: {first}\n{again}");
     assert_eq!(ctl(1, "put k everywhere"), "OK");
     for node in 1..=5 {
         assert_eq!(ctl(node, "get k --print-value-only"), "everywhere");
     }
-    world.lab.down().expect("it goes");
+    world.lab.down().expect("the lab shuts down");
 }

@@ -19,7 +19,7 @@ use rustix::thread::{LinkNameSpaceType, move_into_link_name_space};
 
 use crate::{root, support::eventually};
 
-/// A lab with a running system, and the means to break it.
+/// A lab with a running system, and an injector for faults.
 pub(crate) struct World<S = Etcd> {
     pub(crate) cluster: Cluster,
     pub(crate) system: Arc<S>,
@@ -27,7 +27,7 @@ pub(crate) struct World<S = Etcd> {
     injector: Option<Injector>,
     pub(crate) faults: Faults,
     steps: Arc<std::sync::Mutex<Vec<FaultEvent>>>,
-    // The fields are dropped in this order: the connections must end before the lab.
+    // Fields are dropped in declaration order. `lab` comes after the fields above, so that their SSH connections close first.
     pub(crate) lab: Lab,
     _dir: tempfile::TempDir,
 }
@@ -35,7 +35,7 @@ pub(crate) struct World<S = Etcd> {
 pub(crate) const NODES: [&str; 3] = ["n1", "n2", "n3"];
 const PID_FILE: &str = "/run/schism-etcd.pid";
 
-/// Returns the path of the program under test.
+/// Returns the path of the schism binary.
 pub(crate) fn program() -> PathBuf {
     PathBuf::from(env!("CARGO_BIN_EXE_schism"))
 }
@@ -43,22 +43,22 @@ pub(crate) fn program() -> PathBuf {
 /// Moves this thread, and all threads that it starts later, into the network of a lab. Connects to the lab's nodes.
 fn reach(lab: &Lab) -> Cluster {
     let path = format!("/proc/{}/ns/net", lab.supervisor_pid());
-    let network = std::fs::File::open(path).expect("it is up");
+    let network = std::fs::File::open(path).expect("the lab is up");
     let entered = move_into_link_name_space(
         std::os::fd::AsFd::as_fd(&network),
         Some(LinkNameSpaceType::Network),
     );
-    entered.expect("root may");
+    entered.expect("root may enter the lab's network");
     let connect = |to: lab::SshAccess| {
         let key = Auth::Key {
             file: to.private_key,
             passphrase: None,
         };
         let endpoint = Endpoint::new(to.node, to.user, HostKeys::Pinned(to.host_key));
-        let ssh = Ssh::connect(endpoint.port(to.port).auth(vec![key])).expect("its sshd answers");
+        let ssh = Ssh::connect(endpoint.port(to.port).auth(vec![key])).expect("sshd answers");
         Arc::new(ssh) as Arc<dyn Remote>
     };
-    let access = lab.ssh().expect("it is up");
+    let access = lab.ssh().expect("the lab is up");
     let remotes = access.into_iter().map(connect).collect();
     Cluster::new(remotes, vec![lab.control_address().to_string()])
 }
@@ -98,10 +98,10 @@ impl<S: System + Processes + 'static> World<S> {
         let system = Arc::new(system(cluster.nodes().to_vec()));
         let faults: Faults = serde_yaml::from_str(faults).expect("faults");
         let serve = || {
-            System::start(&*system, &cluster).expect("it starts");
+            System::start(&*system, &cluster).expect("the system starts");
             system
                 .await_healthy(&cluster, Duration::from_secs(60))
-                .expect("it serves");
+                .expect("the system becomes healthy");
         };
         let fill = faults
             .0
@@ -113,15 +113,17 @@ impl<S: System + Processes + 'static> World<S> {
         }
         let Prepared { capabilities, .. } = preflight(&faults, &cluster, &*system, &program())
             .map_err(|refused| refused.iter().map(ToString::to_string).collect::<Vec<_>>())
-            .expect("they are possible");
+            .expect("the faults pass the preflight checks");
         let ledger = Ledger::open(&dir.path().join("ledger.jsonl")).expect("a ledger");
         let deadman = DeadMan::new(cluster.clone(), "nodes", Duration::from_secs(15));
         if !fill {
             let to = ("nodes", &ledger, &deadman);
             let environments = Environments::lay(&faults, &cluster, &*system, &capabilities, to);
-            let environments = environments.expect("they are laid");
+            let environments = environments.expect("the environment files are created");
             serve();
-            environments.take_effect().expect("they have an effect");
+            environments
+                .take_effect()
+                .expect("the system uses the environment files");
         }
         let steps = Arc::new(std::sync::Mutex::new(Vec::new()));
         let keep = Arc::clone(&steps);
@@ -132,7 +134,7 @@ impl<S: System + Processes + 'static> World<S> {
             ledger,
             deadman,
             Arc::new(|| Nanos(0)),
-            Arc::new(move |event: &FaultEvent| keep.lock().expect("whole").push(event.clone())),
+            Arc::new(move |event: &FaultEvent| keep.lock().expect("a lock").push(event.clone())),
         );
         Self {
             cluster,
@@ -151,11 +153,11 @@ impl<S: System + Processes + 'static> World<S> {
     }
 
     fn injector(&self) -> &Injector {
-        self.injector.as_ref().expect("it is not dead")
+        self.injector.as_ref().expect("`die` was not called")
     }
 
     fn said(&self) -> String {
-        let steps = self.steps.lock().expect("whole");
+        let steps = self.steps.lock().expect("not poisoned");
         let lines = steps
             .iter()
             .map(|s| format!("{:?} {}: {}\n", s.step, s.ok, s.detail));
@@ -234,7 +236,7 @@ impl<S: System + Processes + 'static> World<S> {
     pub(crate) fn healthy(&self) {
         self.system
             .await_healthy(&self.cluster, Duration::from_secs(30))
-            .expect("it serves again");
+            .expect("the system becomes healthy again");
     }
 }
 
@@ -248,7 +250,7 @@ fn own_file_systems(cluster: &Cluster, etcd: &(impl System + Processes)) {
             Command::script::<&str>(script, []),
             Processes::start(etcd, node),
         ] {
-            remote.run(&command).expect("it moves");
+            remote.run(&command).expect("the data is moved");
         }
     }
     etcd.await_healthy(cluster, Duration::from_secs(30))
@@ -293,7 +295,7 @@ fn processes_end_crash_and_restart_only_where_they_shall_in_a_lab() {
     let log = world.on("n1", "tail -n 100 /var/log/schism-etcd.log");
     assert!(
         log.contains("closed etcd server"),
-        "it was asked, not killed: {log}"
+        "etcd should have shut down gracefully: {log}"
     );
     assert_eq!(world.numbers()[1..], before[1..]);
     world.heal(0);
@@ -303,7 +305,7 @@ fn processes_end_crash_and_restart_only_where_they_shall_in_a_lab() {
     // This fault kills and starts etcd on n2 in a loop, so its pid changes several times.
     world.inject(1);
     let mut seen = std::collections::BTreeSet::new();
-    soon("the process of n2 was another one three times", || {
+    soon("the pid of etcd on n2 changes three times", || {
         seen.insert(world.etcd_on("n2"));
         seen.iter().filter(|number| !number.is_empty()).count() >= 4
     });
@@ -330,13 +332,13 @@ fn processes_end_crash_and_restart_only_where_they_shall_in_a_lab() {
     let [one, two, three] = NODES.map(started);
     assert!(
         one + 50 < two && two + 50 < three,
-        "{one} {two} {three}: one after the other"
+        "the nodes should restart one after the other; start times: {one} {two} {three}"
     );
     world.heal(2);
-    assert_eq!(world.numbers(), after, "healing restarts nothing that runs");
+    assert_eq!(world.numbers(), after, "healing must not restart etcd");
     world.healthy();
     assert_eq!(world.all_traces(), traces);
-    world.lab.down().expect("it goes");
+    world.lab.down().expect("the lab shuts down");
 }
 
 #[test]
@@ -367,7 +369,7 @@ fn nodes_are_short_of_time_memory_and_descriptors_and_then_no_more_in_a_lab() {
         ticks.parse().expect("a number")
     };
     let first = ticks(&pid);
-    soon("half a second of time is burnt on n1", || {
+    soon("the fault uses 0.5 s of CPU time on n1", || {
         ticks(&pid) > first + 50
     });
     assert_eq!(world.on_each(holder)[1..], ["", ""]);
@@ -403,25 +405,25 @@ fn nodes_are_short_of_time_memory_and_descriptors_and_then_no_more_in_a_lab() {
     soon("n3 serves", || connects("n1", "10.77.0.3") == "yes");
     world.inject(2);
     // Try several times. The server may still be closing the connections of the previous check. That frees file descriptors, so
-    // it can accept new connections until the fault lowers its limit again.
-    soon("n3 takes no connection", || {
+    // the server can accept new connections until the fault lowers its limit again.
+    soon("n3 stops accepting connections", || {
         connects("n1", "10.77.0.3") == "no"
     });
     soon("n1 serves n3", || connects("n3", "10.77.0.1") == "yes");
-    assert_eq!(connects("n1", "10.77.0.3"), "no", "nor later");
+    assert_eq!(connects("n1", "10.77.0.3"), "no", "n3 must stay blocked");
 
     for number in [1, 0, 2] {
         world.heal(number);
     }
-    // Every 30 s, etcd opens its directories. If the limit on file descriptors prevents this, etcd exits. A run restarts etcd
-    // before the final reads, and so does this test.
+    // Every 30 s, etcd opens its directories. If the limit on file descriptors prevents this, etcd exits. A real run restarts
+    // etcd before the final reads, so this test restarts etcd on n3, too.
     let start = Processes::start(&*world.system, &world.cluster.nodes()[2]);
-    world.cluster.remote("n3").run(&start).expect("it starts");
+    world.cluster.remote("n3").run(&start).expect("etcd runs");
     soon("n3 serves again", || connects("n1", "10.77.0.3") == "yes");
     assert_eq!(world.on_each(holder), ["", "", ""]);
-    assert_eq!(world.numbers()[..2], before[..2], "no other etcd has ended");
+    assert_eq!(world.numbers()[..2], before[..2], "no restart on n1 or n2");
     assert_eq!(world.all_traces(), traces);
-    world.lab.down().expect("it goes");
+    world.lab.down().expect("the lab shuts down");
 }
 
 #[test]
@@ -439,7 +441,7 @@ fn data_is_damaged_on_one_node_and_restored_in_a_lab() {
         "{ corrupt: { at: n2, ending: .db }, read-only: { at: n3 } }",
     );
     let traces = world.all_traces();
-    // Create files that nobody else changes.
+    // Create files for the fault to damage. Nothing else changes them, not even etcd.
     let sums = "cd /var/lib/schism-etcd/data && for n in 1 2 3 4 5 6 7 8; do head -c 20000 /dev/urandom >$n.db; done; exit 0";
     world.on_each(sums);
     let sums = "cd /var/lib/schism-etcd/data && sha256sum [1-8].db";
@@ -464,7 +466,7 @@ fn data_is_damaged_on_one_node_and_restored_in_a_lab() {
     assert_eq!(world.on_each(sums), before);
     assert_eq!(world.all_traces(), traces);
     world.healthy();
-    world.lab.down().expect("it goes");
+    world.lab.down().expect("the lab shuts down");
 }
 
 #[test]
@@ -493,7 +495,7 @@ fn a_node_that_loses_its_power_comes_back_with_its_disk_and_nothing_else_in_a_la
     );
     let second = world.on_each(born);
     assert_eq!((&first[0], &first[2]), (&second[0], &second[2]));
-    assert_ne!(first[1], second[1], "its first process is another one");
+    assert_ne!(first[1], second[1], "n2 must have a new init process");
     assert_eq!(world.etcd_on("n2"), "");
     world.heal(0);
     world.healthy();
@@ -503,7 +505,7 @@ fn a_node_that_loses_its_power_comes_back_with_its_disk_and_nothing_else_in_a_la
         (&before[0], &before[2])
     );
     assert_eq!(world.all_traces(), traces);
-    world.lab.down().expect("it goes");
+    world.lab.down().expect("the lab shuts down");
 }
 
 #[test]
@@ -572,14 +574,14 @@ fn operators_hand_over_clean_up_and_replace_members_in_a_lab() {
     };
     assert_eq!(unchanged(&members), unchanged(&again));
     assert_eq!(again.lines().count(), 3);
-    assert_ne!(members, again, "it is a new member");
+    assert_ne!(members, again, "n3 must have a new member id");
     assert_eq!(
         ctl("--endpoints=http://10.77.0.3:2379 get k --print-value-only"),
         "alone"
     );
     assert_eq!(world.numbers()[..2], before[..2]);
     assert_eq!(world.all_traces(), traces);
-    world.lab.down().expect("it goes");
+    world.lab.down().expect("the lab shuts down");
 }
 
 #[test]
@@ -609,7 +611,7 @@ fn a_disk_is_filled_where_it_is_small_and_its_own_in_a_lab() {
         let faults: Faults = serde_yaml::from_str(faults).expect("faults");
         let program = PathBuf::from(env!("CARGO_BIN_EXE_schism"));
         let refused = preflight(&faults, &world.cluster, &*world.system, &program);
-        refused.err().expect("it is impossible")[0].to_string()
+        refused.err().expect("the fault is refused")[0].to_string()
     };
     assert!(refused("freeze").contains("control groups"));
     assert!(refused("{ power: { command: reboot } }").contains("this machine's kernel"));
@@ -618,9 +620,9 @@ fn a_disk_is_filled_where_it_is_small_and_its_own_in_a_lab() {
             .cluster
             .remote(&node.name)
             .run(&world.system.kill(node))
-            .expect("it ends");
+            .expect("etcd is killed");
     }
     world.on_each("umount /var/lib/schism-etcd/data");
     assert!(refused("fill").contains("root file system"));
-    world.lab.down().expect("it goes");
+    world.lab.down().expect("the lab shuts down");
 }

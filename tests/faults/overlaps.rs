@@ -50,8 +50,8 @@ const FAULTS: [(&str, &str, &str); 9] = [
     (
         "packets: { at: [[n2]], delay: 60ms }",
         "n1",
-        // Let `ping` measure the time itself (`-U`). By default, it uses the time that the kernel notes for an incoming packet.
-        // The kernel does this before the fault delays the packet, so the delay would not be seen.
+        // Let `ping` measure the time itself (`-U`). By default, it uses the kernel's timestamp of the incoming packet. That
+        // timestamp is taken before the fault delays the packet, so the delay would not be seen.
         "t=$(ping -U -c2 -i0.2 -W1 n2 | sed -n 's/^rtt.*= \\([0-9]*\\)\\..*/\\1/p'); [ \"${t:-0}\" -ge 100 ] && echo yes",
     ),
     (
@@ -70,8 +70,8 @@ impl World {
         self.on(node, &format!("{question}\nexit 0")) == "yes"
     }
 
-    /// Returns everything that these faults may leave on the nodes, except the timers with which nodes heal themselves. Copies
-    /// of schism's program count as leftovers, too, because the nodes of a lab already have the program.
+    /// Returns everything that these faults may leave on the nodes, except the timers with which nodes heal themselves. A copy of
+    /// the schism binary also counts as a leftover: the nodes of a lab (a local cluster) already have the binary, and need no copy.
     fn leftovers(&self) -> Vec<String> {
         let mut all = self.all_traces();
         all.extend(self.on_each(
@@ -123,5 +123,5 @@ fn faults_of_different_sorts_on_one_node_heal_alone_in_a_lab() {
         }
     }
     none("after");
-    world.lab.down().expect("it goes");
+    world.lab.down().expect("the lab shuts down");
 }

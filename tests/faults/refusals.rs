@@ -1,6 +1,5 @@
-//! Tests hosts that schism cannot use. It must refuse each of them before it changes anything there. The message must name the
-//! host and say what to do. The hosts are nodes of a lab, a cluster that schism creates on this machine, but the tests use them
-//! like real hosts.
+//! Tests that schism refuses an unusable host before changing anything on it. The error message must name the host and say what
+//! to do. The tests use a lab (a cluster that schism creates on this machine), but treat its nodes as real hosts.
 
 use std::process::Command;
 
@@ -9,10 +8,10 @@ use crate::{
     support::{Ended, Shell, ended},
 };
 
-/// Runs the program in the lab's network, where it reaches the nodes as if they were real hosts.
+/// Runs schism in the lab's network namespace, where it reaches the nodes as if they were real hosts.
 fn near(shell: &Shell, lab: &Lab<'_>, args: &[&str]) -> Ended {
     let state = std::fs::read_to_string(format!("/run/schism/labs/{}/supervisor.json", lab.name))
-        .expect("it is up");
+        .expect("the lab is up");
     let state: serde_json::Value = serde_json::from_str(&state).expect("JSON");
     let program = shell.command(args);
     let mut command = Command::new("nsenter");
@@ -36,7 +35,7 @@ fn key_file(lab: &Lab<'_>, name: &str) -> String {
 
 /// Writes a known_hosts file that contains the lab's host key for each node, and returns the path of the file.
 fn known_hosts(shell: &Shell, lab: &Lab<'_>) -> String {
-    let key = std::fs::read_to_string(key_file(lab, "host_key.pub")).expect("it is up");
+    let key = std::fs::read_to_string(key_file(lab, "host_key.pub")).expect("the lab is up");
     let key: Vec<_> = key.split_whitespace().take(2).collect();
     let lines: String = (1..=3)
         .map(|i| format!("10.77.0.{i} {}\n", key.join(" ")))
@@ -81,7 +80,7 @@ fn hosts_that_cannot_be_trusted_entered_or_used_are_refused_by_name() {
     let empty = shell.path().join("nobody_known").display().to_string();
     let said = run(&[&as_root[..], &["--known-hosts", &empty]].concat()).code(4);
     said.says("n1").says("10.77.0.1").says("ssh-keyscan");
-    let other = std::fs::read_to_string(key_file(&lab, "client_key.pub")).expect("it is up");
+    let other = std::fs::read_to_string(key_file(&lab, "client_key.pub")).expect("the lab is up");
     let other: Vec<_> = other.split_whitespace().take(2).collect();
     let lines: String = (1..=3)
         .map(|i| format!("10.77.0.{i} {}\n", other.join(" ")))

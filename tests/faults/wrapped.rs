@@ -1,6 +1,6 @@
-//! Tests faults on a server that was not started directly, but by a script. The server may be a child of the script, a process
-//! that the script does not wait for, or a process in a network of its own, behind a port that the node forwards. The answers of
-//! the server show whether a fault has hit it.
+//! Tests faults on a server that is started by a wrapper script. On the node n1, the server is a child of the script. On n2, it
+//! is detached from the script. On n3, it runs in its own network namespace, and the node forwards a port to it. The test sends
+//! `PING` to the server to see whether a fault has hit it.
 
 use std::{
     io::{Read as _, Write as _},
@@ -18,7 +18,7 @@ use crate::{
 
 const PORT: u16 = 7000;
 
-/// Runs the Redis command in `$@`, in a different way on each node.
+/// The wrapper script. Its arguments are the node's name and the Redis command, which it runs in a different way on each node.
 const RUN: &str = r#"
 node=$1; shift
 case $node in
@@ -152,17 +152,17 @@ fn faults_strike_the_server_however_it_was_started_in_a_lab() {
         world.inject(number);
         if number < cuts.len() {
             assert!(!reaches("n1") && !reaches("n2"), "{fault}");
-            assert!(answers(&nodes[2]), "{fault}: clients are not concerned");
+            assert!(answers(&nodes[2]), "{fault}: clients must still reach n3");
         } else {
             let at = (number - cuts.len()) / kinds.len();
             let answer: Vec<bool> = nodes.iter().map(answers).collect();
             let expected: Vec<bool> = (0..nodes.len()).map(|node| node != at).collect();
-            assert_eq!(answer, expected, "{fault}: who answers");
+            assert_eq!(answer, expected, "{fault}: which nodes answer PING");
         }
         world.heal(number);
         world.healthy();
     }
     soon("n3 is reached again", || reaches("n1") && reaches("n2"));
     crate::installs::leave_nothing(&world);
-    world.lab.down().expect("it goes");
+    world.lab.down().expect("the lab is removed");
 }

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Injects faults into etcd or Redis on the nodes of cluster.sh. Fails unless every fault took effect, was healed, and left nothing
+# Injects faults into etcd or Redis on the nodes of cluster.sh. Checks that every fault took effect, was healed, and left nothing
 # behind. Together, the runs for etcd and Redis cover every kind of fault that these nodes support.
 #   faults.sh SCHISM etcd|redis
 set -euo pipefail

@@ -1,10 +1,10 @@
 #!/usr/bin/env bash
-# Checks that schism refuses runs that cannot work on the nodes of cluster.sh, and explains why.
-#   refusals.sh STATIC DYNAMIC      two builds of schism
+# Checks that schism refuses runs that cannot work, and that it explains why. Uses the nodes that cluster.sh creates.
+#   refusals.sh STATIC DYNAMIC      a statically linked and a dynamically linked build of schism
 set -euo pipefail
 static=$1 dynamic=$2
 
-# Runs a command of schism on the nodes. It must exit with the code $1, and its output must match the pattern $2.
+# Runs a command of schism on the nodes. The command must exit with the code $1, and its output must match the pattern $2.
 ends() {
   local code=$1 words=$2 said status=0
   shift 2

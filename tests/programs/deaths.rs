@@ -1,4 +1,4 @@
-//! Tests that the processes of all nodes end when a run ends, even if it is killed.
+//! Tests that the processes of all nodes end when a run ends, even if schism itself is killed.
 
 use std::{fs, time::Duration};
 
@@ -16,7 +16,7 @@ fn processes(text: &str) -> usize {
 #[test]
 fn no_node_outlives_a_run_that_is_killed() {
     let shell = shell();
-    // As many users do, start the node by a script, which runs the real program as a child.
+    // Start each node through a wrapper script, as many users do. The script runs the real program as a child process.
     let program = shell.path().join("wrapped.sh");
     let python = shell.path().join("unique_ids.py");
     let python = python.to_str().expect("UTF-8");

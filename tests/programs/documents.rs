@@ -16,8 +16,8 @@ fn blocks() -> Vec<(String, String)> {
     parts.map(block).collect()
 }
 
-/// Runs a command of the page, but for a shorter time. A run that must find a violation gets more time, because it may need more
-/// than one partition.
+/// Runs a command of the page, but for a shorter time. A run that must find a violation gets more time, because the violation may
+/// take more than one partition to appear.
 fn run(shell: &Shell, line: &str, code: i32) -> Ended {
     let line = line.split(" #").next().unwrap_or_default();
     let mut words: Vec<&str> = line.split_whitespace().skip(1).collect();
@@ -41,7 +41,7 @@ fn the_listings_of_the_page_do_what_it_says() {
                 let name = name.expect("a name");
                 shell.write(name, &text);
                 let runs = std::os::unix::fs::PermissionsExt::from_mode(0o755);
-                std::fs::set_permissions(shell.path().join(name), runs).expect("ours");
+                std::fs::set_permissions(shell.path().join(name), runs).expect("our own file");
             }
             "console" => {
                 for line in text
@@ -61,7 +61,7 @@ fn the_listings_of_the_page_do_what_it_says() {
     }
     assert!(seen.len() >= 4, "only {} commands", seen.len());
     let failed = seen.into_iter().find(|ended| ended.code == Some(1));
-    let failed = failed.expect("one of the programs is broken");
+    let failed = failed.expect("the page has a program that fails on purpose");
     failed
         .says("never got the message")
         .says("nobody sent it again");

@@ -1,4 +1,4 @@
-//! Tests that the example nodes in JavaScript and in Go pass under partitions. Each program has the name of its workload.
+//! Tests that the example nodes in JavaScript and in Go pass under partitions. Each program is named after its workload.
 
 use std::process::Command;
 

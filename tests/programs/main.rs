@@ -1,4 +1,4 @@
-//! Tests runs against node programs that users write themselves, like those for Maelstrom's exercises. Correct programs must
+//! Tests `schism run` on node programs of the kind that users write for Maelstrom's exercises. Correct programs must
 //! pass. For broken programs, the report must explain the violation. If a program breaks the protocol, the error must name the
 //! mistake. The programs are in Python, JavaScript and Go, and were written from the description of the protocol.
 
@@ -14,12 +14,12 @@ use std::path::Path;
 
 use support::{Ended, Shell};
 
-/// Returns a folder with all programs in Python.
+/// Returns a shell whose working directory has copies of all the Python programs.
 fn shell() -> Shell {
     copied("tests/programs/nodes", "py")
 }
 
-/// Returns a folder with copies of the files in `from` that have this extension.
+/// Returns a shell whose working directory has copies of the files in `from` that have this extension.
 fn copied(from: &str, extension: &str) -> Shell {
     let shell = Shell::new();
     let nodes = Path::new(env!("CARGO_MANIFEST_DIR")).join(from);
@@ -33,13 +33,13 @@ fn copied(from: &str, extension: &str) -> Shell {
     shell
 }
 
-/// Runs three copies of a program in Python for a short time.
+/// Runs three copies of a Python program for a short time.
 fn run(shell: &Shell, program: &str, workload: &str, more: &[&str]) -> Ended {
     let command = format!("python3 {program}");
     shell.schism(&arguments(&command, workload, more))
 }
 
-/// Returns the arguments of a short run with three copies of the program that this command starts.
+/// Returns the arguments for a short run on three nodes, each started with `command`.
 fn arguments<'a>(command: &'a str, workload: &'a str, more: &[&'a str]) -> Vec<&'a str> {
     let args = [
         "run",

@@ -3,7 +3,7 @@
 
 use crate::{run, shell, support::Shell};
 
-/// Runs a program in Python with this source.
+/// Runs `workload` without faults against a Python program whose source is `text`.
 fn written(text: &str, workload: &str) -> crate::support::Ended {
     let shell = shell();
     shell.write("mistake.py", text);

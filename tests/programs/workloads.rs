@@ -15,7 +15,8 @@ macro_rules! passes {
     )*};
 }
 
-// `kafka.py` is not tested under partitions: a node cannot answer a poll while the node that has one of the logs is cut off.
+// `kafka.py` is not tested under partitions: each log is stored on one node, and polls of that log get no answer
+// while that node is cut off.
 passes! {
     unique_ids_pass: "unique_ids.py", "unique-ids", "partition";
     a_broadcast_that_is_repeated_passes: "broadcast.py", "broadcast", "partition";
@@ -56,7 +57,7 @@ fn a_node_that_forgets_after_a_cut_is_explained() {
         &["--faults", "partition@n3"],
     );
     let ended = ended.code(1).says("forgot the message");
-    // The message may be wrapped after any word, so compare it without line ends.
+    // The explanation may be wrapped after any word, so ignore line breaks when comparing it.
     let words: Vec<&str> = ended.err.split_whitespace().collect();
     assert!(
         words.join(" ").contains("told it before the partition"),

@@ -1,5 +1,5 @@
-//! Uses the public items of released crates as other projects do. If an item was removed or changed, this file no longer
-//! compiles.
+//! Guards the public API of the released crates by using it as another project would. If an item used here is removed or changed,
+//! this file no longer compiles.
 
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
@@ -11,7 +11,7 @@ use kit::{Certainty, Key, Register, Target, Via};
 use runner::{Collector, Driver, Limits, RunClock, StopToken};
 use workloads::{RegisterWorkload, Values};
 
-/// A user's database. It implements the trait as it was in the first release.
+/// A user's database. It implements `Register` as that trait was defined in the first release.
 struct Store(Arc<tokio::sync::Mutex<BTreeMap<Key, i64>>>);
 
 impl Register for Store {
@@ -59,10 +59,10 @@ async fn registers_of_others_are_driven_and_judged() {
     let calls = workload.calls(Seed(1)).limit(300).boxed();
     let stop = StopToken::new();
     let cap = Duration::from_secs(20);
-    driver.run(calls, &stop, cap).await.expect("it ran");
+    driver.run(calls, &stop, cap).await.expect("calls run");
     let last = workload.final_reads().boxed();
-    driver.run(last, &stop, cap).await.expect("it ran");
-    driver.close().await.expect("it closed");
+    driver.run(last, &stop, cap).await.expect("reads run");
+    driver.close().await.expect("the driver closes");
     let history = History::new(Nodes::new(["n1"]), events.events()).expect("a history");
     let verdict = workload.checker().check(&history, Budget::default());
     assert!(matches!(verdict, Verdict::Pass(_)), "{verdict:?}");

@@ -1,5 +1,5 @@
-//! Tests backward compatibility with the first release. These must still work unchanged: the files that it wrote, a
-//! configuration, an adapter, command-line flags, and the items that other crates use.
+//! Tests backward compatibility with schism's first release. The files that this release wrote must still be readable. Its
+//! configuration files, adapters, command-line flags and public Rust items must still work unchanged.
 
 mod items;
 #[path = "../support/mod.rs"]
@@ -26,7 +26,8 @@ fn copy(from: &Path, to: &Path) {
     }
 }
 
-/// Returns a copy of a folder that the first release wrote. It contains a run with a violation, which was accepted afterwards.
+/// Returns a shell in a copy of a folder that the first release wrote. The folder contains a run that found a violation, and a
+/// baseline that accepts this violation as known.
 fn with_run() -> Shell {
     let shell = Shell::new();
     copy(&files().join("store"), shell.path());
@@ -72,8 +73,8 @@ fn a_baseline_still_knows_its_findings() {
     shell.schism(&["check", RUN]).code(1).says("known");
 }
 
-/// Tests a configuration of the first release, which has the rate and the number of clients in the settings of the register
-/// workload.
+/// Tests a configuration in the format of the first release. In that format, the rate and the number of clients are settings of
+/// the register workload.
 #[test]
 fn a_configuration_means_what_it_meant() {
     let shell = Shell::new();

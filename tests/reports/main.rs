@@ -1,6 +1,6 @@
-//! Tests the report pages of real runs. Each page must say what happened, how certain this is, and which command to type next.
-//! It must not say anything untrue. Pages about etcd are tested in `tests/targets`. Pages about a million calls and about
-//! simulated stores are tested in `reports/tests/browser`.
+//! Tests the report pages of real runs. Each page must say what happened, how certain the verdict is, and which command to type
+//! next. A page must not say anything untrue. Pages about etcd are tested in `tests/targets`. Pages for runs with a million calls,
+//! and for simulated stores, are tested in `reports/tests/browser`.
 
 #[path = "../support/page.rs"]
 mod page;
@@ -15,7 +15,7 @@ use support::{Shell, ended, eventually};
 
 fn verdict(shell: &Shell) -> Value {
     let sealed = std::fs::read(shell.path().join("runs/latest/verdict.json"));
-    serde_json::from_slice(&sealed.expect("a sealed run")).expect("JSON")
+    serde_json::from_slice(&sealed.expect("the run has a verdict")).expect("JSON")
 }
 
 const QUORUM_OF_ONE: [&str; 7] = [
@@ -83,7 +83,7 @@ fn the_pages_are_made_again(shell: &Shell) {
         .each_ref()
         .map(|page| std::fs::read(page).expect("written"));
     for page in &pages {
-        std::fs::remove_file(page).expect("it was there");
+        std::fs::remove_file(page).expect("the page exists");
     }
     shell
         .schism(&["report", "latest"])
@@ -91,13 +91,14 @@ fn the_pages_are_made_again(shell: &Shell) {
         .says("report.html");
     for (page, before) in pages.iter().zip(before) {
         let again = std::fs::read(page).expect("written again");
-        assert!(again == before, "{} is another now", page.display());
+        assert!(again == before, "rebuilding changed {}", page.display());
     }
 }
 
-/// Checks that the minimal history of a finding shows the same kind of violation, and that it is minimal: if any one of its
-/// calls is removed, the rest no longer shows this kind. For example, a lost write needs two reads, because a history with only
-/// one of them shows a stale read. The check does not try to remove a write whose value is read.
+/// Checks that the minimal history of a finding shows the same kind of violation as the finding. Also checks that this history
+/// is minimal: after any one call is removed, the rest no longer shows that kind of violation. For example, a lost write needs
+/// two reads, because with only one read the violation counts as a stale read. The check does not try to remove a write whose
+/// value is read.
 fn the_proof_is_least(shell: &Shell, finding: &Value) {
     shell
         .schism(&["check", "latest", "--finding", "1", "--minimal"])
@@ -150,7 +151,7 @@ fn the_proof_is_least(shell: &Shell, finding: &Value) {
         assert!(!same, "without {call}: {told}");
         tried += 1;
     }
-    assert!(tried > 0, "nothing could be taken from\n{text}");
+    assert!(tried > 0, "found no call to remove from\n{text}");
 }
 
 #[test]
@@ -247,7 +248,7 @@ fn an_interrupted_run_says_what_was_looked_at_and_what_was_not() {
         .status()
         .expect("kill runs");
     assert!(kill.success());
-    let said = ended(child.wait_with_output().expect("it ends"));
+    let said = ended(child.wait_with_output().expect("schism exits"));
     assert!(injected, "no fault was injected: {}", said.err);
     said.code(130);
     let page = Page::of_latest(shell.path(), "interrupted");

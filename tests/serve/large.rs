@@ -1,5 +1,5 @@
-//! Tests `schism serve` with a history of a hundred megabytes. To show or send a part of it, the server must need no more memory
-//! than for a small history.
+//! Tests `schism serve` with a history of a hundred megabytes. The server must show parts of this history, and send all of it,
+//! without holding the whole history in memory.
 
 use std::{
     fmt::Write as _,
@@ -45,7 +45,7 @@ fn a_window_of_a_large_history_is_exact_and_takes_little_memory() {
         file.write_all(text.as_bytes()).expect("writable");
     }
     file.into_inner().expect("writable");
-    let size = std::fs::metadata(&path).expect("there").len();
+    let size = std::fs::metadata(&path).expect("the file exists").len();
     assert!(size > 100 << 20, "{size}");
     let server = Server::start(&shell);
     for first in [0, 1, 123_457, 400_000, EVENTS - 10] {

@@ -1,4 +1,4 @@
-//! Tests the web pages of runs in progress. The server streams the events of such a run, both to fast and to slow readers.
+//! Tests the web pages of runs in progress. The server streams a run's events to both fast and slow readers.
 
 use std::{
     io::{Read, Write},
@@ -32,7 +32,7 @@ pub(crate) fn read_until(
     let runtime = tokio::runtime::Builder::new_current_thread()
         .enable_all()
         .build()
-        .expect("threads");
+        .expect("the runtime starts");
     let url = format!("http://{}{path}", server.at);
     runtime.block_on(async {
         let mut request = reqwest::Client::new().get(url);
@@ -41,14 +41,14 @@ pub(crate) fn read_until(
         }
         let mut response = tokio::time::timeout(PATIENCE, request.send())
             .await
-            .expect("in time")
-            .expect("it answers");
+            .expect("the server answers in time")
+            .expect("the request succeeds");
         assert_eq!(response.status(), 200);
         let (mut text, mut frames) = (Vec::new(), Vec::new());
         while !enough(&frames) {
             let chunk = tokio::time::timeout(PATIENCE, response.chunk())
                 .await
-                .expect("something is said in time");
+                .expect("the server sends data in time");
             let Some(chunk) = chunk.expect("a stream") else {
                 break;
             };
@@ -98,7 +98,7 @@ fn a_run_is_followed_while_it_goes_on_until_its_verdict_is_there() {
         id = listed.map(str::to_owned);
         id.is_some()
     });
-    assert!(listed, "a run that goes on is listed");
+    assert!(listed, "the run in progress is listed");
     let id = id.expect("it is listed");
     let page = server.get(&format!("/live/{id}"));
     assert_eq!(page.status, 200);
@@ -106,7 +106,7 @@ fn a_run_is_followed_while_it_goes_on_until_its_verdict_is_there() {
     let frames = read_until(&server, &path, None, |_| false);
     assert!(
         run.wait().expect("a child").success(),
-        "a run under watch passes"
+        "the run passes while its events are streamed"
     );
 
     let of = |event: &str| {
@@ -123,11 +123,11 @@ fn a_run_is_followed_while_it_goes_on_until_its_verdict_is_there() {
         .iter()
         .collect::<std::collections::BTreeSet<_>>()
         .len();
-    assert!(different >= 3, "numbers move while it goes on: {counts:?}");
+    assert!(different >= 3, "counts change during the run: {counts:?}");
     assert!(pictures.iter().any(|f| f.data["phase"] == "workload"));
     assert!(
         pictures.iter().any(|f| f.data["faults_in_force"] == 1),
-        "a fault is seen active"
+        "the stream shows an active fault at some point"
     );
     assert!(
         of("event")
@@ -143,14 +143,14 @@ fn a_run_is_followed_while_it_goes_on_until_its_verdict_is_there() {
     );
     assert_eq!(last.data["report"], true);
 
-    let verdict = std::fs::read(shell.path().join("runs/latest/verdict.json")).expect("sealed");
+    let verdict = std::fs::read(shell.path().join("runs/latest/verdict.json")).expect("a verdict");
     let verdict: Value = serde_json::from_slice(&verdict).expect("JSON");
     let shown = &pictures.last().expect("a picture").data["progress"];
     for outcome in ["ok", "fail", "info"] {
-        assert_eq!(shown[outcome], verdict["ops"][outcome], "{outcome} in all");
+        assert_eq!(shown[outcome], verdict["ops"][outcome], "total {outcome}");
     }
 
-    // A reader that lost its connection and comes back gets all later events, and no event twice.
+    // A reader that reconnects gets all events after the last one that it received, and no event twice.
     let events = of("event");
     let middle = events[events.len() / 2];
     let again = read_until(&server, &path, Some(&middle.id), |_| false);
@@ -209,7 +209,7 @@ fn readers_that_take_nothing_hold_up_nobody_else() {
             stream,
             "GET /live/{RUN}/events HTTP/1.1\r\nHost: localhost\r\n\r\n"
         )
-        .expect("it listens");
+        .expect("the request is sent");
         stream
     };
     // Open as many streams as the server accepts. The first bytes of each answer show that the stream was accepted.
@@ -235,7 +235,7 @@ fn readers_that_take_nothing_hold_up_nobody_else() {
     let mut file = std::fs::OpenOptions::new()
         .append(true)
         .open(dir.join("events.jsonl"))
-        .expect("there");
+        .expect("the file exists");
     for _ in 0..20 {
         file.write_all(line.repeat(2_000).as_bytes())
             .expect("writable");
@@ -248,14 +248,14 @@ fn readers_that_take_nothing_hold_up_nobody_else() {
     ] {
         assert_eq!(server.get(path).status, 200, "{path}");
     }
-    assert!(before.elapsed() < PATIENCE, "the others are answered");
+    assert!(before.elapsed() < PATIENCE, "other requests are answered");
     idle.pop();
     let mut told = Vec::new();
     let place = eventually(PATIENCE, || {
         let mut stream = ask();
         stream
             .set_read_timeout(Some(Duration::from_secs(20)))
-            .expect("a bound");
+            .expect("the timeout is set");
         let mut start = [0; 12];
         stream.read_exact(&mut start).expect("it answers");
         told = start.to_vec();
@@ -263,13 +263,13 @@ fn readers_that_take_nothing_hold_up_nobody_else() {
     });
     assert!(
         place,
-        "a reader that left made room: {}",
+        "the server accepts a new stream after a reader has left: {}",
         String::from_utf8_lossy(&told)
     );
     let peak = server.peak();
     assert!(
         peak < 200_000,
-        "{peak} kB for 31 readers who take nothing of 17 MB"
+        "the server used {peak} kB while 31 idle readers left 17 MB of events unread"
     );
 }
 
@@ -278,7 +278,7 @@ fn a_run_that_was_left_is_said_to_be_interrupted() {
     let shell = Shell::new();
     a_run(&shell, PLACE, false);
     std::fs::remove_file(shell.path().join("runs").join(PLACE).join("verdict.json"))
-        .expect("there");
+        .expect("the file exists");
     let server = Server::start(&shell);
     assert!(server.get("/").text().contains("interrupted in workload"));
     let frames = read_until(&server, &format!("/live/{RUN}/events"), None, |_| false);

@@ -1,4 +1,4 @@
-//! Tests `schism serve`, the server for the pages of all runs: what it shows, who may see it, and what it never shows.
+//! Tests `schism serve`, the web server for browsing runs: what it serves, who has access, and what it must never serve.
 
 #![expect(clippy::print_stderr, reason = "a test that did not run must say so")]
 
@@ -193,7 +193,7 @@ fn every_answer_is_of_a_kind_that_cannot_do_anything() {
         let scripts = policy.split("; ").find(|p| p.starts_with("script-src"));
         let hashed = |p: &str| p.starts_with("script-src 'sha256-") && p.matches(' ').count() == 1;
         assert!(scripts.is_none_or(hashed), "{path}: {policy}");
-        // The content security policy in the page is the same as in the header. So it also protects a page that is opened as a
+        // The page repeats the header's content security policy, so that the policy also applies when the page is opened as a
         // file.
         if kind.starts_with("text/html") && !path.ends_with("report.html") {
             let own = policy.replace("; frame-ancestors 'none'", "");
@@ -215,7 +215,7 @@ fn every_answer_is_of_a_kind_that_cannot_do_anything() {
             assert_eq!(answer.headers["allow"], "GET, HEAD", "{method} {path}");
         }
         let foreign = server.get_with(&path, &[("Host", "evil.example")]);
-        assert_eq!(foreign.status, 421, "{path} by another name");
+        assert_eq!(foreign.status, 421, "{path} with a foreign Host header");
         let image = [
             ("Sec-Fetch-Site", "cross-site"),
             ("Sec-Fetch-Mode", "no-cors"),
@@ -224,7 +224,7 @@ fn every_answer_is_of_a_kind_that_cannot_do_anything() {
         assert_eq!(
             server.get_with(&path, &image).status,
             403,
-            "{path} for another site"
+            "{path} requested by another site"
         );
     }
     for query in [
@@ -318,7 +318,7 @@ fn only_who_knows_the_token_gets_anything() {
     let server = Server::start_with(&shell, &["--token", "auto"], &[]);
     let said = server.said.trim();
     let query = said.find("/?token=").map(|at| &said[at..]);
-    let query = query.expect("the address has the token that was made");
+    let query = query.expect("the printed address contains the generated token");
     let entered = server.get(query);
     assert_eq!(
         (entered.status, entered.headers["location"].as_str()),
@@ -334,7 +334,7 @@ fn a_port_that_is_taken_is_named_with_what_to_do_and_interrupting_ends_all() {
     assert_eq!(
         server.said,
         format!("http://{}/\n", server.at),
-        "one line, and no more in it"
+        "the server must print only its address"
     );
     let port = server.at.port().to_string();
     shell
@@ -355,9 +355,9 @@ fn a_port_that_is_taken_is_named_with_what_to_do_and_interrupting_ends_all() {
         stream,
         "GET /live/{RUN}/events HTTP/1.1\r\nHost: localhost\r\n\r\n"
     )
-    .expect("it listens");
+    .expect("the server listens");
     let mut some = [0; 64];
-    assert!(stream.read(&mut some).expect("it answers") > 0);
+    assert!(stream.read(&mut some).expect("the server answers") > 0);
     server.interrupt();
     assert!(
         eventually(server::PATIENCE, || server
@@ -365,10 +365,10 @@ fn a_port_that_is_taken_is_named_with_what_to_do_and_interrupting_ends_all() {
             .try_wait()
             .expect("a child")
             .is_some()),
-        "it ends"
+        "the server must exit when interrupted"
     );
     let status = server.child.wait().expect("a child");
-    assert_eq!(status.code(), Some(0), "that is how it is meant to end");
+    assert_eq!(status.code(), Some(0), "an interrupt is a normal exit");
 }
 
 #[test]
@@ -402,12 +402,12 @@ fn a_download_unpacks_to_the_same_bytes_and_nothing_is_written() {
         .output()
         .expect("tar is there");
     let tar = ended(tar).code(0);
-    assert_eq!(tar.err, "", "tar has nothing to say");
+    assert_eq!(tar.err, "", "tar must print no warnings");
     let mut wanted = contents(&run);
     wanted.retain(|name, _| !["out.txt", "up"].contains(&name.as_str()));
     assert!(
         contents(&shell.path().join("unpacked").join(RUN)) == wanted,
-        "the same bytes"
+        "the unpacked files must equal the files of the run"
     );
     for path in [
         "/",
@@ -419,7 +419,7 @@ fn a_download_unpacks_to_the_same_bytes_and_nothing_is_written() {
     }
     assert!(
         contents(&shell.path().join("runs")) == before,
-        "it only reads"
+        "the server must not change the folder of runs"
     );
 }
 
@@ -446,13 +446,13 @@ fn hostile_names_and_texts_are_inert_wherever_they_are_shown() {
         let entry = serde_json::json!({"v": 1, "id": attack, "case": attack, "faults": attack, "started": "2026-11-21T02:45:12Z",
             "verdict": "error", "reasons": [attack], "target": attack});
         index.push_str(&format!("{entry}\n"));
-        // Also create a folder whose name contains the hostile text. The server must ignore it, because schism never gives
-        // folders such names.
+        // Also create a folder whose name contains the hostile text. The server must ignore this folder, because schism
+        // never gives folders such names.
         let name: String = attack.chars().filter(|c| !"/\0".contains(*c)).collect();
         let _ =
             std::fs::create_dir_all(shell.path().join("runs").join(&name).join(&name).join(RUN));
     }
-    let state = std::fs::read_to_string(dir.join("state.json")).expect("there");
+    let state = std::fs::read_to_string(dir.join("state.json")).expect("readable");
     let phase = serde_json::json!(attacks().join(" ")).to_string();
     let state = state.replace("\"workload\"", &phase);
     for (path, text) in [
@@ -470,7 +470,7 @@ fn hostile_names_and_texts_are_inert_wherever_they_are_shown() {
     let html = page.text();
     assert!(
         html.contains(&format!("live/{RUN}")),
-        "the run that goes on is listed"
+        "the run in progress must be listed"
     );
     for bad in [
         "<img",

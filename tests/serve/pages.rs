@@ -1,5 +1,5 @@
 //! Tests the pages of `schism serve` in a real browser. The browser must report no error, and must send requests only to the
-//! server. If `SCHISM_ARTEFACTS` names a folder, the tests save pictures of the pages there.
+//! server. If `SCHISM_ARTEFACTS` names a folder, the tests save screenshots of the pages there.
 
 use std::{path::Path, process::Stdio};
 
@@ -14,19 +14,19 @@ use super::{
 };
 
 fn quiet(browser: &Browser, server: &Server, name: &str) {
-    assert_eq!(browser.complaints(), [""; 0], "{name} complains");
+    assert_eq!(browser.complaints(), [""; 0], "{name} reported errors");
     let origin = format!("http://{}/", server.at);
     let asked = browser.asked();
-    assert!(!asked.is_empty(), "{name} was asked for");
+    assert!(!asked.is_empty(), "no request was recorded for {name}");
     let others: Vec<_> = asked
         .iter()
         .filter(|url| !url.starts_with(&origin))
         .collect();
-    assert_eq!(others, [""; 0], "{name} asks somebody else");
+    assert_eq!(others, [""; 0], "{name} contacted another server");
 }
 
-/// Saves pictures of the page: in light and dark colours, and as wide as a phone. Checks that nothing on the page is wider than
-/// the phone.
+/// Saves three screenshots of the page: in light mode, in dark mode, and at the width of a phone. Checks that the page fits this
+/// width.
 fn keep(browser: &mut Browser, name: &str) {
     let picture = |browser: &mut Browser, palette: &str| {
         let Some(place) = std::env::var_os("SCHISM_ARTEFACTS") else {
@@ -64,7 +64,7 @@ fn index_live_page_history_and_report_work_and_ask_nobody_else() {
         .expect("the program starts");
     assert!(
         eventually(PATIENCE, || server.get("/").text().contains("href=\"live/")),
-        "it is listed"
+        "the index does not list the run"
     );
     browser.go(&url("/"));
     quiet(&browser, &server, "the index");
@@ -94,7 +94,7 @@ fn index_live_page_history_and_report_work_and_ask_nobody_else() {
     let first = first.as_f64().expect("a number");
     assert!(
         first > 0.0,
-        "the first events are shown, whenever they were"
+        "the page should start at the first event, not at time 0"
     );
     browser.eval("document.getElementById('later').click()");
     browser.until("document.body.dataset.read === '2'");
@@ -161,13 +161,13 @@ fn hostile_texts_stay_texts() {
         }
         assert!(
             text.contains("onerror=alert(1)"),
-            "{page} shows what was said"
+            "{page} should show the hostile input as plain text"
         );
         quiet(&browser, &server, &page);
     }
     let text = browser.eval("document.getElementById('rows').innerText");
     assert!(
         text.as_str().expect("text").contains("9007199254740993"),
-        "no digit is lost"
+        "a large integer should be shown with all its digits"
     );
 }

@@ -1,5 +1,5 @@
-//! Starts `schism serve`, and sends it requests exactly as they are written in the tests. An HTTP client would normalize the
-//! paths first.
+//! Starts `schism serve`, and sends it requests exactly as they are written in the tests. The requests go over a plain TCP
+//! connection, because an HTTP client would normalize their paths.
 
 use std::{
     collections::BTreeMap,
@@ -53,31 +53,35 @@ impl Server {
             .spawn()
             .expect("the program starts");
         let mut said = String::new();
-        let out = child.stdout.as_mut().expect("it is piped");
+        let out = child.stdout.as_mut().expect("stdout is piped");
         BufReader::new(out).read_line(&mut said).expect("a line");
         let Some(at) = said.trim().strip_prefix("http://") else {
             let mut why = String::new();
-            let err = child.stderr.as_mut().expect("it is piped");
+            let err = child.stderr.as_mut().expect("stderr is piped");
             let _ = err.read_to_string(&mut why);
             panic!("no address: {said:?}, {why}");
         };
-        let at = at.split('/').next().expect("a socket");
-        let at = at.parse().expect("a socket");
+        let at = at.split('/').next().expect("a socket address");
+        let at = at.parse().expect("a socket address");
         Self { child, at, said }
     }
 
     /// Sends exactly this request, and reads the whole answer.
     pub(crate) fn send(&self, request: &str) -> Answer {
         let mut stream = self.connect();
-        stream.write_all(request.as_bytes()).expect("it listens");
+        stream
+            .write_all(request.as_bytes())
+            .expect("the server reads");
         let mut all = Vec::new();
-        stream.read_to_end(&mut all).expect("it answers");
+        stream.read_to_end(&mut all).expect("the server answers");
         parse(&all)
     }
 
     pub(crate) fn connect(&self) -> TcpStream {
-        let stream = TcpStream::connect(self.at).expect("it listens");
-        stream.set_read_timeout(Some(PATIENCE)).expect("a bound");
+        let stream = TcpStream::connect(self.at).expect("the server listens");
+        stream
+            .set_read_timeout(Some(PATIENCE))
+            .expect("a valid timeout");
         stream
     }
 
@@ -98,25 +102,25 @@ impl Server {
 
     pub(crate) fn interrupt(&self) {
         let pid = Pid::from_child(&self.child);
-        kill_process(pid, Signal::INT).expect("it is ours");
+        kill_process(pid, Signal::INT).expect("the server can be signalled");
     }
 
     /// Returns everything that the server prints until it ends.
     pub(crate) fn last_words(&mut self) -> (String, String) {
         let (mut out, mut err) = (String::new(), String::new());
         let (stdout, stderr) = (self.child.stdout.as_mut(), self.child.stderr.as_mut());
-        let _ = stdout.expect("it is piped").read_to_string(&mut out);
-        let _ = stderr.expect("it is piped").read_to_string(&mut err);
+        let _ = stdout.expect("stdout is piped").read_to_string(&mut out);
+        let _ = stderr.expect("stderr is piped").read_to_string(&mut err);
         let _ = self.child.wait();
         (out, err)
     }
 
-    /// Returns the peak of the server's memory, in kilobytes.
+    /// Returns the server's peak memory use, in kilobytes.
     pub(crate) fn peak(&self) -> u64 {
         let path = format!("/proc/{}/status", self.child.id());
-        let status = std::fs::read_to_string(path).expect("it runs");
+        let status = std::fs::read_to_string(path).expect("the server is running");
         let line = status.lines().find(|l| l.starts_with("VmHWM:"));
-        let line = line.expect("a peak");
+        let line = line.expect("a VmHWM line");
         let number = line.split_ascii_whitespace().nth(1);
         number.and_then(|n| n.parse().ok()).expect("a number")
     }
@@ -197,21 +201,21 @@ pub(crate) fn a_run(shell: &Shell, place: &str, live: bool) {
 }
 
 fn ours() -> (u32, u64) {
-    let stat = std::fs::read_to_string("/proc/self/stat").expect("there is one");
+    let stat = std::fs::read_to_string("/proc/self/stat").expect("/proc is mounted");
     let (_, rest) = stat.rsplit_once(')').expect("a name");
     let started = rest.split_ascii_whitespace().nth(22 - 3);
     let started = started.and_then(|s| s.parse().ok());
     (std::process::id(), started.expect("a number"))
 }
 
-/// Returns everything in a folder: the type and the bytes of each entry.
+/// Returns the bytes of every file below a folder, keyed by relative path. For a symbolic link, the bytes are the word `link`.
 pub(crate) fn contents(root: &Path) -> BTreeMap<String, Vec<u8>> {
     let mut all = BTreeMap::new();
     let mut folders = vec![root.to_owned()];
     while let Some(folder) = folders.pop() {
         for entry in std::fs::read_dir(folder).expect("readable") {
             let path = entry.expect("readable").path();
-            let name = path.strip_prefix(root).expect("below");
+            let name = path.strip_prefix(root).expect("the path is below the root");
             let name = name.to_string_lossy().into_owned();
             if path.is_symlink() {
                 all.insert(name, b"link".to_vec());

@@ -7,8 +7,8 @@ use std::{
     time::{Duration, Instant},
 };
 
-/// The arguments of a run that finds a stale read. In this run, the answer of one node is enough for a read or a write, and
-/// there are partitions. The test must add the duration, such as `--time 4s`.
+/// The arguments of a run that finds a stale read. The run injects partitions into a store whose read and write quorums are
+/// a single node. The test must add the duration, such as `--time 4s`.
 pub const STALE: [&str; 14] = [
     "run",
     "embedded",
@@ -39,7 +39,7 @@ pub const NOTHING: [&str; 10] = [
     "none",
 ];
 
-/// A temporary directory in which the program is run.
+/// A temporary directory in which a test runs schism.
 pub struct Shell {
     dir: tempfile::TempDir,
 }
@@ -64,10 +64,10 @@ impl Shell {
     }
 
     pub fn write(&self, name: &str, text: &str) {
-        std::fs::write(self.path().join(name), text).expect("writable");
+        std::fs::write(self.path().join(name), text).expect("the file is writable");
     }
 
-    /// Returns a command that runs the program with these arguments. It is not started yet.
+    /// Returns a command that runs schism with these arguments, but does not start the command.
     pub fn command(&self, args: &[&str]) -> Command {
         let mut command = Command::new(env!("CARGO_BIN_EXE_schism"));
         command
@@ -81,13 +81,13 @@ impl Shell {
         command
     }
 
-    /// Runs the program until it ends.
+    /// Runs schism and waits for it to exit.
     pub fn schism(&self, args: &[&str]) -> Ended {
         ended(self.command(args).output().expect("the program starts"))
     }
 
-    /// Runs the program until it ends with a verdict. A run that ends `unknown` is repeated, at most twice: a machine that is
-    /// busy with other tests can be too slow for the calls or the faults of one run. Any other result is returned at once.
+    /// Runs schism, and retries at most twice if the verdict is `unknown`. Any other result is returned at once. Retries are
+    /// needed because a machine that is busy with other tests can be too slow for the calls or the faults of a run.
     pub fn judged(&self, args: &[&str]) -> Ended {
         let mut last = self.schism(args);
         for _ in 0..2 {
@@ -161,7 +161,7 @@ pub fn have(programs: &[&str]) -> bool {
     }
     assert!(
         std::env::var_os("SCHISM_REQUIRE_ETCD").is_none(),
-        "this test must run here, and cannot: {missing:?} are missing"
+        "SCHISM_REQUIRE_ETCD forbids skipping this test, but {missing:?} are missing"
     );
     eprintln!("\n!!! NOT RUN: {missing:?} are missing.\n");
     false

@@ -10,8 +10,8 @@ pub struct Page {
 }
 
 impl Page {
-    /// Returns the page of the newest run in this directory. If `SCHISM_ARTEFACTS` names a folder, also copies the page and the
-    /// other files of the run to it, so that CI can keep them.
+    /// Returns the page of the newest run in the directory `shell`. If `SCHISM_ARTEFACTS` names a folder, also copies the page
+    /// and other files of the run to that folder, so that CI can keep them.
     pub fn of_latest(shell: &Path, name: &str) -> Self {
         let run = shell.join("runs/latest");
         let html = std::fs::read_to_string(run.join("report.html")).expect("a page of the run");
@@ -61,12 +61,12 @@ impl Page {
     pub fn section(&self, id: &str) -> String {
         let begin = self.html.find(&format!("<section id=\"{id}\""));
         let begin = begin.unwrap_or_else(|| panic!("no section {id}"));
-        let end = self.html[begin..].find("</section>").expect("it ends");
+        let end = self.html[begin..].find("</section>").expect("an end tag");
         text(&self.html[begin..begin + end])
     }
 
-    /// Checks what every page must have: a verdict, an account of what happened, the degree of certainty, and the next command.
-    /// No part may be empty, no value may be missing, and the page must not promise anything about a database.
+    /// Checks what every page must have: a verdict, an account of what happened, the degree of certainty, and the command to run
+    /// next. No part may be empty, and no value may be missing. The page must never claim that a guarantee "holds".
     #[track_caller]
     pub fn is_whole(&self, verdict: &str) -> &Self {
         assert!(
@@ -76,10 +76,10 @@ impl Page {
         self.says(&[verdict, "Certainty", "Next steps", "schism "]);
         self.never_says(&["NaN", "undefined", "[object", "Infinity", " holds"]);
         let static_part = without(&without(&self.html, "script"), "style");
-        assert!(!static_part.contains("NaN"), "a drawing has no number");
+        assert!(!static_part.contains("NaN"), "the markup contains NaN");
         assert!(static_part.contains("<p class=\"story\">"), "no story");
         for part in static_part.split("<section").skip(1) {
-            let (section, _) = part.split_once("</section>").expect("it ends");
+            let (section, _) = part.split_once("</section>").expect("an end tag");
             let (attributes, body) = section.split_once('>').expect("a tag ends");
             let body = ["h1", "h2", "h3", "caption", "figcaption"]
                 .iter()
@@ -104,13 +104,13 @@ impl Page {
     }
 }
 
-/// Returns the page without the elements of this tag. They must not be nested.
+/// Returns `html` without its `tag` elements. These elements must not be nested in each other.
 fn without(html: &str, tag: &str) -> String {
     let (open, close) = (format!("<{tag}"), format!("</{tag}>"));
     let mut parts = html.split(open.as_str());
     let mut rest = parts.next().unwrap_or_default().to_owned();
     for part in parts {
-        // Another tag may begin with the same letters, such as `<header>` and `<head>`.
+        // A longer tag name may begin with the same letters: `<head` also matches `<header>`.
         let is_it = part.starts_with(['>', ' ', '\n']);
         match (is_it, part.split_once(close.as_str())) {
             (true, Some((_, after))) => rest.push_str(after),

@@ -1,5 +1,5 @@
-//! Support for tests that need root. Without root, such a test prints a clear message and is skipped. It fails instead if
-//! `SCHISM_REQUIRE_ROOT` is set, as in CI.
+//! Support for tests that need root. Without root, such a test prints a clear message and is skipped. If
+//! `SCHISM_REQUIRE_ROOT` is set, as in CI, the test fails instead.
 #![allow(dead_code, unreachable_pub, reason = "shared by several test binaries")]
 #![expect(clippy::print_stderr, reason = "a test that did not run must say so")]
 
@@ -25,13 +25,13 @@ pub fn or_skip() -> Option<MutexGuard<'static, ()>> {
     let root = rustix::process::geteuid().is_root();
     let sshd = Path::new("/usr/sbin/sshd").exists();
     if root && sshd {
-        // Ignore that another test panicked while it held the lock: it has already reported its failure.
+        // Ignore a poisoned lock: the test that panicked while holding it has already reported its own failure.
         return Some(ALONE.lock().unwrap_or_else(PoisonError::into_inner));
     }
     let why = format!("root: {root}, /usr/sbin/sshd: {sshd}");
     assert!(
         std::env::var_os("SCHISM_REQUIRE_ROOT").is_none(),
-        "this test must run here, and cannot: {why}"
+        "SCHISM_REQUIRE_ROOT is set, but this test cannot run here: {why}"
     );
     eprintln!(
         "\n!!! NOT RUN: {why}. Run it as root with openssh-server, nftables, iproute2 and etcd-server.\n"
@@ -39,8 +39,8 @@ pub fn or_skip() -> Option<MutexGuard<'static, ()>> {
     None
 }
 
-/// Checks that a lab, a cluster that schism created on this machine, has left nothing behind: no process, no mount, no network
-/// link, and no firewall rule.
+/// Checks that a lab has left nothing behind: no process, no mount, no network link, and no firewall rule. A lab is a cluster
+/// that schism creates on this machine.
 #[track_caller]
 pub fn assert_nothing_left(home: &Path) {
     let home = home.to_str().expect("UTF-8");
@@ -51,7 +51,7 @@ pub fn assert_nothing_left(home: &Path) {
                 continue;
             };
             let line = String::from_utf8_lossy(&line).replace('\0', " ");
-            // Only count the processes of labs that runs have created. Labs that a user created may remain.
+            // Count a lab's processes only if a run created the lab. Labs from `schism lab up` may remain.
             if line.contains("/labs/run-") || (line.contains(" node ") && line.contains(home)) {
                 left.push(line);
             }
@@ -67,7 +67,7 @@ pub fn assert_nothing_left(home: &Path) {
             let out = Command::new(program)
                 .args(args)
                 .output()
-                .expect("it is installed");
+                .expect("ip and nft are installed");
             let text = String::from_utf8_lossy(&out.stdout).into_owned();
             let ours = |l: &&str| l.contains("br0") || l.contains("veth") || l.contains("schism");
             left.extend(text.lines().filter(ours).map(str::to_owned));

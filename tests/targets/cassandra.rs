@@ -1,5 +1,5 @@
-//! Tests Cassandra as a cluster in a lab: nodes that schism creates on this machine. Schism downloads what Cassandra needs. The
-//! lab needs root.
+//! Tests a Cassandra cluster in a lab. A lab is a set of nodes that schism creates on this machine, and it needs root. Schism
+//! downloads what Cassandra needs.
 
 use crate::{root, support::Shell};
 

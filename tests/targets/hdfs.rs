@@ -1,5 +1,5 @@
-//! Tests HDFS as a cluster in a lab: nodes that schism creates on this machine. Schism downloads what HDFS needs. The lab needs
-//! root.
+//! Tests an HDFS cluster in a lab, which is a set of nodes that schism creates on this machine. Schism downloads what HDFS needs.
+//! Creating the lab requires root.
 
 use crate::{root, support::Shell};
 

@@ -1,5 +1,5 @@
-//! Tests Spark jobs in a lab, which is a cluster that schism creates on this machine. Schism downloads what Spark needs. The lab
-//! needs root.
+//! Tests the default settings of Spark, MapReduce and Storm, and runs Spark jobs in a lab. A lab is a cluster that schism creates
+//! on this machine, and needs root. Schism downloads what Spark needs.
 
 use crate::{root, support::Shell};
 

@@ -1,5 +1,5 @@
-//! Tests Kafka as a cluster in a lab: nodes that schism creates on this machine. Schism downloads what Kafka needs. The lab
-//! needs root.
+//! Tests a Kafka cluster in a lab, which is a set of nodes that schism creates on this machine. Schism downloads what Kafka
+//! needs. The lab needs root.
 
 use crate::{root, support::Shell};
 
@@ -26,7 +26,8 @@ fn logs_of_a_cluster_keep_every_message_while_a_leader_is_cut_off() {
     root::assert_nothing_left(shell.path());
 }
 
-/// Tests a lab that outlives the run, like a user's own hosts. The server is killed at the end, so Java cannot clean up by itself.
+/// Uses a lab that outlives the run, as a user's own hosts do. Kafka is killed at the end of the run, so the JVM has no chance
+/// to delete any temporary files.
 #[test]
 #[ignore = "long"]
 fn a_run_leaves_no_files_on_a_node() {

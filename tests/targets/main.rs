@@ -1,5 +1,5 @@
-//! Tests real databases in a lab: nodes that schism creates on this machine. Schism reaches the nodes over SSH, and injects real
-//! faults. Needs root, sshd, nftables or iptables, and etcd.
+//! Tests real databases in a lab, which is a set of nodes that schism creates on this machine. Schism reaches the nodes over SSH,
+//! and injects real faults. The tests need root, sshd, nftables or iptables, and etcd.
 
 mod cassandra;
 mod hdfs;
@@ -36,7 +36,7 @@ fn json_lines(text: &str) -> Vec<Value> {
         .collect()
 }
 
-/// Tests a database that is not built into schism. Only an adapter's file describes it.
+/// Tests a database that is not built into schism. The database is described only by an adapter file.
 #[test]
 #[ignore = "long"]
 fn a_database_of_the_users_own_passes_under_faults_and_leaves_nothing() {
@@ -58,14 +58,14 @@ fn a_database_of_the_users_own_passes_under_faults_and_leaves_nothing() {
     assert_eq!(verdict["case"], "register × partition+kill+pause × etcd-v2");
     let killed = |line: &str| line.contains("\"kind\":\"kill\"") && line.contains("\"ok\":true");
     let faults = read(&shell, "faults.jsonl");
-    assert!(faults.lines().any(killed), "the leader was found: {faults}");
+    assert!(faults.lines().any(killed), "no leader was killed: {faults}");
     assert!(
         verdict["faults"]["verified"].as_u64() >= Some(3),
         "{verdict}"
     );
     assert!(verdict["ops"]["ok"].as_u64() > Some(500), "{verdict}");
     let log = read(&shell, "nodes/n1/schism-etcd-v2.log");
-    assert!(log.contains("=== schism starts etcd"), "its log is kept");
+    assert!(log.contains("=== schism starts etcd"), "etcd's log is lost");
     let meta: Value = serde_json::from_str(&read(&shell, "meta.json")).expect("JSON");
     assert!(
         meta["target_version"]
@@ -163,10 +163,11 @@ fn etcd_passes_under_partitions_kills_and_pauses_with_every_fault_verified() {
             silent.push(injected);
         }
     }
-    // On a busy machine, an election may take as long as one of the faults, so a tenth of the faults may be without reads.
+    // On a busy machine, an election may last as long as a whole fault, and no read succeeds meanwhile. Allow this for up to a
+    // tenth of the faults.
     assert!(
         silent.len() <= windows / 10,
-        "of {windows} windows no read in {silent:#?}"
+        "out of {windows} faults, these had no successful read: {silent:#?}"
     );
     shell.judged(&["check", "latest"]).code(0);
     root::assert_nothing_left(shell.path());

@@ -1,5 +1,5 @@
-//! Tests MariaDB as a single server and as a Galera cluster in a lab: nodes that schism creates on this machine. Also tests a
-//! server that schism did not start. Needs Debian's packages. The lab needs root.
+//! Tests MariaDB in a lab, both as a single server and as a Galera cluster. Also tests a server that schism did not start. A lab
+//! is a set of nodes that schism creates on this machine, and needs root. The tests need Debian's mariadb-server and galera-4.
 
 use std::{
     net::TcpListener,
@@ -24,7 +24,7 @@ fn is_here() -> bool {
     if !here {
         assert!(
             std::env::var_os("SCHISM_REQUIRE_MARIADB").is_none(),
-            "this test must run here, and cannot: MariaDB is missing"
+            "SCHISM_REQUIRE_MARIADB is set, but MariaDB is missing"
         );
         eprintln!(
             "\n!!! NOT RUN: MariaDB is missing. Install Debian's mariadb-server and galera-4.\n"
@@ -33,7 +33,7 @@ fn is_here() -> bool {
     here
 }
 
-/// Waits until no other test uses a lab, and returns a lock. Returns `None` if such tests cannot run here.
+/// Waits until no other test uses a lab, and returns a lock. Returns `None` if MariaDB is missing or no lab can be created here.
 fn lab() -> Option<MutexGuard<'static, ()>> {
     is_here().then(root::or_skip).flatten()
 }
@@ -100,7 +100,7 @@ fn a_galera_cluster_answers_from_the_past_unless_it_is_told_to_wait() {
     root::assert_nothing_left(shell.path());
 }
 
-/// A server with a password. It ends with the thread that started it.
+/// A MariaDB server that requires a password. The server is terminated when the thread that started it exits.
 struct Server {
     home: tempfile::TempDir,
     port: u16,
@@ -121,20 +121,20 @@ impl Server {
         };
         if !user.is_empty() {
             let owned = Command::new("chown").arg("mysql").arg(home.path()).status();
-            assert!(owned.expect("chown is there").success());
+            assert!(owned.expect("chown is installed").success());
         }
         let made = Command::new("mariadb-install-db")
             .args(["--no-defaults", &data, "--skip-test-db"])
             .args(user)
             .args(["--auth-root-authentication-method=normal"])
             .output()
-            .expect("it is there");
+            .expect("mariadb-install-db is installed");
         assert!(made.status.success(), "{made:?}");
         let first =
             format!("CREATE USER app@'%' IDENTIFIED BY '{PASSWORD}'; GRANT ALL ON *.* TO app@'%';");
         std::fs::write(path("first.sql"), first.replace("; ", ";\n")).expect("written");
         let listener = TcpListener::bind("127.0.0.1:0").expect("a port");
-        let port = listener.local_addr().expect("it is bound").port();
+        let port = listener.local_addr().expect("the listener is bound").port();
         drop(listener);
         let process = Command::new("setpriv")
             .args(["--pdeathsig", "TERM", "mariadbd", "--no-defaults", &data])
@@ -147,7 +147,7 @@ impl Server {
             .arg(format!("--init-file={}", path("first.sql")))
             .stderr(Stdio::null())
             .spawn()
-            .expect("setpriv is there");
+            .expect("setpriv is installed");
         let server = Self {
             home,
             port,
@@ -155,18 +155,18 @@ impl Server {
         };
         let serves = || server.ask("SELECT 1") == "1";
         let within = Duration::from_secs(60);
-        assert!(eventually(within, serves), "it never served");
+        assert!(eventually(within, serves), "the server never answered");
         server
     }
 
-    /// Runs a statement as the administrator, and returns its output.
+    /// Runs a statement as the user `app`, who has all privileges, and returns its output.
     fn ask(&self, statement: &str) -> String {
         let socket = format!("--socket={}", self.home.path().join("socket").display());
         let out = Command::new("mariadb")
             .args(["--no-defaults", &socket, "-u", "app", "-Nse", statement])
             .env("MYSQL_PWD", PASSWORD)
             .output()
-            .expect("it comes with the server");
+            .expect("the mariadb client is installed with the server");
         String::from_utf8_lossy(&out.stdout).trim().to_owned()
     }
 }
@@ -195,12 +195,12 @@ fn a_server_of_others_is_asked_with_a_password_and_left_as_it_was() {
     };
     let mut right = asked(&["--set", "target.password=${env:DB_PASSWORD}"]);
     let right = right.env("DB_PASSWORD", PASSWORD).output();
-    crate::support::ended(right.expect("it starts"))
+    crate::support::ended(right.expect("schism starts"))
         .code(0)
         .says("PASS");
     let left = server.ask("SHOW DATABASES LIKE 'schism%'");
-    assert_eq!(left, "", "its data are removed");
-    let unknown = asked(&[]).output().expect("it starts");
+    assert_eq!(left, "", "schism must drop the database that it created");
+    let unknown = asked(&[]).output().expect("schism starts");
     crate::support::ended(unknown)
         .code(4)
         .says("Access denied")

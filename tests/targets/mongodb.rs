@@ -1,12 +1,12 @@
-//! Tests MongoDB as a replica set in a lab: nodes that schism creates on this machine. The script
-//! `targets/mongodb/src/server.sh` downloads the server. The lab needs root.
+//! Tests a MongoDB replica set in a lab, which is a cluster that schism creates on this machine. The lab needs root. The script
+//! `targets/mongodb/src/server.sh` downloads the server.
 
 use std::process::Command;
 
 use crate::{root, support::Shell};
 
-/// Returns whether the server is installed or can be downloaded. Panics if neither is possible and `SCHISM_REQUIRE_MONGODB` is
-/// set, as in CI.
+/// Downloads the server if it is missing, and returns whether it is available. If `SCHISM_REQUIRE_MONGODB` is set, as in CI,
+/// panics instead of returning false.
 #[expect(clippy::print_stderr, reason = "a test that did not run must say so")]
 fn have_server() -> bool {
     let script = concat!(env!("CARGO_MANIFEST_DIR"), "/targets/mongodb/src/server.sh");

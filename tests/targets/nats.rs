@@ -1,5 +1,5 @@
-//! Tests NATS in a lab, which is a set of nodes that schism creates on this machine: as a cluster, and as a single server with
-//! power losses. Also tests a server that schism did not start. Needs Debian's NATS package. The lab needs root.
+//! Tests NATS in three setups: a cluster, a single server that loses power, and a server that schism did not start. All need
+//! Debian's NATS package. The first two also need root, because they run in a lab (nodes that schism creates on this machine).
 
 use std::{
     net::{TcpListener, TcpStream},
@@ -66,7 +66,7 @@ fn a_server_that_writes_to_disk_later_loses_acknowledged_messages_with_the_power
     root::assert_nothing_left(shell.path());
 }
 
-/// A server with a password. It ends with the thread that started it.
+/// A NATS server that requires a password. The server is killed when the thread that started it exits.
 struct Server {
     process: Child,
     port: u16,
@@ -77,7 +77,7 @@ const PASSWORD: &str = "sesame";
 impl Server {
     fn start(shell: &Shell) -> Self {
         let listener = TcpListener::bind("127.0.0.1:0").expect("a port");
-        let port = listener.local_addr().expect("it is bound").port();
+        let port = listener.local_addr().expect("the socket is bound").port();
         drop(listener);
         let configuration = format!(
             "listen: \"127.0.0.1:{port}\"\nauthorization {{ user: me, password: {PASSWORD} }}\njetstream {{ store_dir: \"{}\" }}\n",
@@ -89,11 +89,11 @@ impl Server {
             .arg(shell.path().join("nats.conf"))
             .stderr(Stdio::null())
             .spawn()
-            .expect("setpriv is there");
+            .expect("setpriv is installed");
         let serves = || TcpStream::connect(("127.0.0.1", port)).is_ok();
         assert!(
             eventually(Duration::from_secs(120), serves),
-            "it never served"
+            "the server never listened"
         );
         Self { process, port }
     }
@@ -130,11 +130,11 @@ fn a_server_of_others_is_asked_with_a_password_and_has_no_stream_left() {
         command
             .env("NATS_USER", "me")
             .env("NATS_PASSWORD", password);
-        ended(command.output().expect("it starts"))
+        ended(command.output().expect("schism starts"))
     };
     asked(PASSWORD).code(0).says("PASS");
     // The server removes the directory of an account when its last stream is removed.
-    let left = std::fs::read_dir(shell.path().join("data/jetstream")).expect("it is the server's");
-    assert_eq!(left.count(), 0, "its streams are removed");
+    let left = std::fs::read_dir(shell.path().join("data/jetstream")).expect("the store exists");
+    assert_eq!(left.count(), 0, "the run must remove its streams");
     asked("wrong").code(4).says("authorization violation");
 }

@@ -1,6 +1,6 @@
-//! Tests the crate `examples/target`, which shows how to add a target and a workload. Here, cargo builds its source as an
-//! example of this package, and the source only uses what schism offers to other projects. `.ci/nightly` builds the crate as its
-//! README says.
+//! Tests the crate `examples/target`, which shows how to add a target and a workload. The crate uses only schism's public API.
+//! For this test, cargo builds the crate's source as an example of this package. `.ci/nightly` also builds the crate on its own,
+//! following the crate's README.
 
 use std::{fs, path::Path, process::Command};
 
@@ -9,7 +9,7 @@ use crate::{
     support::{Shell, ended},
 };
 
-/// Resolves the dependencies that the manifest of `examples/target` names, with the versions of this workspace.
+/// Checks that cargo can resolve the dependencies of `examples/target` with this workspace's `Cargo.lock`.
 fn resolve(shell: &Shell) {
     let workspace = Path::new(env!("CARGO_MANIFEST_DIR"));
     let (example, copy) = (
@@ -47,7 +47,7 @@ fn a_crate_of_others_adds_a_database_and_a_workload() {
         let mut command = Command::new(&program);
         command.args(args).current_dir(shell.path());
         command.env_remove("SCHISM_RUNS").env("NO_COLOR", "1");
-        ended(command.output().expect("cargo test builds it"))
+        ended(command.output().expect("cargo test built `tickets`"))
     };
     run(&["list", "workloads"])
         .code(0)
@@ -55,7 +55,7 @@ fn a_crate_of_others_adds_a_database_and_a_workload() {
     let args = ["run", "dispenser", "--lab", "1", "--workload", "tickets"];
     let kills = ["--faults", "kill", "--time", "8s"];
     let mut args = [&args[..], &kills].concat();
-    // By default, this target lets Redis keep its data only in memory, so a kill loses numbers.
+    // By default, this target lets Redis keep its data only in memory, so Redis forgets the issued numbers when it is killed.
     run(&args).code(1).says("was given after number");
     run(&["check", "latest"])
         .code(1)

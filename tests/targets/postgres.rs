@@ -95,12 +95,12 @@ fn a_node_goes_on_with_the_programs_that_it_is_upgraded_to() {
     // `/tmp`.
     let other = tempfile::tempdir_in("/opt").expect("a directory");
     std::fs::set_permissions(other.path(), std::fs::Permissions::from_mode(0o755))
-        .expect("it is ours");
+        .expect("we own the directory");
     std::fs::copy(bin.join("postgres"), other.path().join("postgres")).expect("copied");
     let to = format!("target.upgrade={}", other.path().display());
     let often = "faults={maintenance: {every: 3s, for: 1s, chore: upgrade}}";
-    // While the only server is being replaced, no client can read. On a slow machine this takes long, so accept the verdict
-    // `unknown`.
+    // No client can read while the only server is being replaced. On a slow machine, this outage is long and may leave schism
+    // unable to judge the run. So accept the verdict `unknown`.
     let unread = ["--on-unknown", "warn"];
     let upgrades = ["--set", &to, "--set", often, "--time", "20s"];
     let lists = ["--lab", "1", "--workload", "list-append"];
@@ -146,7 +146,7 @@ fn a_failover_loses_what_only_the_primary_had_unless_commits_wait_for_a_quorum()
     root::assert_nothing_left(shell.path());
 }
 
-/// A server with a password that accepts only TLS connections. It ends with the thread that started it.
+/// A server that requires a password and accepts only TLS connections. It stops when the thread that started it exits.
 struct Server {
     home: tempfile::TempDir,
     port: u16,
@@ -162,7 +162,7 @@ impl Server {
         let home = tempfile::tempdir().expect("a directory");
         let path = |name: &str| home.path().join(name).display().to_string();
         std::fs::set_permissions(home.path(), std::fs::Permissions::from_mode(0o755))
-            .expect("it is ours");
+            .expect("we own the directory");
         certify(home.path());
         std::fs::write(home.path().join("password"), PASSWORD).expect("written");
         // PostgreSQL refuses to run as root.
@@ -195,7 +195,7 @@ impl Server {
         ] {
             std::fs::copy(path(from), path(to)).expect("copied");
             std::fs::set_permissions(path(to), std::fs::Permissions::from_mode(0o600))
-                .expect("it is ours");
+                .expect("we own the file");
         }
         std::fs::write(
             path("data/pg_hba.conf"),
@@ -225,7 +225,7 @@ impl Server {
         let serves = || server.ask("SELECT 1") == "1";
         assert!(
             eventually(Duration::from_secs(120), serves),
-            "it never served"
+            "the server never answered a query"
         );
         Some(server)
     }
@@ -240,7 +240,7 @@ impl Server {
             .args(["-X", "-At", "-d", &to, "-c", statement])
             .env("PGPASSWORD", PASSWORD)
             .output()
-            .expect("psql comes with it");
+            .expect("psql is installed with PostgreSQL");
         String::from_utf8_lossy(&out.stdout).trim().to_owned()
     }
 
@@ -249,7 +249,7 @@ impl Server {
         self.ask("SELECT nspname FROM pg_namespace WHERE nspname LIKE 'schism%'")
     }
 
-    /// Returns a command that runs the program against this server.
+    /// Returns a command that runs schism against this server.
     fn command(&self, shell: &Shell, more: &[&str]) -> Command {
         let at = format!("localhost:{}", self.port);
         let ca = format!("target.ca={}", self.home.path().join("ca.crt").display());
@@ -292,7 +292,7 @@ fn binaries() -> Option<PathBuf> {
     newest
 }
 
-/// Waits until no other test uses a lab, and returns a lock. Returns `None` if such tests cannot run here.
+/// Waits until no other test uses a lab, and returns a lock. Returns `None` if tests with a lab cannot run here.
 fn lab() -> Option<MutexGuard<'static, ()>> {
     binaries().and_then(|_| root::or_skip())
 }
@@ -352,10 +352,10 @@ fn a_server_of_others_is_asked_through_tls_and_left_as_it_was() {
         let made = || !server.left().is_empty();
         assert!(
             eventually(Duration::from_secs(120), made),
-            "it made nothing"
+            "the run never created its schema"
         );
-        child.kill().expect("it runs");
-        child.wait().expect("it was killed");
+        child.kill().expect("schism is still running");
+        child.wait().expect("schism was killed");
         assert_ne!(server.left(), "");
     };
     killed();

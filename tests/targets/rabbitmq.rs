@@ -1,9 +1,9 @@
-//! Tests RabbitMQ, with quorum queues and with mirrored queues, in a lab: nodes that schism creates on this machine. Needs
-//! Debian's packages and root.
+//! Tests RabbitMQ with quorum queues and with mirrored queues. The tests run in a lab, which is a cluster that schism creates on
+//! this machine. They need root and Debian's packages.
 
 use crate::{root, support::Shell};
 
-/// A configuration in which the leader is cut off from all other nodes, for longer than the nodes need to notice this.
+/// A configuration that cuts the leader off from all other nodes. The partition lasts long enough for the nodes to notice it.
 const CUT: &str = "
 target: { adapter: rabbitmq }
 cluster: { lab: 3 }

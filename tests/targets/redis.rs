@@ -1,5 +1,6 @@
-//! Tests Redis as a single server, with replicas and Sentinel, and as a cluster, in a lab: nodes that schism creates on this
-//! machine. Also tests a server that schism did not start. Needs Debian's packages. The lab needs root.
+//! Tests Redis as a single server, with replicas and Sentinel, and as a cluster. These tests run in a lab, which is a set of nodes
+//! that schism creates on this machine. One more test uses a server that schism did not start. The tests need Debian's Redis
+//! packages, and the lab needs root.
 
 use std::{
     net::TcpListener,
@@ -36,8 +37,8 @@ fn one_server_keeps_what_it_wrote_down_and_loses_what_it_did_not() {
     root::assert_nothing_left(shell.path());
 }
 
-/// A configuration in which the primary is cut off from all other nodes, but not from its clients, until another node has
-/// replaced it.
+/// A configuration that cuts the primary off from all other nodes for long enough that another node replaces it. Clients can
+/// still reach the old primary.
 const CUT: &str = "
 target: { adapter: redis }
 cluster: { lab: 3 }
@@ -131,7 +132,7 @@ fn a_port_that_is_taken_is_told_in_the_words_of_the_server_and_nothing_stays_on_
     root::assert_nothing_left(shell.path());
 }
 
-/// A server with a password. It ends with the thread that started it.
+/// A Redis server with a password. The server is killed when the thread that started it ends.
 struct Server {
     process: Child,
     port: u16,
@@ -142,7 +143,7 @@ const PASSWORD: &str = "sesame";
 impl Server {
     fn start() -> Self {
         let listener = TcpListener::bind("127.0.0.1:0").expect("a port");
-        let port = listener.local_addr().expect("it is bound").port();
+        let port = listener.local_addr().expect("the socket is bound").port();
         drop(listener);
         let process = Command::new("setpriv")
             .args(["--pdeathsig", "KILL", "redis-server", "--bind", "127.0.0.1"])
@@ -155,7 +156,7 @@ impl Server {
         let serves = || server.ask(&["PING"]) == "PONG";
         assert!(
             eventually(Duration::from_secs(120), serves),
-            "it never served"
+            "the Redis server never answered PING"
         );
         server
     }
@@ -167,7 +168,7 @@ impl Server {
             .args(words)
             .env("REDISCLI_AUTH", PASSWORD)
             .output()
-            .expect("it comes with the server");
+            .expect("redis-cli is installed with the server");
         String::from_utf8_lossy(&out.stdout).trim().to_owned()
     }
 }
@@ -205,10 +206,10 @@ fn a_server_of_others_is_asked_with_a_password_and_left_as_it_was() {
             command
                 .env("REDISCLI_AUTH", password)
                 .output()
-                .expect("it starts"),
+                .expect("schism starts"),
         )
     };
     asked(PASSWORD).code(0).says("PASS");
-    assert_eq!(server.ask(&["KEYS", "*"]), "theirs", "its keys are removed");
+    assert_eq!(server.ask(&["KEYS", "*"]), "theirs", "schism left keys");
     asked("").code(4).says("NOAUTH");
 }

@@ -25,7 +25,7 @@ fn etcd_passes_every_workload_under_faults() {
         let faults = ["--faults", "partition,kill,pause", "--time", "12s"];
         run(&shell, workload, &faults).code(0).says("PASS");
         let revisions = shell.path().join("runs/latest/revisions.jsonl");
-        let revisions = std::fs::read_to_string(revisions).expect("etcd tells its revisions");
+        let revisions = std::fs::read_to_string(revisions).expect("the run logs etcd revisions");
         assert!(revisions.lines().count() > 50, "{workload}: {revisions}");
     }
     root::assert_nothing_left(shell.path());
@@ -43,7 +43,7 @@ fn two_clients_write_under_one_lock_of_etcd_unless_their_tokens_are_looked_at() 
     run(&shell, "lock", &[&pauses[..], &fenced].concat())
         .code(0)
         .says("PASS");
-    // A run that must find a violation stops as soon as it has one, so a long time limit makes the test no slower.
+    // With `--fail-fast`, the run stops at the first violation, so the long time limit does not slow the test down.
     let unfenced = ["90s", "--fail-fast", "--set", "workloads.lock.fenced=false"];
     run(&shell, "lock", &[&pauses[..], &unfenced].concat())
         .code(1)

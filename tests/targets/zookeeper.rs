@@ -1,5 +1,5 @@
-//! Tests ZooKeeper as an ensemble in a lab: nodes that schism creates on this machine. Also tests a server that schism did not
-//! start. Needs Debian's package. The lab needs root.
+//! Tests a ZooKeeper ensemble in a lab (nodes that schism creates on this machine), and a single server that schism did not
+//! start. The tests need Debian's ZooKeeper package, and the lab needs root.
 
 use std::{
     io::Write as _,
@@ -21,13 +21,13 @@ fn an_ensemble_passes_under_faults_if_its_servers_catch_up_and_is_caught_if_they
     };
     let shell = Shell::new();
     let run = |more: &[&str]| shell.judged(&[&["run", "zookeeper", "--lab", "3"], more].concat());
-    // Debian's version can lose changes after a follower has lost its leader (ZOOKEEPER-4712). n3 is the leader at first. So
-    // kill only n1, which does not change the leader.
+    // Debian's version can lose changes after a follower has lost its leader (ZOOKEEPER-4712). To avoid this bug, kill only
+    // n1, so that the initial leader n3 stays the leader.
     run(&["--faults", "kill@n1", "--time", "15s"])
         .code(0)
         .says("PASS");
     let revisions = shell.path().join("runs/latest/revisions.jsonl");
-    let revisions = std::fs::read_to_string(revisions).expect("ZooKeeper tells its revisions");
+    let revisions = std::fs::read_to_string(revisions).expect("the run recorded the revisions");
     assert!(revisions.lines().count() > 50, "{revisions}");
     let stale = ["--set", "target.sync=false", "--expect", "linearizable"];
     let soon = ["--faults", "partition", "--fail-fast", "--time", "30s"];
@@ -40,7 +40,7 @@ fn an_ensemble_passes_under_faults_if_its_servers_catch_up_and_is_caught_if_they
 
 const CLASSES: &str = "/usr/share/java/zookeeper.jar";
 
-/// A single server. It ends with the thread that started it.
+/// A single server. It is killed when the thread that started it exits.
 struct Server {
     process: Child,
     at: String,
@@ -49,7 +49,7 @@ struct Server {
 impl Server {
     fn start(shell: &Shell) -> Self {
         let listener = TcpListener::bind("127.0.0.1:0").expect("a port");
-        let at = listener.local_addr().expect("it is bound");
+        let at = listener.local_addr().expect("the listener is bound");
         drop(listener);
         let text = format!(
             "dataDir={}/theirs\nclientPortAddress={}\nclientPort={}\nadmin.enableServer=false\n",
@@ -79,12 +79,12 @@ impl Server {
         let serves = || server.ask("ls /\n").contains("[zookeeper]");
         assert!(
             eventually(Duration::from_secs(120), serves),
-            "it never served"
+            "the server did not answer within two minutes"
         );
         server
     }
 
-    /// Runs commands as the administrator, and returns their output.
+    /// Runs commands in ZooKeeper's command-line client, and returns their output.
     fn ask(&self, lines: &str) -> String {
         let main = "org.apache.zookeeper.ZooKeeperMain";
         let mut client = Command::new("java")
@@ -93,11 +93,11 @@ impl Server {
             .stdout(Stdio::piped())
             .stderr(Stdio::null())
             .spawn()
-            .expect("it comes with the server");
+            .expect("ZooKeeper's command-line client starts");
         let mut words = client.stdin.take().expect("piped");
-        words.write_all(lines.as_bytes()).expect("it listens");
+        words.write_all(lines.as_bytes()).expect("stdin is open");
         drop(words);
-        let out = client.wait_with_output().expect("it ends");
+        let out = client.wait_with_output().expect("the client exits");
         String::from_utf8_lossy(&out.stdout).into_owned()
     }
 }

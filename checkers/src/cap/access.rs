@@ -16,8 +16,8 @@ pub(super) struct Window {
     pub(super) next: Option<Nanos>,
 }
 
-/// Judges either the reads or the writes of one side. `calls` must be in the order in which they were made. It must include
-/// the calls after the window, which show the recovery, and may include calls before the window.
+/// Judges either the reads or the writes of one side. `calls` must be sorted by start time. The calls after the window must be
+/// included, because they show the recovery. Calls before the window are ignored.
 pub(super) fn access<'a, O: Operation>(
     cap: &Cap<O>,
     window: &Window,
@@ -25,8 +25,8 @@ pub(super) fn access<'a, O: Operation>(
     calls: impl Iterator<Item = &'a Span<O>>,
 ) -> Access {
     let (mut accepted, mut late, mut failed, mut lost) = (0, 0, 0, 0);
-    // One moment for each call: the end of a call that was answered in the window, with `true`, or the start of any other call,
-    // with `false`. At equal times, `false` comes first.
+    // Each call that starts in the window gets one entry: `(end, true)` if it was answered within the window, and `(start, false)`
+    // otherwise. At equal times, `false` sorts first.
     let mut moments: Vec<(Nanos, bool)> = Vec::new();
     let (mut asked_again, mut back) = (0, None::<Nanos>);
     for span in calls.skip_while(|span| span.start < window.from) {

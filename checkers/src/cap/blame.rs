@@ -9,7 +9,7 @@ use crate::{Finding, Verdict};
 pub(super) struct Blame<'a, O: Operation> {
     cap: &'a Cap<O>,
     findings: Vec<(&'a Finding, Vec<&'a Span<O>>)>,
-    /// Whether there was at least one verdict, and none of them was unknown.
+    /// Whether at least one consistency checker ran, and every verdict was a pass or a fail.
     concluded: bool,
 }
 
@@ -35,8 +35,8 @@ impl<'a, O: Operation> Blame<'a, O> {
         }
     }
 
-    /// Returns how consistent the calls to some nodes were in a window. `of` selects the reads or the writes, and `member`
-    /// the nodes.
+    /// Returns whether the calls to a group of nodes were consistent during a time window. `member` marks the nodes of the group,
+    /// and `of` selects either the reads or the writes.
     pub(super) fn consistency(
         &self,
         window: (Nanos, Nanos),

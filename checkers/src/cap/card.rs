@@ -6,8 +6,8 @@ use serde::{Deserialize, Serialize};
 
 use super::Use;
 
-/// The observed choice of a system between consistency and availability in one run. It is an observation, not a proof: another
-/// run may show more.
+/// A system's choice between consistency and availability in one run. It is an observation, not a proof: in another run, the
+/// system may give up more.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Card {
     /// The properties that were judged, such as `linearizable`. Empty if none was judged.
@@ -76,7 +76,7 @@ pub enum Role {
     Majority,
     /// One of several sides that share nodes, as in a ring or a bridge.
     Overlapping,
-    /// The targets of a fault that has no sides, such as a fault that cuts links in one direction only.
+    /// The nodes targeted by a fault that does not split the cluster into groups, such as a one-way cut of links.
     Targets,
     /// All nodes except the targets.
     Others,
@@ -114,7 +114,7 @@ pub struct Access {
 pub enum Availability {
     /// No calls were made.
     NotTried,
-    /// Calls were answered, and no outage was longer than the tolerance.
+    /// Calls were answered, and no outage was longer than the checker's tolerance (one second by default).
     Available,
     /// There was an outage that ended before the heal, for example because of an election.
     Interrupted,
@@ -153,7 +153,7 @@ pub enum Consistency {
     /// No violation was assigned to this side.
     NoViolation,
     /// No finding was assigned to this side, but the side may still have violations. A finding describes only one violation, and
-    /// merely counts the other violations of the same kind. So the sides of those other violations are unknown.
+    /// merely counts the others of the same kind. So it is unknown on which sides those other violations occurred.
     Unclear,
     /// These findings were assigned to this side.
     Violated {

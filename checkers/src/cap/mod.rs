@@ -15,20 +15,20 @@
 //!                                |-- longest outage -|   |recovery|
 //! ```
 //!
-//! - *Availability* is measured by the outcomes of the calls that were made to the nodes of a side between injection and heal.
+//! - *Availability* is measured by the outcomes of the calls to a side's nodes between the injection and the heal.
 //!   If the system answered a call with "no" (a compare-and-set whose comparison failed), the call counts as accepted; see
 //!   [`Cap::answers`]. If an answer came only after the heal, the call counts as not answered during the partition.
 //! - *Consistency* is judged by other checkers, and [`Cap::judged`] adds their verdicts. Each violation is assigned to one of
-//!   the calls that prove it. If an accepted write was lost, this is the write. Otherwise, it is the last read during the
-//!   partition, or the last write if there is no read. This rule is a convention: an anomaly is a relation between calls, so no
-//!   single call causes it.
+//!   the calls that prove it. If an accepted write was lost, the violation is assigned to that write. Otherwise, it is assigned
+//!   to the proof's last read during the partition, or to the proof's last write if there is no such read. This rule is only a
+//!   convention: an anomaly is a relation between calls, so no single call causes it.
 //! - The *normal case* is the time without faults. It is described by the latency of calls and the staleness of reads (Abadi,
 //!   "Consistency tradeoffs in modern distributed database system design", 2012: "else latency or consistency", the second half
 //!   of PACELC).
 //!
-//! The verdict is never `fail`, since giving up a property is no violation. The verdict is `unknown` if no partition took
-//! effect, or if no call was made during a partition. A side without calls is *not tried*, never unavailable. O(n log n) per
-//! partition for n calls.
+//! The verdict is never `fail`, since giving up a property is not a violation. The verdict is `unknown` if no partition took
+//! effect, or if no call was made during a partition. A side that received no calls is reported as *not tried* rather than as
+//! unavailable. For n calls, the check takes O(n log n) time per partition.
 
 mod access;
 mod blame;
@@ -116,7 +116,7 @@ impl<O: Operation> Cap<O> {
         self
     }
 
-    /// Returns the complete result for a history. The verdict has only a summary of it.
+    /// Returns the complete result for a history. The verdict contains only a summary of this result.
     pub fn card(&self, history: &History<O>) -> Card {
         let partitions = sides::partitions(self, history);
         let unproven = self

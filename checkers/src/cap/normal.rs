@@ -4,7 +4,7 @@ use history::{History, Nanos, Operation, Outcome};
 
 use super::{Cap, Latency, Normal, Use, blame, words};
 
-/// Returns the behaviour without faults.
+/// Returns how the system behaved while no fault was in force.
 pub(super) fn normal<O: Operation>(cap: &Cap<O>, history: &History<O>) -> Normal {
     let faulty = faulty(cap);
     let latency = |of: Use| {
@@ -25,7 +25,8 @@ pub(super) fn normal<O: Operation>(cap: &Cap<O>, history: &History<O>) -> Normal
         findings: findings.count() as u64,
         sentence: String::new(),
     };
-    // A finding describes one violation, and only counts the others of the same kind. The times of those others are unknown.
+    // A finding describes one violation in full, and gives only a count (`more`) of further violations of the same kind. So it is
+    // unknown whether those further violations happened during a fault.
     let untold = blame::findings(cap).any(|finding| finding.more > 0);
     normal.sentence = words::normal(&normal, !cap.judged.is_empty(), untold);
     normal

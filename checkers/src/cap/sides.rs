@@ -1,4 +1,4 @@
-//! Finds the sides of each partition, and judges how the reads and writes on each side fared.
+//! Finds the sides of each network partition, and judges the availability and consistency of the reads and writes on each side.
 
 use history::{History, Nanos, NodeId, Operation, Span, fault::FaultSpan};
 
@@ -119,7 +119,7 @@ fn members<O: Operation>(nodes: &[String], history: &History<O>) -> Vec<bool> {
         .collect()
 }
 
-/// Returns whether a call was made to one of these nodes.
+/// Returns whether a call was made to a node that is marked in `member`. The slice is indexed by node ID.
 pub(super) fn is_member<O: Operation>(member: &[bool], span: &Span<O>) -> bool {
     let at = span.node.map(|NodeId(at)| usize::from(at));
     at.and_then(|at| member.get(at))

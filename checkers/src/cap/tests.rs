@@ -1,4 +1,5 @@
-//! Tests of the checker `cap`, on small histories that are drawn as text.
+//! Tests of the checker `cap`, which reports whether each side of a partition gave up consistency or availability. The tests use
+//! small histories that are drawn as text.
 
 use std::time::Duration;
 
@@ -45,8 +46,8 @@ fn drawn(drawing: &str) -> History<Register> {
     dsl::parse(drawing).expect("a drawing")
 }
 
-/// Judges a history for linearizability, and returns its card: the report of what the system gave up during partitions. The time
-/// is the column in the drawing, and a pause of more than twenty columns counts as an outage.
+/// Judges a history for linearizability, and returns its card: the report of what the system gave up during partitions. Time is
+/// measured in columns of the drawing, and a pause of more than twenty columns counts as an outage.
 fn card(drawing: &str, faults: Vec<FaultSpan>) -> Card {
     let history = drawn(drawing);
     let verdict = Linearizable::default().check(&history, Budget::default());
@@ -60,7 +61,7 @@ fn judge(faults: Vec<FaultSpan>, verdict: Verdict) -> Cap<Register> {
         .tolerance(Duration::from_nanos(20))
 }
 
-/// Returns what each side of the first partition chose between consistency and availability, for reads and for writes.
+/// Returns what each side of the first partition gave up, as a pair: the choice for reads, and the choice for writes.
 fn choices(card: &Card) -> Vec<(Choice, Choice)> {
     let sides = card.partitions[0].sides.iter();
     sides.map(|s| (s.reads.gave_up, s.writes.gave_up)).collect()
@@ -214,7 +215,7 @@ fn the_ends_of_outages_say_whether_a_side_stopped_or_was_interrupted() {
         of("   |-cas x [1,2] fail:cas-mismatch-|"),
         (Available, Neither, 0)
     );
-    // The answer only came after the heal.
+    // The answer arrives only after the partition has healed.
     let held = format!("   |-write x 1{}-|", "-".repeat(130));
     assert_eq!(of(&held), (Unavailable, A, 120));
     // A call that began before the partition is ignored.
@@ -227,7 +228,10 @@ fn a_partition_that_healed_late_leaves_recovery_untold() {
     let healed = card(history, vec![cut(1, "n1|n2 n3", 5, Some(500))]);
     let side = &healed.partitions[0].sides[0];
     assert_eq!(side.writes.recovery, Recovery::NotTried);
-    assert!(side.writes.longest_outage.0 > 400, "to the heal: {side:?}");
+    assert!(
+        side.writes.longest_outage.0 > 400,
+        "the outage must last until the partition heals: {side:?}"
+    );
     assert!(
         healed.partitions[0]
             .sentence
@@ -259,7 +263,7 @@ fn what_comes_after_the_next_fault_says_nothing_of_the_recovery_from_this_one() 
     assert_eq!(recovery(0), Recovery::Never { tried: 1 });
     assert!(matches!(recovery(1), Recovery::After { .. }));
     assert!(card.partitions[0].overlaps.is_empty());
-    assert_eq!(card.partitions.len(), 1, "a kill is no partition");
+    assert_eq!(card.partitions.len(), 1, "a kill is not a partition");
 
     kill.began = Nanos(20);
     kill.injected = Some(Nanos(20));
@@ -385,7 +389,7 @@ fn numbers_add_up_whatever_the_history_and_the_partition() {
         );
         let from = rng.random_range(0..80_000_000);
         let until = from + rng.random_range(0..80_000_000);
-        // No client talks to n9, and one client talks to n1.
+        // Each of n1 to n4 has one client. No client talks to n9.
         let fault = cut(1, "n1 n2|n3 n4|n9", from, Some(until));
         let cap = judge(vec![fault], Verdict::Pass(Evidence::default()));
         let card = cap.card(&history);

@@ -200,7 +200,7 @@ pub(super) fn card(partitions: &[Partition], unproven: u64) -> String {
 
 /// Describes the latency of calls and the staleness of reads while no fault was in force.
 ///
-/// `untold` tells whether there are violations whose times are unknown.
+/// `judged` says whether consistency was checked. `untold` says whether there are violations whose times are unknown.
 pub(super) fn normal(normal: &Normal, judged: bool, untold: bool) -> String {
     let latency = |of: Use, latency: Option<Latency>| {
         let Latency { median, p99, .. } = latency?;

@@ -1,7 +1,7 @@
 //! The anomalies of elections, consensus, atomic commits and the order of writes, as rows of the catalogue.
 //! `schism explain CODE` prints them.
 //!
-//! If the source of a row is "Jepsen's checker for the same workload", the name of the workload is in `excluded_by`.
+//! Some rows cite "Jepsen's checker for the same workload" as their source. In those rows, `excluded_by` names that workload.
 
 use super::Row;
 

@@ -1,4 +1,5 @@
-//! The rows of the catalogue of anomalies for single objects that should be linearizable. `schism explain CODE` prints them.
+//! Describes the anomalies of single objects, such as registers, that should be linearizable. Each anomaly is a row of the
+//! catalogue. `schism explain CODE` prints the row for a code.
 
 use super::Row;
 

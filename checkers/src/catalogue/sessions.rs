@@ -1,4 +1,5 @@
-//! The anomalies of registers within the session of one client, as rows of the catalogue. `schism explain CODE` prints them.
+//! The catalogue's entries for anomalies that a client can see when it reads registers within one session. `schism explain CODE`
+//! prints these entries.
 
 use super::Row;
 

@@ -1,5 +1,5 @@
-//! The rows of the catalogue of anomalies for bounded staleness: registers whose reads may be stale, but only within a promised
-//! limit. `schism explain CODE` prints them.
+//! The catalogue's entries for anomalies that violate bounded staleness. Under that model, a read of a register may be stale, but
+//! only within a promised limit. `schism explain CODE` prints these entries.
 
 use super::Row;
 

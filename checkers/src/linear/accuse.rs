@@ -1,6 +1,6 @@
 //! Creates the finding (the report of a violation) for an object whose calls have no legal order. The finding shows a *witness*:
-//! a few of the calls, which have no legal order on their own. Before a small witness is reported, the oracle [`brute`] checks it
-//! again by trying every order. If the oracle finds a legal order, the violation is not reported, and the verdict is `unknown`.
+//! a subset of the calls that is enough to prove the violation. Before a small witness is reported, the oracle [`brute`] checks
+//! it again by trying every order. If the oracle finds a legal order, the violation is not reported, and the verdict is `unknown`.
 
 use history::{History, Index};
 
@@ -28,8 +28,8 @@ pub(super) enum Judged {
 }
 
 /// Returns a finding about an object whose calls up to the event `until` have no legal order. `ordered` is the number of calls
-/// that ended before this event. These calls alone still have a legal order. If the oracle disagrees, returns [`contradicted`]
-/// instead.
+/// that succeeded before this event; up to that point, a legal order still exists. If the oracle finds a legal order of the
+/// witness, returns [`contradicted`] instead.
 pub(super) fn accuse<M: Object>(
     history: &History<M::Recorded>,
     one: &One<'_, M>,
@@ -74,9 +74,9 @@ pub(super) fn contradicted(calls: usize, on: &str) -> Judged {
     })
 }
 
-/// Returns a finding about a violation that was found without a search. The witness consists of the calls of the violation, and
-/// of all calls that can only be removed together with them. If the oracle finds a legal order of the witness, returns
-/// [`contradicted`] instead.
+/// Returns a finding about a violation that was found without a search. The witness consists of the calls of the violation,
+/// plus all other calls of their units. A unit is a group of calls that a witness must keep or drop together. If the oracle finds
+/// a legal order of the witness, returns [`contradicted`] instead.
 pub(super) fn accuse_at_once<M: Object>(
     history: &History<M::Recorded>,
     one: &One<'_, M>,

@@ -1,9 +1,10 @@
 //! Splits a history by object, and converts the calls on each object into a *question*: the input of the search that decides
-//! whether they are linearizable.
+//! whether those calls are linearizable.
 //!
-//! As in the checker of registers, failed calls are ignored, since they did not happen. Calls of unknown outcome that never
-//! change anything are ignored too. Only the order of events matters, not the time between them. If a call uses several keys,
-//! these keys are treated as one object, together with all keys that other calls connect to them.
+//! As in the checker of registers, failed calls are ignored, since they did not happen. Read-only calls of unknown outcome
+//! are ignored too. Only the order of events matters, not the time between them. If a call uses several keys, these keys are
+//! treated as one object. This is transitive: if one call uses `a` and `b`, and another uses `b` and `c`, all three keys form one
+//! object.
 
 use history::{History, Index, Key, Operation, Outcome, Span};
 
@@ -14,7 +15,7 @@ use super::{
     prepare::FastMap,
 };
 
-/// One object, with the calls on it that happened or may have happened.
+/// One object and its calls, except those that certainly failed.
 pub(super) struct One<'a, M: Object> {
     /// The keys of the object, in order of appearance. Empty if the history has no keys.
     pub(super) keys: Vec<&'a Key>,
@@ -87,8 +88,8 @@ fn leader(leaders: &mut [u32], mut number: u32) -> u32 {
 }
 
 /// A call of the model. A recorded call can stand for several calls of the model: for example, a drain of a queue stands for
-/// several dequeues. `span` is the position of the recorded call among the calls on the object. `part` is the position of the
-/// model's call among those that the recorded call stands for.
+/// several dequeues. `span` is the position of the recorded call among the calls on the object. `part` says which of the
+/// model's calls this is: in the example, 0 is the first dequeue of the drain.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct Part {
     pub(super) span: u32,
@@ -100,25 +101,25 @@ pub(super) struct Question<M: Model> {
     pub(super) problem: Problem<M>,
     /// For each call of the problem, the recorded call that it comes from.
     pub(super) parts: Vec<Part>,
-    /// For each moment of the problem, its position in the record. A moment is the start or the end of a call.
+    /// For each moment of the problem, its position in the history. A moment is the start or the end of a call.
     moments: Vec<Index>,
 }
 
 impl<M: Model> Question<M> {
-    /// Returns the position that a moment of the problem has in the record.
+    /// Returns the position that a moment of the problem has in the history.
     pub(super) fn index(&self, moment: u32) -> Index {
         self.moments[moment as usize]
     }
 }
 
 impl<M: Object> One<'_, M> {
-    /// Returns the question whether the `kept` calls have a legal order, if only the record up to the event `until` is known.
+    /// Builds the question of whether the `kept` calls have a legal order. Considers the history only up to the event `until`.
     /// Calls that were made after `until` are left out. A call that was answered after `until` may or may not have taken effect
     /// by then. If it has, its answer is the one that was recorded.
     ///
     /// If a whole history has a legal order, it also has one up to each `until` (Herlihy & Wing 1990, section 3: the property
-    /// is prefix-closed). To find it, cut the order after the last call that had ended by `until`. No call before the cut was
-    /// made after `until`, because the order respects real time.
+    /// is prefix-closed). To get that shorter order, cut the full order after the last call that had ended by `until`. No call
+    /// before the cut was made after `until`, because the order respects real time.
     pub(super) fn question(
         &self,
         initial: &M,
@@ -128,7 +129,7 @@ impl<M: Object> One<'_, M> {
         let late = |index: Index| until.is_some_and(|until| index > until);
         let mut calls: Vec<Option<(<M::Op as Operation>::Call, _)>> = Vec::new();
         let mut parts = Vec::new();
-        // For each start and end of a call of the model: its position in the record, the `part` of the call, the position of
+        // For each start and end of a call of the model: its position in the history, the `part` of the call, the position of
         // the call in `calls`, and `true` for an end.
         let mut ends: Vec<(Index, u32, u32, bool)> = Vec::new();
         for (at, span) in self.spans.iter().enumerate() {

@@ -1,8 +1,8 @@
 //! Decides linearizability by trying every order of the calls. This oracle is sound and complete, but takes exponential time,
 //! so it can handle only about a dozen calls.
 //!
-//! The oracle is simple on purpose, because the faster algorithms are tested against it. It also checks small witnesses (the
-//! calls that prove a violation) before they are reported.
+//! The oracle is simple on purpose, because the faster algorithms are tested against it. The oracle also confirms small
+//! witnesses before they are reported. A witness is a set of calls that proves a violation.
 
 use super::{NEVER, Problem, model::Model};
 

@@ -1,9 +1,9 @@
-//! Certificates, which prove that a history is linearizable, and the code that verifies them. This code shares only the model
-//! with the algorithms that find the certificates.
+//! Defines and verifies certificates, which prove that a history is linearizable. The verifier shares no code with the
+//! algorithms that find the certificates, except for the model.
 //!
 //! A history is linearizable if and only if the calls on each object have an order that the model allows and that respects real
-//! time. The order must contain every call that ended, and may contain any of the calls of unknown outcome. A [`Certificate`]
-//! consists of these orders. To verify an order, replay its calls on the model. This takes O(n) steps for n calls.
+//! time. The order must contain every call that succeeded, and may contain any of the calls of unknown outcome. A [`Certificate`]
+//! consists of one such order per object. The verifier replays each order on the model, which takes O(n) steps for n calls.
 //!
 //! The format is versioned JSON:
 //!
@@ -11,9 +11,9 @@
 //! {"version":1,"model":"fifo-queue","initial":null,"objects":[{"keys":[7],"calls":[0,2,[5,0],[5,1]]}]}
 //! ```
 //!
-//! Each number in `calls` is the position of an invocation in the record. A recorded call can stand for several calls of the
-//! model: for example, a drain of a queue stands for several dequeues. `[5,1]` is the second of the calls that the recorded
-//! call at position 5 stands for. A call of unknown outcome took effect if and only if it is in the list.
+//! Each number in `calls` is the position of an invocation in the history. A recorded call can stand for several calls of the
+//! model, its *parts*: for example, a drain of a queue stands for several dequeues. `[5,1]` is the second part of the recorded
+//! call at position 5. A call of unknown outcome took effect if and only if it is listed in `calls`.
 
 use history::{History, Index, Key, Outcome};
 use serde::{Deserialize, Serialize};
@@ -50,18 +50,16 @@ pub struct Order {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(untagged)]
 pub enum Placed {
-    /// The recorded call that began at this event. If the recorded call stands for several calls of the model, the first of
-    /// them.
+    /// The recorded call that began at this event, or its first part if the call has several parts.
     Call(Index),
-    /// Any other call of the model, if the recorded call that began at this event stands for several. The number is the
-    /// position of the model's call among them. It is at least 1, because the first call has position 0 and is a
+    /// A later part of the recorded call that began at this event. The number of the part is at least 1, because part 0 is a
     /// [`Placed::Call`].
     Part(Index, u32),
 }
 
 impl Placed {
-    /// Returns a call of the model. `call` is the event at which the recorded call began. `part` is the position of the model's
-    /// call, from 0, among those that the recorded call stands for.
+    /// Returns the entry for one part of a recorded call. `call` is the event at which the recorded call began, and `part` counts
+    /// from 0.
     pub fn new(call: Index, part: u32) -> Self {
         match part {
             0 => Self::Call(call),
@@ -110,7 +108,7 @@ pub enum Refusal {
     /// This call occurs twice.
     #[error("the call at event {} appears twice", .0.0)]
     Twice(Index),
-    /// This call ended, but is missing.
+    /// This call succeeded, but the certificate lacks the call or one of its parts.
     #[error("the call at event {} ended, but is missing", .0.0)]
     Missing(Index),
     /// The order contradicts real time: a call ended before another one began, but comes after it.
@@ -137,7 +135,7 @@ impl Certificate {
     }
 }
 
-/// Verifies that a certificate proves a history linearizable by a model.
+/// Verifies a certificate. Succeeds if it proves that the history is linearizable with respect to the model `M`.
 pub fn verify<M: Object>(
     history: &History<M::Recorded>,
     initial: Option<i64>,
@@ -169,7 +167,7 @@ pub fn verify<M: Object>(
         .objects
         .iter()
         .position(|order| order.keys.is_empty());
-    // Returns the object of a call: the object of all its keys, or the object without keys.
+    // Returns the object to which all keys of a call belong, if there is one. A call without keys belongs to the keyless object.
     let object = |at: usize| {
         let (mut found, mut all) = (None, true);
         M::keys(&spans[at].call, &mut |key| {
@@ -187,7 +185,7 @@ pub fn verify<M: Object>(
             peers[*object] += 1;
         }
     }
-    // Copy the invocations for the binary searches, because the recorded calls themselves take many times as much memory.
+    // Copy the positions of the invocations, so that the binary searches touch far less memory than they would in `spans`.
     let invoked: Vec<Index> = spans.iter().map(|span| span.invoked).collect();
     let mut placed: Vec<SmallVec<[u32; 2]>> = vec![SmallVec::new(); spans.len()];
     for (number, order) in certificate.objects.iter().enumerate() {

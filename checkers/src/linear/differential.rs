@@ -19,8 +19,8 @@ use super::{
 };
 use crate::{Budget, Checker, Linearizable, Verdict, oracle::cases};
 
-/// Returns a random history of up to nine calls on one register. Half of the histories come from a real register, sometimes with
-/// one changed result, so that legal and nearly legal histories are common.
+/// Returns a random history of up to nine calls on one register. Four in five histories come from a correct register,
+/// sometimes with one changed result, so that legal and nearly legal histories are common.
 fn random(rng: &mut Pcg64Mcg, distinct: bool) -> Register1 {
     let n = rng.random_range(1..=9usize);
     let lengths = rng.random_range(1..=24u32);
@@ -213,7 +213,7 @@ fn witnesses_are_impossible_and_minimal() {
                 fewer.remove(i);
                 assert!(
                     by_oracle(&part(&register, &fewer)),
-                    "case {case}: {:?} may go",
+                    "case {case}: the witness does not need {:?}",
                     witness[i]
                 );
             }
@@ -296,7 +296,7 @@ fn search_needs_no_hints() {
     }
 }
 
-/// A queue. No call overwrites the state, so the order of the calls stays visible.
+/// A model of a queue. Unlike in a register, no call overwrites the state, so the order of the calls stays visible.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Hash)]
 struct Fifo(Vec<u8>);
 
@@ -452,12 +452,16 @@ fn a_witness_is_called_minimal_only_if_it_is() {
                 let mut fewer = witness.clone();
                 fewer.remove(i);
                 let legal = by_oracle(&part(&register, &fewer));
-                assert!(legal, "case {case}: {:?} may go: {finding:#?}", witness[i]);
+                assert!(
+                    legal,
+                    "case {case}: the witness does not need {:?}: {finding:#?}",
+                    witness[i]
+                );
             }
         }
     }
     assert!(
         minimal > 0 && reduced > 0,
-        "{minimal} and {reduced}: a poor mixture"
+        "{minimal} witnesses are minimal and {reduced} are not: the test needs both kinds"
     );
 }

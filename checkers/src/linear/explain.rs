@@ -1,5 +1,5 @@
-//! Describes in words the calls that prove that a register is not linearizable (the *witness*). The text tells which process made
-//! which call to which node at what time, so readers need not know what linearizability is.
+//! Explains in words why a register is not linearizable. The text describes the *witness*: the calls that prove the violation. It
+//! names the process, node and time of each call, so readers need not know what linearizability is.
 
 use std::time::Duration;
 
@@ -11,8 +11,8 @@ use super::{
 };
 use crate::Finding;
 
-/// The number of different values that must have been written to a register before an empty read can mean that its data was
-/// lost.
+/// The minimum number of distinct values written before a read that finds the register empty. With fewer values, the read is not
+/// taken as a sign of data loss.
 const WRITES_BEFORE: usize = 3;
 
 /// A finding, and the time between the two calls that contradict each other. The longer this time, the clearer the finding.
@@ -20,12 +20,13 @@ const WRITES_BEFORE: usize = 3;
 pub(super) struct Told {
     pub(super) finding: Finding,
     pub(super) lapse: Duration,
-    /// For a read that found a register empty after several writes: whether none of the earlier values was ever seen again.
+    /// Whether all earlier values of the register were gone for good. It is set only if a read found the register empty after
+    /// several writes.
     pub(super) wiped: Option<bool>,
 }
 
 impl Told {
-    /// Reports a stale read as a lost write instead. This is used if the whole system has lost its data.
+    /// Changes the finding from a stale read to a lost write. The checker does this if the whole system has lost its data.
     pub(super) fn call_it_lost(&mut self) {
         let finding = &mut self.finding;
         finding.code = "lost-write".to_owned();
@@ -114,9 +115,9 @@ pub(super) fn tell(
     }
 }
 
-/// Returns whether a read of an empty register means that its data was lost: no later call saw any value that was written
-/// before the read. If only one replica had lagged behind, the other replicas would still have returned these values. Returns
-/// `None` if there were too few writes to tell.
+/// Returns whether the register lost its data, given that the read `seen` found it empty. The data counts as lost if no later
+/// call saw any value that was written before the read. If the cause were only a lagging replica, the other replicas would still
+/// have returned these values. Returns `None` if there were too few writes to tell.
 fn wiped(register: &Register1, seen: &Op) -> Option<bool> {
     let mut old = vec![false; register.values.len()];
     let before = register.ops.iter().filter(|op| op.precedes(seen));
@@ -145,7 +146,7 @@ impl Teller<'_> {
         self.register.values[v as usize].map_or("nothing".to_owned(), |v| v.to_string())
     }
 
-    /// Returns the node of a call, such as ` on n1`, if it is known.
+    /// Returns the words that name the node of a call, such as ` on n1`. The text is empty if the node is unknown.
     fn on(&self, span: &Span<Register>) -> String {
         span.node.map_or(String::new(), |_| {
             format!(" on {}", self.history.node_name(span))
@@ -351,7 +352,7 @@ impl Teller<'_> {
         }
     }
 
-    /// Returns whether no other mutation in the whole record can have come between `old` and `by`.
+    /// Returns whether `by` directly replaced `old`: no other mutation in the register's history can have come between them.
     fn directly(&self, witness: &[Op], old: &Op, by: &Op) -> bool {
         let between = |op: &&Op| {
             op.mutates()
@@ -400,7 +401,7 @@ impl Teller<'_> {
         }
     }
 
-    /// Describes a call in one line: `process 4 on n3: write 17=93, 0:31.198 to 0:31.204.`
+    /// Describes a call in one line: `Process 4 on n3: write 17=93, 0:31.198 to 0:31.204.`
     fn line(&self, op: &Op) -> String {
         let span = self.span(op);
         let result = match op.kind {

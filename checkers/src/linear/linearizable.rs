@@ -1,10 +1,10 @@
-//! The checker `linearizable` for registers. It judges all keys in parallel. If no value of a key is written twice, it uses the
-//! algorithm `zones`, and otherwise a search.
+//! The checker `linearizable` for registers. It judges all keys in parallel. For a key to which no value is written twice, it uses
+//! the algorithm `zones`. For other keys, it searches for a legal order.
 //!
 //! The checker is sound and complete as long as the budget of the search lasts (`zones` needs no budget). `pass` means that the
 //! calls on each key have a legal order. `fail` means that some calls, the *witness*, have no legal order on their own. The
-//! checker relies on the record: each call took effect between its invocation and its completion, and failed calls did not
-//! happen.
+//! checker trusts the recorded history: each call took effect between its invocation and its completion, and failed calls did
+//! not happen.
 
 use std::{cell::Cell, cmp::Reverse};
 
@@ -29,17 +29,16 @@ use crate::{Budget, Cause, Checker, Evidence, Finding, Verdict};
 /// The largest number of conflicts (calls that cannot all have happened) that are explained for each key. Further conflicts are
 /// only counted.
 const EXPLAINED: usize = 64;
-/// Limits the work for each key: once the conflicts that were explained had more than this many calls in total, further
-/// conflicts are only counted. A single conflict can be large, because a chain of compare-and-sets may be as long as the
-/// history.
+/// The limit on the total number of calls in the explained conflicts of a key. Once it is exceeded, further conflicts are only
+/// counted. A single conflict can be large, because a chain of compare-and-sets may be as long as the history.
 const EFFORT: usize = 100_000;
 /// To reduce a witness, the checker judges parts of the history. The budget for each part is the whole budget divided by this
 /// number.
 const SHRINKING: u64 = 20;
-/// The checker first guesses that the last few calls before the search got stuck have no legal order on their own. The budget for
+/// When the search gets stuck, the checker first guesses that the last few calls before that point are a witness. The budget for
 /// each test of this guess is the whole budget divided by this number.
 const GUESSING: u64 = 400;
-/// The largest number of calls in a witness that the oracle also checks, by trying every order.
+/// The largest witness, in calls, that is double-checked by the *oracle*: a brute-force search that tries every order.
 const ORACLE: usize = 12;
 /// The number of registers that must have lost their data before the whole system counts as having lost its data.
 const WIPED_KEYS: usize = 3;
@@ -184,7 +183,7 @@ fn judge_by_zones(history: &History<Register>, register: &Register1, judged: &mu
         }
         let ops = with_makers(register, &makers, &conflict.ops);
         effort += ops.len();
-        // Copy only the values of these ops, since the register may have very many others.
+        // Build a small register with only the values of these ops, since the whole register may have very many values.
         let few = part(register, &ops);
         let fails = |ops: &[Op]| judge_part(&part(&few, ops), Budget::default()) == Some(false);
         let witness = shrink(&few, &few.ops, super::NEVER, fails);
@@ -206,7 +205,7 @@ fn judge_by_search(
     judged: &mut Judged,
 ) {
     let ops = &register.ops;
-    // Whether some part was too hard to judge during the reduction. There might then be a smaller witness.
+    // Whether some part was too hard to judge while the witness was reduced. If so, the witness may not be minimal.
     let gave_up = Cell::new(false);
     let within = |part_of_budget: u64| {
         let steps = budget.steps / part_of_budget;
@@ -274,8 +273,8 @@ fn judge_by_search(
 }
 
 /// Ways to treat compare-and-sets as writes: all of them, only those of unknown outcome, or none. A write is possible wherever
-/// a compare-and-set is. So if the changed history is impossible, the original one is impossible, too. The witness then does
-/// not need the calls that wrote the expected values.
+/// a compare-and-set is. So if the changed history is impossible, the original one is impossible, too. The change gives smaller
+/// witnesses: a write expects no value, so the witness can omit the call that wrote the expected value.
 const LOOSE: [fn(&Op) -> Op; 3] = [
     |op| match op.kind {
         Kind::Cas(_) => Op {
@@ -334,8 +333,8 @@ fn with_makers(register: &Register1, makers: &[Option<u32>], some: &[u32]) -> Ve
         .collect()
 }
 
-/// Returns whether the system lost its data: several registers were empty again, and none of their old values was ever read
-/// again.
+/// Returns whether the system lost its data: several registers were found empty after writes, and none of their old values was
+/// ever read again.
 fn is_wiped(judged: &[Judged]) -> bool {
     let of_key = |judged: &Judged| {
         let mut all = judged

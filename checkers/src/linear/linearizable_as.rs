@@ -1,9 +1,10 @@
-//! The checker `linearizable` for any [`Object`]. It judges all objects in parallel. If the [shortcut](Object::shortcut) of the
-//! model can decide an object, no search is needed.
+//! The checker `linearizable` for any model that implements [`Object`], such as a queue or a lock. The checker searches for a
+//! legal order of the calls on each object, and judges all objects in parallel. Some models have a [shortcut](Object::shortcut):
+//! an algorithm that can reach a verdict without a search.
 //!
 //! The checker is sound and complete as long as the budget lasts, under the assumptions of the model. Its findings have the code
-//! `not-linearizable`. Unlike the checker of registers, it does not name the kind of violation: the reader must see it from the
-//! calls.
+//! `not-linearizable`. Unlike the checker of registers, this checker does not name the kind of violation: the user must work
+//! that out from the calls in the finding.
 
 use std::marker::PhantomData;
 
@@ -22,18 +23,19 @@ use super::{
 };
 use crate::{Budget, Cause, Checker, Evidence, Finding, Verdict, findings::evidence};
 
-/// If the shortcut finds a violation among at most this many calls, the search judges the calls, too, because only the search
-/// finds the moment after which they had no legal order. The budget of this search is the usual one divided by `LOOKING`.
+/// The maximum number of calls on an object for which the search still runs after the shortcut has found a violation. Only the
+/// search finds the moment at which the calls cease to have a legal order. This search gets the usual number of steps divided by
+/// `LOOKING`.
 const SEARCHED: usize = 1000;
 const LOOKING: u64 = 100;
 
 /// A checker of linearizability that can also prove a pass.
 pub trait Judge<O: Operation>: Checker<O> {
-    /// Returns a proof that the history is linearizable, if it is and the budget lasts. The proof is a legal order of the
-    /// calls.
+    /// Returns a legal order of the calls, which proves that the history is linearizable. Returns `None` if there is no legal
+    /// order, or if the budget runs out.
     fn certify(&self, history: &History<O>, budget: Budget) -> Option<Certificate>;
 
-    /// Verifies that a certificate proves this history linearizable, by the model and the initial state of this checker.
+    /// Verifies that a certificate proves this history linearizable, given this checker's model and initial state.
     fn verify(&self, history: &History<O>, certificate: &Certificate) -> Result<(), Refusal>;
 }
 
@@ -130,7 +132,7 @@ impl<M: Object> Judge<M::Recorded> for LinearizableAs<M> {
     }
 }
 
-/// Returns the budget for each of `objects` objects. Objects are judged in parallel, so they share the memory.
+/// Returns the budget for one object, given the number of objects. The objects that are judged in parallel share the memory limit.
 pub(super) fn shared(budget: Budget, objects: usize) -> Budget {
     Budget {
         steps: budget.steps,
@@ -187,7 +189,8 @@ fn judge<M: Object>(
     }
 }
 
-/// Combines the conclusions about all objects into one verdict, with the smallest witness.
+/// Combines the conclusions about all objects into one verdict. If several objects fail, the verdict has only the finding with
+/// the smallest witness.
 fn conclude<O: Codec>(history: &History<O>, judged: Vec<Judged>) -> Verdict {
     let objects = judged.len() as u64;
     let mut found: Option<Finding> = None;
@@ -298,11 +301,11 @@ mod tests {
     #[test]
     fn a_witness_is_minimal_only_where_every_call_in_it_might_have_gone() {
         let [owned] = &findings::<OwnerMutex>(TWO_OWNERS)[..] else {
-            panic!("one finding");
+            panic!("expected exactly one finding");
         };
         assert_eq!((owned.witness.len(), owned.minimal), (2, true));
         let [anyone] = &findings::<Mutex>(TWO_OWNERS)[..] else {
-            panic!("one finding");
+            panic!("expected exactly one finding");
         };
         assert_eq!((anyone.witness.len(), anyone.minimal), (4, false));
     }

@@ -1,15 +1,15 @@
 //! Checkers for linearizability (Herlihy & Wing 1990): every call must seem to take effect at one moment between its invocation
 //! and its answer.
 //!
-//! [`Linearizable`] judges registers. [`LinearizableAs`] judges any [`Object`], which is a [`Model`] with the functions that
-//! are needed to judge recorded histories. The models of schism and their names are in [`models`].
+//! [`Linearizable`] judges registers. [`LinearizableAs`] judges any [`Object`]. An object is a [`Model`] plus the functions
+//! needed to judge recorded histories. The built-in models and their names are in [`models`].
 //!
 //! Several algorithms do the work, and all of them agree with the oracle in [`brute`] on random histories:
-//! - `zones` is for registers whose values are never written twice, and takes O(n log n).
-//! - [`distinct`] is for queues, stacks, priority queues and sets whose values are never put in twice, and takes O(n log n).
+//! - `zones` is for registers, if no value is written twice. It takes O(n log n).
+//! - [`distinct`] is for queues, stacks, priority queues and sets, if no value is inserted twice. It takes O(n log n).
 //! - [`search()`] is for any [`Model`].
 //!
-//! Each pass can be proved by a [`certificate`].
+//! Whenever a history passes, a [`certificate`] can prove that it is linearizable.
 
 mod accuse;
 mod asked;

@@ -47,10 +47,10 @@ pub trait Model: Clone + Eq + Hash + Debug {
         ret: Option<&<Self::Op as Operation>::Return>,
     ) -> Option<Self>;
 
-    /// Prepares the state for a search in which the calls return only these answers. The search is faster if there are fewer
-    /// distinct states. So this function may merge two states if no answer can distinguish them: each call must be possible in
-    /// both states or in neither, and must lead to states that are equal or may be merged, too. The default keeps all states
-    /// distinct.
+    /// Prepares the initial state for a search, given all answers that occur in the history. The search is faster if there are
+    /// fewer distinct states, so the model may treat two states as equal if none of these answers can distinguish them. This
+    /// means that each call is possible in both states or in neither, and that the two resulting states are again
+    /// indistinguishable. The default keeps all states distinct.
     fn foreseeing<'a>(
         self,
         _answers: impl Iterator<Item = &'a <Self::Op as Operation>::Return>,
@@ -61,19 +61,19 @@ pub trait Model: Clone + Eq + Hash + Debug {
         self
     }
 
-    /// Returns the effect that a call has in every state. This information makes the search faster. The default is
+    /// Returns the kind of effect that a call has, whatever the state is. This information makes the search faster. The default is
     /// [`Effect::Updates`], which is correct for every call.
     fn effect(_call: &<Self::Op as Operation>::Call) -> Effect {
         Effect::Updates
     }
 }
 
-/// The effect that a call has on every state.
+/// The kind of effect that a call has, whatever the state is.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Effect {
     /// The call never changes the state.
     Observes,
-    /// The call is always possible. Neither its result nor the state after it depends on the state before it.
+    /// The call is always possible. Its result and the new state are independent of the previous state.
     Overwrites,
     /// Any other call.
     Updates,

@@ -12,13 +12,13 @@ use super::{
     prepare::FastMap,
 };
 
-/// The calls of a model that one recorded call stands for, each with its result if it is known. All of them have the start and
-/// the end of the recorded call.
+/// The translation of one recorded call into calls of the model, each with its result if known. Each of these calls has the same
+/// start and end as the recorded call.
 pub type Calls<O> = SmallVec<[(<O as Operation>::Call, Option<<O as Operation>::Return>); 1]>;
 
 /// A model that recorded histories can be judged against.
 pub trait Object: Model + Send + Sync {
-    /// The name of the model: `fifo-queue`. Certificates include it.
+    /// The name of the model, such as `fifo-queue`. Certificates include this name.
     const NAME: &'static str;
 
     /// The operation in the recorded histories. This is often the same as [`Model::Op`]. The two differ if the model needs more
@@ -29,8 +29,8 @@ pub trait Object: Model + Send + Sync {
     /// number of permits of a semaphore.
     fn initially(value: Option<i64>) -> Self;
 
-    /// Returns the model's calls that a recorded call stands for. This is usually the call itself, by [`once`]. `peers` is the
-    /// number of calls recorded on the same object, not counting failed ones.
+    /// Translates a recorded call into calls of the model. Most models use [`once`], which returns the call unchanged. `peers` is
+    /// the number of calls recorded on the same object, not counting failed ones.
     fn asked(span: &Span<Self::Recorded>, peers: usize) -> Calls<Self::Op>;
 
     /// Passes the keys of a call to the function `each`, one by one. Calls on different keys are judged separately (Herlihy &
@@ -46,10 +46,10 @@ pub trait Object: Model + Send + Sync {
         None
     }
 
-    /// Returns marks that determine which calls may be removed from an impossible history. The marks must ensure that the whole
-    /// history is impossible if the remaining calls are. By default, only calls that never change anything may be removed: a
-    /// legal order of all calls is also legal without them. [`Marks`] describes the other possibilities. A model that uses them
-    /// must prove that they are correct.
+    /// Returns marks that determine which calls may be removed to shrink a non-linearizable history. The marks must guarantee
+    /// that if the remaining calls are not linearizable, then neither is the whole history. By default, only read-only calls may
+    /// be removed, because a legal order stays legal without them. [`Marks`] describes how to allow other removals. A model that
+    /// allows more must prove that its marks give this guarantee.
     fn marks(spans: &[&Span<Self::Recorded>]) -> Vec<Marks> {
         let inert = |span: &&Span<Self::Recorded>| {
             let mut asked = Self::asked(span, spans.len()).into_iter();
@@ -74,8 +74,8 @@ pub fn once<O: Operation>(span: &Span<O>) -> Calls<O> {
 
 /// The rules for removing a call from a witness (the calls that prove a violation). Each call can make marks and see marks. For
 /// example, a write makes the mark of its value, and a read of this value sees the mark. Calls that make the same mark must be
-/// removed together, and only if no remaining call sees that mark. By its marks, a model claims that a legal history stays
-/// legal without such calls.
+/// removed together, and only if no remaining call sees that mark. A model must choose its marks so that a legal history stays
+/// legal after any removal that follows these rules.
 #[derive(Debug, Clone)]
 pub struct Marks {
     /// The marks that the call makes; `None` if the call may not be removed at all.
@@ -84,7 +84,7 @@ pub struct Marks {
 }
 
 impl Marks {
-    /// Returns the rules for a call that may be removed alone.
+    /// Returns the rules for a call that may be removed on its own.
     pub fn alone() -> Self {
         Self::making([])
     }

@@ -1,12 +1,13 @@
-//! Converts a history of registers into one table for each key, in which times and values are small numbers.
+//! Prepares a history of registers for the linearizability check. Each key gets a table of its calls, in which times and values
+//! are replaced by small numbers.
 //!
 //! - Keys are judged separately: a history is linearizable if and only if the calls on each key are (Herlihy & Wing 1990,
 //!   theorem 1).
 //! - Failed calls did not happen. They are dropped, and only their values are kept, to explain reads that saw such a value. (A
-//!   refused compare-and-set also shows that the register did not hold the expected value. This is not used, since systems also
-//!   refuse for other reasons.)
+//!   refused compare-and-set also shows that the register did not hold the expected value. The checker ignores this
+//!   evidence, since systems also refuse for other reasons.)
 //! - Reads with an unknown outcome show nothing and change nothing. They are dropped.
-//! - The time of an event is its position in the record, plus one. So 0 is before all events.
+//! - The time of an event is its position in the history, plus one. So 0 is before all events.
 //! - Values become numbers in order of appearance; 0 is the initial value.
 
 use std::hint;
@@ -35,10 +36,10 @@ pub(super) enum Kind {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct Op {
     pub(super) kind: Kind,
-    /// The value that a read returned, or that a mutation wrote.
+    /// The value that a read returned, or that a mutation (a write or a compare-and-set) wrote.
     pub(super) value: u32,
     pub(super) start: u32,
-    /// The end of the call; [`NEVER`] for a mutation if it is unknown whether it happened.
+    /// The end of the call; [`NEVER`] for a mutation of unknown outcome.
     pub(super) end: u32,
     /// The position of the call in the history.
     pub(super) span: u32,
@@ -63,7 +64,7 @@ impl Op {
     pub(super) fn produces(&self) -> Option<u32> {
         self.mutates().then_some(self.value)
     }
-    /// Returns the value that the op wrote, unless it is a compare-and-set from this value to itself.
+    /// Returns the value that the op wrote, unless the op is a compare-and-set from this value to the same value.
     pub(super) fn brings(&self) -> Option<u32> {
         self.produces().filter(|v| self.observes() != Some(*v))
     }
@@ -116,7 +117,7 @@ pub(super) fn rank(index: Index) -> u32 {
 const AT_ONCE: usize = 32;
 
 /// Loads recorded calls into the processor's cache, all at the same time. The calls on one key lie far apart in memory. Without
-/// this function, the code that branches on each call would wait for them one after the other.
+/// this function, the code that branches on each call would wait for one cache miss after another.
 fn load(history: &History<Register>, spans: &[u32]) {
     let parts = spans.iter().map(|at| {
         let span = &history.spans()[*at as usize];
@@ -196,7 +197,7 @@ pub(super) fn prepare(
     }
 }
 
-/// Converts these ops into the input of the search. They may be a part of the register's ops.
+/// Converts these ops into the input of the search. `ops` may be a subset of the register's ops.
 pub(super) fn problem<'a>(
     register: &Register1,
     ops: impl IntoIterator<Item = &'a Op>,
@@ -208,7 +209,7 @@ pub(super) fn problem<'a>(
         let class = *classes
             .entry((op.kind, op.value, op.is_info()))
             .or_insert_with(|| {
-                let made = || value(op.value).expect("writes make values");
+                let made = || value(op.value).expect("a mutation always has a value");
                 let (what, ret) = match op.kind {
                     Kind::Read => (RegisterOp::Read, RegisterReturn::Value(value(op.value))),
                     Kind::Write => (RegisterOp::Write(made()), RegisterReturn::Done),

@@ -58,15 +58,17 @@ impl<M: Model> Problem<M> {
         }
     }
 
-    /// Returns the initial state, prepared for a search with these answers: see [`Model::foreseeing`].
+    /// Returns the initial state, prepared for a search with the answers that occur in this problem: see [`Model::foreseeing`].
     pub(crate) fn foreseen(&self) -> M {
         let answers = self.classes.iter().filter_map(|class| class.ret.as_ref());
         self.initial.clone().foreseeing(answers)
     }
 
-    /// Adds a call. Starts must grow from call to call, and all starts and ends must be different, except [`NEVER`]. `ret` is
-    /// `None` if the answer is unknown. `end` is [`NEVER`] if it is unknown whether the call took effect. If there is an answer
-    /// and the end is `NEVER`, the call took effect with that answer or not at all. Failed calls are left out.
+    /// Adds a call. Calls must be added in order of `start`, and failed calls must not be added. All starts and ends must be
+    /// distinct, except that many calls may end at [`NEVER`].
+    ///
+    /// `ret` is `None` if the answer is unknown. `end` is [`NEVER`] if it is unknown whether the call took effect. If there is an
+    /// answer and `end` is `NEVER`, the call took effect with that answer or not at all.
     pub fn call(&mut self, call: Call<M>, ret: Option<Return<M>>, start: u32, end: u32) {
         let recent = self.classes.iter().rev().take(LOOK_BACK);
         let mut recent = recent.map(|c| c.call == call && c.ret == ret);
@@ -103,7 +105,7 @@ pub enum Answer {
     },
     /// The budget ran out. The calls that ended before `at` have a legal order.
     Exhausted {
-        /// The end of that call.
+        /// The end of the call at which the search gave up.
         at: u32,
     },
 }

@@ -1,15 +1,17 @@
 //! Reduces an impossible (not linearizable) history to a small part that is still impossible, for any [`Object`]. This part is
 //! reported as the witness of a violation.
 //!
-//! Calls are removed in two ways. First, the search tells after which event the calls had no legal order. Calls that were made
-//! after this event may be removed, and calls that ended after it may lose their answers: see [`One::question`]. Second, calls
-//! may be removed if the object's [`Marks`](super::Marks) allow it. A call makes and sees marks: for example, a write makes the
-//! mark of its value, and a read of that value sees the mark. Each model gives its own proof that its marks are correct. All
-//! other calls stay.
+//! Calls are removed in only two ways:
+//!
+//! - The search reports the first event at which the calls have no legal order. Calls that were made after this event may be
+//!   removed, and calls that ended after it count as unfinished: see [`One::question`].
+//! - The object's [`Marks`](super::Marks) say which other calls may be removed. A call makes and sees marks: for example, a write
+//!   makes the mark of its value, and a read of that value sees the mark. The write must stay as long as the read stays. Each
+//!   model gives its own proof that its marks are correct.
 //!
 //! The method is delta debugging (Zeller & Hildebrandt 2002) over *units*. A unit consists of calls that must be removed
-//! together. The reduction removes smaller and smaller ranges of units, until no single unit can be removed. A part that is too
-//! hard to judge counts as possible.
+//! together. The reduction removes smaller and smaller ranges of units, until no single unit can be removed. If the search cannot
+//! judge the remaining calls within its budget, the removal is undone.
 
 use std::rc::Rc;
 
@@ -20,8 +22,8 @@ use crate::Budget;
 
 /// The budget for judging each part is the whole budget divided by this number.
 const SHRINKING: u64 = 200;
-/// The largest number of search steps for each call of a part, while several units are removed at once. Such a part often lacks
-/// the calls that determine the state. It then has so many possible orders that a longer search is not worthwhile.
+/// The limit on search steps per remaining call, in attempts that remove several units at once. These attempts often remove the
+/// calls that determine the state. The remaining calls then have so many possible orders that a longer search is not worthwhile.
 const GUESSING: u64 = 256;
 /// The reduction stops after it has judged parts with this many calls in total.
 const EFFORT: u64 = 5_000_000;
@@ -56,7 +58,7 @@ impl Reduced {
     }
 }
 
-/// Reduces the history of an object whose calls are known to have no legal order from the event `until` on.
+/// Reduces the history of an object whose calls up to the event `until` are known to have no legal order.
 pub(super) fn reduce<M: Object>(
     one: &One<'_, M>,
     initial: &M,
@@ -127,9 +129,9 @@ pub(super) struct Units {
     /// The unit of each call; `None` if the call may not be removed.
     of: Rc<Vec<Option<u32>>>,
     members: Rc<Vec<Vec<u32>>>,
-    /// For each unit: the units whose marks its calls see.
+    /// For each unit: the other units that make a mark seen by this unit's calls.
     watching: Rc<Vec<Vec<u32>>>,
-    /// For each unit: the number of times that a present call of another unit sees one of its marks.
+    /// For each unit: the number of times that its marks are seen by remaining calls outside the unit.
     watched: Vec<u32>,
 }
 
@@ -140,7 +142,7 @@ impl Units {
             .iter()
             .flat_map(|m| m.made.iter().flatten().chain(&m.seen));
         let mut first_of = vec![None; all.max().map_or(0, |mark| *mark as usize + 1)];
-        // Join each call to the first call with the same mark.
+        // Join each call to the first call that makes the same mark (union-find).
         let mut joined: Vec<u32> = (0..marks.len() as u32).collect();
         let root = |joined: &mut Vec<u32>, mut at: u32| {
             while joined[at as usize] != at {
@@ -214,7 +216,7 @@ impl Units {
         (0..self.members.len() as u32).filter(there).collect()
     }
 
-    /// Removes the unwanted units, except those whose marks a remaining call sees. Returns whether any unit was removed.
+    /// Removes the unwanted units, but keeps a unit if a remaining call sees one of its marks. Returns whether any unit was removed.
     pub(super) fn remove(&mut self, unwanted: &[u32]) -> bool {
         let mut open: Vec<u32> = unwanted.to_vec();
         let mut wanted = vec![true; self.members.len()];

@@ -1,8 +1,8 @@
 //! Converts calls on queues, stacks and sets to the input of the algorithms in [`distinct`](super::distinct). Those algorithms
 //! decide linearizability without a search, if all values are distinct.
 //!
-//! The functions return `None` if these algorithms do not support some call, or if the object is not empty at first. The
-//! algorithms themselves detect values that are put in twice.
+//! The functions here return `None` if there is an unsupported call, or if the queue, stack or set has initial contents. They do
+//! not check that the values are distinct, because the algorithms themselves detect a value that is inserted twice.
 
 use history::ops::{Members, MembersOp, Queue, QueueOp, QueueReturn, Stack, StackOp, StackReturn};
 
@@ -20,7 +20,7 @@ fn translated<M: Model + Default, C>(
 ) -> Option<Vec<C>> {
     let calls = problem.ops.iter().map(|op| {
         let class = &problem.classes[op.class as usize];
-        // A call can have an answer although it may not have taken effect. Only the search supports such calls.
+        // Some calls have an answer, and yet it is unknown whether they took effect. Only the general search supports them.
         let known = op.end != NEVER;
         call(class, *op).filter(|_| known == class.ret.is_some())
     });

@@ -1,9 +1,9 @@
 //! Reduces an impossible (not linearizable) history of a register to a small part that is still impossible. This part is reported
 //! as the *witness* of a violation.
 //!
-//! Not every call may be removed, since a legal history could become illegal: if a write is removed, its value seems to come
-//! from nowhere. [`Removal`] decides which calls may be removed. It ensures that the whole history is impossible if the
-//! remaining part is.
+//! Removing arbitrary calls could make a legal history illegal: if a write is removed, its value seems to come from nowhere.
+//! [`Removal`] therefore decides which calls may be removed. Its rules ensure that if the remaining part is impossible, so is the
+//! whole history.
 //!
 //! A *mutation* is a write or a compare-and-set. A call *observes* a value if it reads the value, or if it is a compare-and-set
 //! that expects the value.
@@ -12,30 +12,31 @@
 //!
 //! - A read, or a compare-and-set from a value to itself: it changes nothing.
 //! - A mutation `m` that writes `v`, if no call can have observed this `v`. This is certain if every other call that observes
-//!   `v` ended before `m` began, or began after `m` was overwritten. That is, some other mutation began after the end of `m`,
-//!   and ended before the observing call began. To see that `m` may be removed, take a legal order of all calls. No call that
-//!   observes `v` stands between `m` and the next mutation. So the next mutation is a write, because a compare-and-set would
-//!   have to observe `v`. The order remains legal without `m`, since this write replaces `v` anyway.
-//! - The only remaining mutation that writes `v`, if no read observes `v`. From then on, the compare-and-sets that expect `v`
-//!   are treated as writes. A write is possible wherever a compare-and-set is, so a legal order stays legal. After this change,
-//!   no call observes `v`. This rule shortens chains of compare-and-sets, which may be as long as the history.
+//!   `v` ended before `m` began, or began after `m` was overwritten. Here `m` counts as overwritten at the end of any
+//!   mutation that began after `m` ended. To see that `m` may be removed, take a legal order of all calls. No call that
+//!   observes `v` stands between `m` and the next mutation. That mutation is a write, because a compare-and-set would have to
+//!   observe the `v` that `m` wrote. The order remains legal without `m`, since this write replaces `v` anyway.
+//! - The only remaining mutation that writes `v`, if no read observes `v`. Once it is removed, the compare-and-sets that expect
+//!   `v` are treated as writes. A write is possible wherever a compare-and-set is, so a legal order stays legal. After this
+//!   change, no call observes `v`. This rule shortens chains of compare-and-sets, which may be as long as the history.
 //!
 //! So a compare-and-set in a witness counts as a write if no call of the witness wrote the value that it expects. The function
 //! [`part`] makes this change. There is one exception: if no call of the *whole* history wrote the expected value, the
 //! compare-and-set stays as it is, because it is impossible on its own.
 //!
-//! If a read observes `v`, one mutation that writes `v` is always kept, because readers want to know where a value came from.
+//! If a read observes `v`, one mutation that writes `v` is always kept, so that the report shows where the value came from.
 //!
-//! The method is delta debugging (Zeller & Hildebrandt 2002), but it only removes calls that may be removed. It first tries the
-//! latest calls alone, then removes smaller and smaller ranges, and finally single calls, until every removable call is needed.
+//! The method is delta debugging (Zeller & Hildebrandt 2002), restricted to the removals above. It first checks whether the
+//! latest calls are impossible on their own. It then removes smaller and smaller ranges of calls, and finally single calls. It
+//! stops when any further permitted removal would make the remaining calls linearizable.
 
 use std::collections::BTreeSet;
 
 use super::prepare::{INITIAL, Kind, Op, Register1};
 
-/// Returns some ops of a register as a separate register. Values are numbered again, so that the cost of judging a few ops does
-/// not depend on the number of all values. A compare-and-set becomes a write if only removed calls wrote the value that it
-/// expects.
+/// Builds a separate register from `ops`, a subset of the ops of `register`. Values are renumbered, so that the cost of judging a
+/// few ops does not depend on the total number of values. A compare-and-set becomes a write if only removed calls wrote the value
+/// that it expects.
 pub(super) fn part(register: &Register1, ops: &[Op]) -> Register1 {
     let mut old: Vec<u32> = ops
         .iter()
@@ -89,8 +90,8 @@ pub(super) fn alone(register: &Register1, ops: &[Op]) -> Vec<Op> {
         .collect()
 }
 
-/// Returns the kind of an op in a part. A compare-and-set becomes a write if only removed calls wrote the value that it
-/// expects.
+/// Returns the kind that `op` has in a reduced history. A compare-and-set becomes a write if only removed calls wrote the value
+/// that it expects.
 fn kind_in_part(register: &Register1, op: &Op, here: impl Fn(u32) -> bool) -> Kind {
     match op.kind {
         Kind::Cas(from) if !here(from) && register.made[from as usize] => Kind::Write,
@@ -104,7 +105,7 @@ struct Removal {
     observers: Vec<(Vec<u32>, Vec<u32>)>,
     /// For each value: the number of reads that observe it.
     reads: Vec<u32>,
-    /// For each value: the starts of the mutations that write it, without compare-and-sets from the value to itself.
+    /// For each value: the starts of the mutations that write it, not counting compare-and-sets from the value to itself.
     makers: Vec<BTreeSet<u32>>,
     /// For each mutation, in order of start: its start, and the earliest end among this mutation and all later ones.
     ends: Vec<(u32, u32)>,
@@ -182,11 +183,11 @@ pub(super) fn removable(register: &Register1, ops: &[Op]) -> Vec<bool> {
     ops.iter().map(|op| removal.permits(op)).collect()
 }
 
-/// The largest number of rounds within one attempt. A call may become removable only after the calls that observe its value
-/// were removed, which takes another round.
+/// The largest number of rounds that `without` makes. One round is not always enough: removing the calls that observe a value can
+/// make the mutation that wrote the value removable in the next round.
 const ROUNDS: usize = 16;
 
-/// Returns `ops` without the `unwanted` ones, except for those that may not be removed.
+/// Removes each op that is both `unwanted` and removable, and returns the remaining ops.
 ///
 /// Within a round, calls are removed in order of their starts. So when a call is removed, the later call that overwrote its
 /// value is still there.
@@ -209,11 +210,11 @@ fn without(register: &Register1, ops: &[Op], unwanted: impl Fn(&Op) -> bool) -> 
     ops
 }
 
-/// [`latest`] tries only the last calls of a history, and always fewer than this many.
+/// The exclusive upper bound on the number of calls that [`latest`] takes from the end of a history.
 const LATEST: usize = 4096;
 
-/// Returns the last few calls that had ended by `until`, if they are impossible on their own (`fails`). The result includes
-/// earlier calls that may not be removed. Tries more and more calls, and returns `None` if the calls are possible each time.
+/// Returns the last few calls that had ended by `until`, if they are impossible on their own (`fails`). The result also includes
+/// any earlier calls that are not removable. Tries longer and longer suffixes, and returns `None` if all of them are linearizable.
 pub(super) fn latest(
     register: &Register1,
     ops: &[Op],
@@ -233,7 +234,7 @@ pub(super) fn latest(
 
 /// Returns a part of `ops` that is still impossible (`fails`), and from which no more calls can be removed.
 ///
-/// `until` is the time at which the proof was complete. Calls that ended later are usually not needed.
+/// `until` is the time in the history by which the violation was certain. Calls that ended later are usually not needed.
 pub(super) fn shrink(
     register: &Register1,
     ops: &[Op],
@@ -251,7 +252,7 @@ pub(super) fn shrink(
         let mut from = 0;
         while from < kept.len() {
             let to = (from + stretch).min(kept.len());
-            // Skip long chains from which no call may be removed: they are common.
+            // Skip a range that has no removable call. Long chains of unremovable calls are common.
             if !may[from..to].contains(&true) {
                 from = to;
                 continue;

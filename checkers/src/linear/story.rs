@@ -12,7 +12,7 @@ pub(super) enum Story {
     /// Two compare-and-sets that both replaced the same value.
     Forked { first: Op, second: Op },
     /// A call did not observe a mutation, although the mutation was acknowledged before the call began. `by` is the mutation,
-    /// and `seen` is the call. `lost` is set if no call ever observed the mutation.
+    /// and `seen` is the call. `lost` is set if the mutation was lost for good, as decided by the function `lost`.
     Stale { by: Op, seen: Op, lost: bool },
     /// A read of a newer value, and a later read of an older one.
     Backwards { newer: Op, older: Op },
@@ -20,7 +20,7 @@ pub(super) enum Story {
     Tangle,
 }
 
-/// Recognizes the kind of violation. The witness must be in order of starts.
+/// Recognizes the kind of violation. The calls of the witness must be sorted by start time.
 pub(super) fn read(register: &Register1, witness: &[Op]) -> Story {
     // Witnesses may be long chains, so avoid comparing each call with every other call.
     let mut made: FastMap<u32, (&Op, u32)> = FastMap::default();
@@ -91,8 +91,10 @@ pub(super) fn read(register: &Register1, witness: &[Op]) -> Story {
     Story::Tangle
 }
 
-/// Returns whether a mutation was lost, and not only missed by a stale read. This is the case if no call observed it, no other
-/// mutation can have overwritten it, and more than one later read did not find it.
+/// Returns whether the mutation `by` was lost, rather than just missed by one stale read. All of these must hold:
+/// - No call observed the mutation.
+/// - No other mutation can have overwritten it.
+/// - `seen` is a read, and at least two reads after the mutation returned the old value that `seen` found.
 fn lost(register: &Register1, by: &Op, seen: &Op) -> bool {
     let observed = register
         .ops

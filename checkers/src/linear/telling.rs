@@ -1,16 +1,16 @@
-//! Describes the calls that prove a violation (the *witness*) in words, for any kind of object. The violation matches no named
-//! anomaly, so the description simply lists the calls.
+//! Describes a violation of linearizability in words, for any kind of object. This description is for violations that match no
+//! named anomaly, so it simply lists the calls that prove the violation (the *witness*).
 
 use history::{Codec, History, Index, Key, Outcome};
 
 use super::{asked::One, object::Object};
 use crate::words::{Words, on_key};
 
-/// The largest number of calls in a witness that are described one by one.
+/// The maximum number of calls to describe. If a witness is longer, only its last calls are described.
 const TOLD: usize = 12;
 
-/// Returns the key of an object, and the words for it, such as ` on key 17`. If the object has no key or several keys, returns
-/// `None` and no words.
+/// Returns the key of an object, and a phrase that names the key, such as ` on key 17`. If the object has no key or several keys,
+/// returns `None` and an empty phrase.
 pub(super) fn place<M: Object>(one: &One<'_, M>) -> (Option<Key>, String) {
     let key = match one.keys[..] {
         [only] => Some(only.clone()),
@@ -20,7 +20,7 @@ pub(super) fn place<M: Object>(one: &One<'_, M>) -> (Option<Key>, String) {
     (key, text)
 }
 
-/// Describes the calls of a witness, one in each sentence.
+/// Describes the calls of a witness, in one sentence per call.
 pub(super) fn told<M: Object>(
     history: &History<M::Recorded>,
     one: &One<'_, M>,

@@ -1,61 +1,63 @@
-//! Decides whether a register with read, write and compare-and-set is linearizable, if no value is written twice. The algorithm
-//! is sound and complete, and takes O(n log n) for n calls, at any concurrency, with calls of unknown outcome.
+//! Decides whether a register with read, write and compare-and-set is linearizable, provided that no value is written twice. The
+//! algorithm is sound and complete. It takes O(n log n) time for n calls, at any concurrency, even if some outcomes are unknown.
 //!
-//! Gibbons & Korach, "Testing shared memories" (1997), section 4, decide this for reads and writes by comparing *zones*, which
-//! are pairs of a start and an end. This module adds compare-and-sets and unknown outcomes.
+//! Gibbons & Korach, "Testing shared memories" (1997), section 4, solve the problem for reads and writes by comparing *zones*.
+//! A zone is the latest start and the earliest end among a set of calls. This module adds compare-and-sets and unknown outcomes.
 //!
 //! The *maker* of a value is the write or compare-and-set that wrote it. A call *observes* a value if it reads the value, or if
 //! it is a compare-and-set that expects the value.
 //!
-//! **Which calls happened.** A write or compare-and-set of unknown outcome happened if its value was observed by a call that
-//! happened. Its end then counts as infinitely late. To find the calls that happened, begin with those whose end is known. Add
-//! the makers of the values that they observed, then the makers of the values that these makers observed, and so on. All other
-//! calls are dropped. They can be removed from every legal order, because no call that happened depends on them.
+//! **Which calls happened.** A maker of unknown outcome happened if its value was observed by a call that happened. The end of
+//! this maker counts as infinitely late. To find the calls that happened, begin with those whose end is known. Add the makers of
+//! the values that they observed, then the makers of the values that these makers observed, and so on. All other calls are
+//! dropped. They can be removed from every legal order, because no call that happened depends on them.
 //!
 //! **Blocks.** A *cluster* is the maker of a value and all reads of this value. In a legal order, the next maker comes only
 //! after the whole cluster. A compare-and-set from `a` to `b` comes right after the cluster of `a`, and begins the cluster of
-//! `b`. So compare-and-sets join clusters to a *block*, and no call of another block can come between its calls. A block begins
+//! `b`. So compare-and-sets chain clusters into a *block*, and the calls of different blocks cannot interleave. A block begins
 //! with a write. The initial value counts as written before all other calls. Three things are impossible, whatever the times of
-//! the calls: an observed value without a maker, two compare-and-sets that expect the same value, and a chain of compare-and-sets
-//! that returns to its beginning.
+//! the calls:
+//!
+//! - an observed value without a maker;
+//! - two compare-and-sets that expect the same value;
+//! - a chain of compare-and-sets that returns to its beginning.
 //!
 //! **Within a block**, the order is forced. It consists of groups: the first maker, the reads of its value in any order, the
 //! next maker, and so on. This order respects real time if and only if no call ended before a call of an earlier group began.
 //! To check this, compare the end of each call with the latest start in all earlier groups.
 //!
 //! **Between blocks.** Let `s` be the latest start of the calls in a block, and `f` the earliest end. Some call of block 1
-//! ended before some call of block 2 began if and only if f1 < s2. All of block 1 must then stand before all of block 2. The
-//! blocks have an order if and only if this relation has no cycle.
+//! ended before some call of block 2 began if and only if f1 < s2. All of block 1 must then precede all of block 2. The
+//! blocks can be ordered if and only if this "must precede" relation has no cycle.
 //!
-//! If the relation has a cycle, there are two blocks that must each stand before the other. To see why, let B be the block of
-//! the cycle with the smallest f. Let A be the block before B in the cycle, and Z the block before A, which may be B itself.
-//! Then fB ≤ fZ < sA, so B must stand before A. But A must also stand before B.
+//! If the relation has a cycle, there are two blocks that must each precede the other. To see why, let B be the block with the
+//! smallest f in the cycle. Let A be the block before B in the cycle, and Z the block before A (Z may be B itself). Then
+//! fB ≤ fZ < sA, so B must precede A. But A must also precede B.
 //!
-//! Hence it is enough to look for two blocks with f1 < s2 and f2 < s1. Sort the blocks by f. For each block, consider the
-//! blocks whose f is less than both its own f and its own s. Among these, take the one with the largest s, and check whether
-//! this s is greater than the block's own f.
+//! Hence it is enough to look for two blocks with f1 < s2 and f2 < s1. Sort the blocks by f. For each block X, consider the
+//! blocks whose f is less than both fX and sX. Among these, take the block Y with the largest s. If sY > fX, then X and Y
+//! conflict.
 //!
-//! **A legal order.** If there is no conflict, sort the blocks by the smaller of their s and f, which is their *key*. Within
-//! each block, use the forced order, and sort the reads of a value by their starts. To see that the order of the blocks
-//! respects real time, let f1 < s2, so that block 1 must stand before block 2. The key of block 1 must then be less than both
-//! s2 and f2:
+//! **A legal order.** If there is no conflict, sort the blocks by their *key*, which is min(s, f). Within each block, use the
+//! forced order, and sort the reads of a value by their starts. To see that the order of the blocks respects real time, let
+//! f1 < s2, so that block 1 must precede block 2. Block 1 does sort first, because its key is less than both s2 and f2:
 //!
 //! - If f1 ≤ s1, the key is f1, which is less than s2. It is also less than f2: otherwise f2 < f1 ≤ s1, and block 2 would also
-//!   have to stand before block 1.
+//!   have to precede block 1.
 //! - If s1 < f1, the key is s1, which is less than f1 and so less than s2. It is also less than f2: otherwise f2 < s1, and
-//!   block 2 would also have to stand before block 1.
+//!   block 2 would also have to precede block 1.
 
 use super::prepare::{INITIAL, Kind, Op, Register1};
 
 const NONE: u32 = u32::MAX;
 
-/// Some calls that cannot all have happened, as positions among the ops, in no particular order. The makers of the values that
-/// these calls observe belong to the conflict, too, but are not listed.
+/// A set of calls that cannot all have happened. `ops` holds their indices, in no particular order. If one of these calls observes
+/// a value, the maker of that value also belongs to the conflict, even if it is not listed.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Conflict {
     pub(super) ops: Vec<u32>,
     /// The distance by which the calls would have to move to resolve the conflict, counted in events of the history. If there are
-    /// many conflicts, those with the widest margins are the easiest to believe.
+    /// many conflicts, those with the widest margins are the most convincing.
     pub(super) margin: u32,
 }
 
@@ -70,10 +72,10 @@ impl Conflict {
 }
 
 /// The ops that happened: the ops whose end is known, the makers of the values that those ops observed, and so on. If two
-/// compare-and-sets of unknown outcome observe only each other, this proves nothing, and they are not included.
+/// compare-and-sets of unknown outcome are observed only by each other, nothing proves that they happened, so both are left out.
 struct Happened {
     kept: Vec<bool>,
-    /// For each op whose outcome is unknown: the op that observed it, and so proves that it happened.
+    /// For each op whose outcome is unknown: the op that observed its value. This observer is the proof that the op happened.
     because: Vec<u32>,
 }
 
@@ -97,7 +99,8 @@ impl Happened {
         Self { kept, because }
     }
 
-    /// Adds the ops that prove that the ops of a conflict happened. Without them, the conflict would prove nothing.
+    /// Adds to a conflict the observers that show that its ops of unknown outcome happened. Without these observers, the conflict
+    /// would prove nothing.
     fn prove(&self, conflict: &mut Conflict) {
         let mut at = 0;
         while let Some(op) = conflict.ops.get(at) {
@@ -126,7 +129,7 @@ struct Clusters<'a> {
     happened: Happened,
     /// The readers of each value, as lists in one array.
     readers: Lists,
-    /// The compare-and-set that replaced each value, with which the block continues.
+    /// For each value: the compare-and-set that replaced it. The block continues with that compare-and-set.
     following: Vec<u32>,
 }
 
@@ -140,7 +143,7 @@ impl<'a> Clusters<'a> {
             if let Some(v) = op.produces() {
                 debug_assert!(
                     v != INITIAL && makers[v as usize] == NONE,
-                    "values are distinct"
+                    "a value is written twice"
                 );
                 makers[v as usize] = i as u32;
             }
@@ -186,7 +189,7 @@ impl<'a> Clusters<'a> {
         })
     }
 
-    /// Returns the value that replaced another within its block.
+    /// Returns the value that replaced `value` within its block, if any.
     fn next(&self, value: u32) -> Option<u32> {
         match self.following[value as usize] {
             NONE => None,
@@ -213,7 +216,7 @@ pub(super) fn conflicts(register: &Register1, ops: &[Op]) -> Vec<Conflict> {
     conflicts
 }
 
-/// Returns an order of the ops that happened, if there are no conflicts.
+/// Returns a legal order of the ops that happened, or `None` if there are conflicts.
 pub(super) fn order(register: &Register1, ops: &[Op]) -> Option<Vec<u32>> {
     if !conflicts(register, ops).is_empty() {
         return None;

@@ -1,9 +1,9 @@
-//! Finds the anomaly G1c: a cycle of transactions in which each one polled a message that the next one sent. Each of them would
-//! have to be committed before itself.
+//! Finds the anomaly G1c in a history of Kafka-style logs. G1c is a cycle of transactions in which each one polled a message that
+//! the next one sent. Each transaction in the cycle would have to commit before itself.
 //!
-//! The cycles are found in a graph. Its edges lead from the sender of a message to the call that polled it (read
+//! The cycles are found in a graph. Its edges lead from the call that sent a message to the call that polled the message (read
 //! dependencies). The order of sends to the same log (write dependencies) is ignored, since Kafka does not isolate sends from
-//! each other. The definition is that of Adya, "Weak Consistency", 1999, section 4.2.3, with read dependencies alone.
+//! each other. The definition is that of Adya, "Weak Consistency", 1999, section 4.2.3, restricted to read dependencies.
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -20,8 +20,8 @@ use crate::{
     words::Words,
 };
 
-/// The largest number of calls that are tried as the start of a cycle in each strongly connected component. If a component has no
-/// more calls than this, its shortest cycle is found.
+/// The largest number of calls that are tried as the start of a cycle in each strongly connected component. The cycle that is
+/// found is guaranteed to be the shortest only if the component has at most this many calls.
 const STARTS: usize = 16;
 
 /// Judges transactions that both send and poll.
@@ -99,7 +99,7 @@ fn edges(logs: &Logs<'_>, history: &History<Log>) -> Vec<(usize, usize)> {
     edges
 }
 
-/// Returns the shortest path from a call back to itself, as its calls in order. Uses a breadth-first search.
+/// Returns the calls on the shortest path from `start` back to `start`, in order. Uses a breadth-first search.
 fn circle(graph: &Csr<(), (), petgraph::Directed, usize>, start: usize) -> Option<Vec<usize>> {
     let mut from: BTreeMap<usize, usize> = BTreeMap::new();
     let mut next = VecDeque::from([start]);

@@ -26,12 +26,12 @@ enum Mode {
 #[derive(Default)]
 struct Consumer {
     mode: Mode,
-    /// For each log: the last offset that the consumer received, and the call that returned it. If the consumer was put at the
-    /// start of the log and has received nothing yet, there is no offset, and the call is the one that put it there.
+    /// For each log: the last offset that the consumer received, and the call that returned it. If an `Assign` call moved the
+    /// consumer to the start of the log and nothing has arrived since, the entry holds no offset and refers to that call.
     position: BTreeMap<u32, (Option<i64>, usize)>,
 }
 
-/// Judges jumps, and returns the number of jumps that are allowed.
+/// Reports illegal jumps, and returns how many legal jumps occurred, such as those after a rebalance.
 pub(super) fn judge(
     logs: &Logs<'_>,
     history: &History<Log>,
@@ -92,7 +92,7 @@ impl Consumer {
 struct Before {
     offset: Option<i64>,
     at: usize,
-    /// Whether the record came in the same answer as the next one, so that nothing can have happened in between.
+    /// Whether the same poll returned this record and the next one. If so, no rebalance can explain a jump between them.
     in_answer: bool,
 }
 
@@ -134,8 +134,8 @@ impl Judge<'_, '_, '_> {
         }
     }
 
-    /// Compares a record with the one that the consumer received before it. Returns the record, so that the next one can be
-    /// compared with it.
+    /// Compares a record with the previous record that the consumer received from this log. Returns the value of `before` for
+    /// the next record.
     fn record(
         &mut self,
         key: u32,

@@ -1,5 +1,6 @@
-//! Measures how far the consumers of a log lag behind. The lag of a poll is the time for which a message newer than the
-//! consumer's position had certainly existed when the poll began.
+//! Measures how far the consumers of a log lag behind. The lag of a poll is the time from the moment when a message beyond
+//! the consumer's position was first known to exist until the start of the poll. For example, if offset 8 was acknowledged at
+//! 10 s, and a poll that begins at 13 s only reaches offset 7, the lag is 3 s.
 
 use std::collections::BTreeMap;
 
@@ -19,10 +20,10 @@ pub(super) struct Lag {
 
 /// Returns the largest lag of a poll. Returns `None` if no poll returned a message with a known offset.
 ///
-/// Let `h` be the highest offset that a consumer has received from a log. The consumer was up to date until the end of the
-/// first call that showed a higher offset. An empty answer shows that the consumer is still at `h`, but only if the logs were
-/// assigned to the consumer. A consumer that subscribed to its logs may have lost them in the meantime, so its empty answers
-/// do not count.
+/// Let `h` be the highest offset that a consumer has received from a log. The consumer counts as up to date until the end of
+/// the first call, by any client, that showed a higher offset. If the consumer chose its logs with `assign`, an empty poll shows
+/// that it is still at `h`. If it used `subscribe`, its empty polls do not count, because the system may have given its logs to
+/// another consumer in the meantime.
 pub(super) fn worst(logs: &Logs<'_>, history: &History<Log>) -> Option<Lag> {
     let expired = expired(logs, history);
     let mut positions: BTreeMap<Process, (bool, BTreeMap<u32, i64>)> = BTreeMap::new();

@@ -2,15 +2,15 @@
 //! the messages in the same order. The checks resemble those of Jepsen's `kafka` workload.
 //!
 //! Every acknowledged send and every polled record shows the offset of a message in a log. Together they give the *order* of each
-//! log. Offsets may have gaps, since the markers of transactions take up offsets, too. Each message must be sent only once. The
-//! rules that rely on this ignore messages that were sent twice.
+//! log. Offsets may have gaps, since transaction markers take up offsets, too. Some rules assume that each message is sent only
+//! once. Those rules ignore messages that were sent twice.
 //!
 //! | code | meaning |
 //! |---|---|
 //! | `inconsistent-offsets` | two messages have the same offset in one log |
 //! | `duplicate-message` | one message has two offsets |
 //! | `lost-write` | consumers went past an acknowledged message, and none received it |
-//! | `poll-skip`, `int-poll-skip` | a consumer went past a message that another one received; with `int-`, within one call |
+//! | `poll-skip`, `int-poll-skip` | a consumer went past a message that another consumer received; with `int-`, within one call |
 //! | `nonmonotonic-poll`, `int-…` | a consumer received an offset after it had received the same or a higher one |
 //! | `nonmonotonic-send`, `int-…` | a client sent one message after another, and the later message got the lower offset |
 //! | `aborted-read` | a polled message was only sent by calls that failed |
@@ -21,18 +21,23 @@
 //! **Which jumps are allowed.** A consumer *jumps* if it skips messages or goes back to earlier ones. If a consumer was
 //! *assigned* its logs, it continues at its position, so each jump is a finding. If a consumer *subscribed* to its logs, it can
 //! lose a log to another consumer between two polls, and later continue at another position. So its jumps are counted and
-//! allowed, except within one answer. Three more kinds of jumps are allowed: those in a call during which a log was rebalanced,
-//! those after a call of unknown outcome, and those of a consumer that neither subscribed nor was assigned its logs, as far as
-//! the record shows.
+//! allowed, except within the answer to a single poll. A jump is also allowed in three more cases:
 //!
-//! Findings with certain codes can be allowed, too, with [`Streams::allowing`]. Unlike Jepsen, this checker decides for each
-//! consumer which jumps are allowed, and not once for the whole run. It never checks gaps between the sends of one transaction,
-//! since Kafka does not promise that there are none.
+//! - The log was rebalanced during the call.
+//! - The jump follows a call of unknown outcome.
+//! - The history does not show whether the consumer subscribed to its logs or was assigned them.
+//!
+//! Findings with certain codes can be allowed, too, with [`Streams::allowing`]. Jepsen decides once for the whole run which
+//! jumps are allowed, whereas this checker decides for each consumer. The checker ignores gaps between the offsets that one
+//! transaction wrote, since Kafka does not promise consecutive offsets.
 //!
 //! **Sound** (all reported violations are real) if offsets and messages are reported correctly. One rule needs further
 //! assumptions, and its findings say so. This rule reports a message as lost if no call saw it, but a later message was polled.
-//! The loss is certain only if consumers begin at the start of a log or where others stopped, and no answer to a poll was lost.
-//! **Incomplete**: messages above the last poll are *unseen* and only counted. O(n log n) for n records.
+//! The loss is certain only if each consumer begins at the start of a log or where another consumer stopped. The rule also needs
+//! the answer to every poll, so it is skipped if a poll has an unknown outcome.
+//!
+//! **Incomplete**: messages beyond the highest polled offset are *unseen*, and are only counted. The check takes O(n log n) time
+//! for n records.
 
 mod circles;
 mod consumers;

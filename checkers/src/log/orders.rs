@@ -34,7 +34,7 @@ pub(super) struct Sight {
     pub(super) at: usize,
 }
 
-/// A polled message: the log, the message, and the call.
+/// A polled message: the number of its log, its value, and the position of the polling call in the history.
 type Polled = (u32, i64, usize);
 
 /// All information about the logs of a history. The lists are sorted.
@@ -43,7 +43,7 @@ pub(super) struct Logs<'a> {
     numbers: BTreeMap<&'a Key, u32>,
     pub(super) sent: Vec<Sent>,
     pub(super) sights: Vec<Sight>,
-    /// The polled messages, sorted by message. Each has only the first call that polled it.
+    /// The polled messages, sorted by log and value. Each message is listed once, with the first call that polled it.
     pub(super) seen: Vec<Polled>,
     pub(super) acknowledged: u64,
     pub(super) polled: u64,
@@ -141,7 +141,7 @@ impl<'a> Logs<'a> {
         })
     }
 
-    /// Returns the number of a log, if any message belongs to it.
+    /// Returns the number that identifies a log, or `None` if no send and no poll result mentions the log.
     pub(super) fn find(&self, key: &Key) -> Option<u32> {
         self.numbers.get(key).copied()
     }
@@ -171,7 +171,7 @@ impl<'a> Logs<'a> {
         &self.sights[from..to.max(from)]
     }
 
-    /// Returns the acknowledged messages that were never polled.
+    /// Returns the messages that were acknowledged with an offset but never polled.
     pub(super) fn unpolled(&self) -> impl Iterator<Item = &Sent> {
         let offset = self.sent.iter().filter(|sent| sent.offset.is_some());
         offset.filter(|sent| self.poller(sent.key, sent.value).is_none())
@@ -182,7 +182,7 @@ impl<'a> Logs<'a> {
     }
 }
 
-/// Judges offsets and messages, without regard to the order in which each consumer received them.
+/// Checks offsets and messages for violations, ignoring the order in which each consumer received the messages.
 pub(super) fn judge(logs: &Logs<'_>, history: &History<Log>, findings: &mut Findings<'_, Log>) {
     let words = Words(history);
     inconsistent(logs, &words, findings);
@@ -241,7 +241,7 @@ fn duplicates(logs: &Logs<'_>, words: &Words<'_, Log>, findings: &mut Findings<'
     }
 }
 
-/// Finds polled messages that cannot exist.
+/// Finds polled messages that cannot exist: nobody sent the message, or each send either failed or began after the poll ended.
 fn unsent(logs: &Logs<'_>, words: &Words<'_, Log>, findings: &mut Findings<'_, Log>) {
     for &(key, value, at) in &logs.seen {
         let senders = logs.senders(key, value);

@@ -59,7 +59,8 @@ pub(super) fn judge(logs: &Logs<'_>, history: &History<Log>, findings: &mut Find
     }
 }
 
-/// Finds transactions that received their own messages. Consumers must only see committed messages.
+/// Reports the transaction at position `at` if it received one of its own messages. That message was not yet committed, and
+/// consumers must only see committed messages.
 fn precommitted(at: usize, words: &Words<'_, Log>, findings: &mut Findings<'_, Log>) {
     let span = words.span(at);
     let sends = did(span).filter_map(|(step, _)| match step {

@@ -41,18 +41,17 @@ fn a_lost_message_is_told_whole() {
         order: Vec::new(),
     };
     let Verdict::Fail(found) = verdict(drawing) else {
-        panic!("not found");
+        panic!("expected a violation");
     };
-    // Two rules find this violation. The finding describes the result of the rule that only compares offsets, because
-    // this rule needs fewer calls. Its confidence is lower.
+    // Two rules find this violation: one only compares offsets, and the other follows a single consumer. The finding comes from
+    // the offset rule, because that rule needs fewer calls as a witness, although its confidence is lower.
     assert_eq!(found.len(), 1);
     assert_eq!((found[0].code.as_str(), found[0].more), ("lost-write", 1));
     assert_eq!(found[0].witness, [Index(0), Index(6)]);
-    // That rule does not apply if the answer to a poll was lost. Then, the finding describes the result of the other
-    // rule, which looks at one consumer.
+    // The offset rule does not apply if the answer to a poll was lost. In that case, the finding comes from the consumer rule.
     let drawing = format!("{drawing}\n        p2: |-poll [[\"poll\"]] info-|");
     let Verdict::Fail(found) = verdict(&drawing) else {
-        panic!("not found");
+        panic!("expected a violation");
     };
     assert_eq!(found, [expected]);
 }
@@ -63,7 +62,7 @@ fn what_nobody_has_polled_past_is_unseen_and_not_lost() {
         p0: |-send [["send",1,7]] -> [["send",1,[3,7]]]-| |-send [["send",1,8]] -> [["send",1,[4,8]]]-|
         p1:                                                  |-assign [1]-| |-poll [["poll"]] -> [["poll",{"1":[[3,7]]}]]-|"#;
     let Verdict::Pass(evidence) = verdict(drawing) else {
-        panic!("no pass");
+        panic!("expected a pass");
     };
     let counts: Vec<u64> = evidence.counts.iter().map(|(_, n)| *n).collect();
     assert_eq!(counts, [1, 2, 1, 1, 0]);
@@ -188,7 +187,7 @@ fn what_is_allowed_is_counted_and_told() {
     let history = dsl::parse::<Log>(own).expect("a drawing");
     let checker = Streams::default().allowing("precommitted-read");
     let Verdict::Pass(evidence) = checker.check(&history, Budget::default()) else {
-        panic!("no pass");
+        panic!("expected a pass");
     };
     assert_eq!(
         evidence.notes[0],

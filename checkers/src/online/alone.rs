@@ -1,8 +1,8 @@
-//! Finds violations that a single call proves, such as a read of all bank accounts that returns a wrong total. This checker is a
-//! watch: it judges calls during the run.
+//! Finds violations that are evident from a single call, such as a read of all bank accounts that returns a wrong total. This
+//! checker is a *watch*: it judges calls during the run.
 //!
-//! The watch wraps an ordinary checker, and passes each call to it as a history of its own. So the watch finds every violation
-//! that the wrapped checker finds in a single call. The watch keeps no state.
+//! The watch wraps an ordinary checker. For each call, it runs that checker on a history that contains only this call. So the
+//! watch finds every violation that the wrapped checker finds in a single call. The watch keeps no state.
 
 use history::{Event, History, Index, Moment, Nodes, Operation};
 

@@ -1,5 +1,5 @@
-//! The watch for unique ids. (A watch is a checker that judges calls during the run.) It raises an alarm as soon as an id is
-//! returned for the second time. It misses no repeated id, and stores one entry per id.
+//! The *watch* for unique ids: a checker that judges calls during the run. It raises an alarm as soon as an id is returned for
+//! the second time. It detects every repeated id, and stores one entry per id.
 
 use history::{
     Index, Key, Outcome,

@@ -1,6 +1,6 @@
 //! Finds the maximum of a range in a list. Entries can be appended to the list, and an entry can be replaced by a larger one.
 //! The data structure is a segment tree, as in de Berg et al., "Computational Geometry", 2008, section 10.3, stored in one
-//! array. Each operation takes O(log n). For appending, this is the amortized time.
+//! array. Each operation takes O(log n) time (amortized, in the case of appending).
 
 use std::ops::Range;
 
@@ -8,7 +8,7 @@ use std::ops::Range;
 #[derive(Debug, Default)]
 pub(super) struct Maxima {
     len: usize,
-    /// The tree. Node i has the children 2i and 2i + 1, and the second half of the nodes are the leaves. The length is zero or a
+    /// The tree. Node i has the children 2i and 2i + 1, and the leaves fill the second half of the array. The length is zero or a
     /// power of two.
     nodes: Vec<(u32, u32)>,
 }

@@ -2,7 +2,7 @@
 //! recorded, and raises an alarm if the events so far prove a violation.
 //!
 //! A watch treats a call that is still open as a call whose outcome is unknown. Later events therefore cannot refute an alarm.
-//! After the run, the checkers of the whole record find the exact violation. Not every violation raises an alarm: the
+//! After the run, other checkers read the whole history and find the exact violation. Not every violation raises an alarm: the
 //! documentation of each watch says what it misses. A run without an alarm therefore means "no violation so far", and never a
 //! pass.
 //!
@@ -95,8 +95,8 @@ pub struct Ended<'a, O: Operation> {
     pub node: Option<NodeId>,
 }
 
-/// Pairs the beginning of each call with its end, and passes both to a watch. Stores the open calls, in addition to the data of
-/// the watch.
+/// Pairs the beginning of each call with its end, and passes both to a watch. Besides the watch's own data, it stores only the
+/// open calls.
 pub struct Watcher<O: Operation> {
     watch: Box<dyn Watch<O>>,
     open: Map<Process, (Index, Nanos, O::Call)>,

@@ -1,9 +1,9 @@
-//! Watches sets that only grow: if a client has read an element, all its later reads must return this element, too. A watch is a
-//! checker that judges calls during the run.
+//! A watch for grow-only sets: once a client has read an element, all later reads by that client must return the element too. A
+//! watch is a checker that judges calls during the run.
 //!
 //! The property is called monotonic reads. It is defined in Terry et al., "Session Guarantees for Weakly Consistent Replicated
 //! Data", 1994. Each process counts as one client. **Exact**: the watch raises an alarm at the first read that violates the
-//! property, and only then. It stores the last read of each process.
+//! property, and raises no false alarms. The watch stores each process's last read of each set.
 
 use history::{
     Index, Key, Outcome, Process,

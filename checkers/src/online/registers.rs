@@ -10,14 +10,15 @@
 //!
 //! - A cluster joins a block when its write is known to have happened. By then, all earlier writes in the chain are known to
 //!   have happened, too. So a cluster always joins at the end of its block, and two blocks never become one.
-//! - When a call ends, its end is later than all known events. So the call can only contradict calls that ended before it began.
+//! - When a call ends, its end is later than all known events, so no known call began after it ended. The call can therefore only
+//!   contradict calls that ended before it began.
 //! - *Within* a block, the depth of a cluster is its position in the chain. If a call b ended before a call a began, the two
 //!   contradict each other iff b is deeper than a. So a call only needs to be remembered if it is deeper than all calls that
 //!   ended before it. The remembered calls form a list that is sorted both by depth and by time.
 //! - *Between* blocks, let s be the latest start and f the earliest end of the calls in a block. Blocks 1 and 2 contradict each
-//!   other iff f1 < s2 and f2 < s1. The f of a block is known as soon as its first call ends, so a list of the blocks in order
-//!   of f only grows at its end. To check block 1, only one of the blocks with f2 < s1 is needed: the one with the largest s2. A
-//!   segment tree of maxima finds it.
+//!   other iff f1 < s2 and f2 < s1. The f of a block is fixed as soon as one of its calls ends. So the blocks can be kept
+//!   sorted by f just by appending to a list. To check block 1, consider the other blocks with f2 < s1. It is enough to compare
+//!   block 1 with the one that has the largest s2. A segment tree of maxima finds that block.
 //!
 //! **Exact**: the watch raises an alarm at the first completed call that proves a violation, and only then. It takes O(log n)
 //! per call for n values, and about 200 bytes per value. A key is no longer watched if a value may have been written to it
@@ -132,7 +133,7 @@ struct Object {
 #[derive(Debug)]
 struct Cluster {
     value: Option<i64>,
-    /// The position of the writer's invocation.
+    /// The position of the event that invoked the write of this value.
     called: u32,
     /// If the writer is a compare-and-set, the position in `clusters` of the value that it replaced.
     from: Option<u32>,
@@ -166,7 +167,7 @@ struct Block {
     rank: Option<u32>,
     first_to_end: Member,
     last_to_start: Member,
-    /// The ended calls that are deeper than all calls that ended before them. Each entry has the depth, the end and the position
+    /// The ended calls that are deeper than all calls that ended before them. Each entry has the depth, the end and the start
     /// of a call. Calls of depth 0 are left out.
     deepest: Vec<(u32, u32, u32)>,
 }
@@ -305,7 +306,7 @@ impl Object {
             });
             found = Some((next, block, depth));
         }
-        let (_, block, depth) = found.expect("made before, or just now");
+        let (_, block, depth) = found.expect("the value's cluster is in a block by now");
         Ok((block, depth))
     }
 
@@ -344,7 +345,7 @@ impl Object {
     /// Compares a block with all other blocks after a call was added to it. `value` is the value of this call.
     fn compare(&self, number: u32, value: Option<i64>) -> Result<(), Impossible> {
         let mine = &self.blocks[number as usize];
-        let rank = mine.rank.expect("a call of it ended") as usize;
+        let rank = mine.rank.expect("a call in the block has ended") as usize;
         let before = mine.last_to_start.call;
         let before = self.ends.partition_point(|end| *end < before);
         let others = [0..before.min(rank), rank + 1..before];
@@ -352,7 +353,7 @@ impl Object {
             .map(|part| self.starts.of(part))
             .into_iter()
             .max()
-            .expect("two");
+            .expect("there are two ranges");
         if start <= self.ends[rank] {
             return Ok(());
         }

@@ -1,12 +1,16 @@
 //! Checks grow-only sets while the run is in progress. (Such an online checker is called a watch.) Each read is compared with the
 //! elements that clients have tried to add, and with the elements that must be in the set.
 //!
-//! A read must never return an element that no client tried to add, an element whose add had failed, or an element twice. A
-//! linearizable set must also return every element that was known before the read began. An element is known when its add is
-//! acknowledged, or when a read that returned it ends. **Sound**: every alarm proves a violation. The watch misses two kinds of
-//! violations. If elements may appear late, it does not notice elements that are lost permanently, because only the last read
-//! shows that. And it does not notice if each of two reads has an element that the other lacks. It stores three entries per
-//! element.
+//! A read may only return elements that a client tried to add. It must not return an element whose add had failed, or the same
+//! element twice. A linearizable set must also return every element that was known before the read began. An element becomes known
+//! when its add is acknowledged, or when a read returns it.
+//!
+//! **Sound**: every alarm proves a violation. The watch misses two kinds of violations:
+//!
+//! - An element is lost permanently from an eventually consistent set. Only the final read can show this.
+//! - Two reads are incomparable: one returns `[1]` and the other `[2]`, for example.
+//!
+//! The watch stores three entries per element.
 
 use history::{
     Index, Key, Outcome,

@@ -2,9 +2,9 @@
 //! otherwise judge only the whole record, after the run.
 //!
 //! This watch is used for objects that have no faster watch. It judges the record again whenever the record has grown by half.
-//! All these checks together take three times as long as the last one alone. **Sound** for every checker that treats an open
-//! call as a call whose outcome is unknown. An alarm can be late: the record may grow by half between a violation and its alarm.
-//! The watch stores the whole record, and stops when the record is [too long](MOST).
+//! So if a check takes linear time, all checks together take about three times as long as the last one. The watch is **sound** if
+//! its checkers treat an open call as a call whose outcome is unknown. An alarm can be late: the record may grow by half between a
+//! violation and its alarm. The watch stores the whole record, and stops when the record is [too long](MOST).
 
 use history::{Event, History, Moment, Nodes, Operation};
 

@@ -1,5 +1,5 @@
-//! Tests the watches, which are checkers that judge calls during the run. Each is compared with the checker that judges the
-//! whole record, on every prefix of random records.
+//! Tests the watches, which are checkers that judge calls during the run. The tests generate random histories. On every
+//! prefix of a history, they compare each watch with the corresponding offline checker, which judges a whole history at once.
 
 use history::{
     Event, History, Key, Nodes, Register, RegisterCall, RegisterOp, RegisterReturn,
@@ -160,7 +160,7 @@ fn an_alarm_names_the_calls_that_show_it() {
     assert_eq!(alarms, [expected]);
 }
 
-/// Tests chains of compare-and-sets. The outcomes of some are unknown until a read shows that they happened.
+/// Tests chains of compare-and-sets. Some of these calls have an unknown outcome, and only a later read shows that they happened.
 #[test]
 fn chains_of_compare_and_sets() {
     let drawings = [
@@ -289,7 +289,7 @@ fn an_alarm_of_a_counter_is_one_of_the_checkers() {
         }
         // The watch may raise its alarm later than the checker, or never, in only one case: an addition failed after a read had
         // seen its amount. The watch misses this case, because it does not check earlier reads again.
-        let at = offline.expect("no alarm without a violation");
+        let at = offline.expect("an alarm implies a violation");
         assert!(online.is_none_or(|online| at < online), "seed {seed}");
         let last = &events(&counter)[at - 1];
         assert!(
@@ -398,7 +398,7 @@ fn the_record_so_far_is_judged_as_it_grows() {
     });
     let mut watcher = Watcher::new(SoFar::new("ids", |_| vec![Box::new(Uniqueness)]));
     let alarms: Vec<Alarm> = events.filter_map(|e| watcher.event(&e)).collect();
-    assert_eq!(alarms.len(), 1, "one is enough");
+    assert_eq!(alarms.len(), 1, "the watch raises only one alarm");
     assert!((801..=1250).contains(&alarms[0].index.0), "{alarms:?}");
     assert_eq!(alarms[0].calls.len(), 2);
 }

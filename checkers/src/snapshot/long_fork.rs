@@ -1,8 +1,9 @@
 //! The checker `long-fork`: no two reads see two writes in opposite orders.
 //!
-//! In a long fork, one read has x and lacks y, and another has y and lacks x. The first read shows that x was written before y,
-//! and the second read shows the opposite. Snapshot isolation and serializability exclude this. Parallel snapshot isolation
-//! allows it (Sovran, Power, Aguilera & Li, "Transactional Storage for Geo-Replicated Systems", SOSP 2011, section 3).
+//! In a long fork, one read sees the write to x but not the write to y, and another read sees y but not x. The first read shows
+//! that x was written before y, and the second read shows the opposite. Snapshot isolation and serializability forbid long forks.
+//! Parallel snapshot isolation allows them (Sovran, Power, Aguilera & Li, "Transactional Storage for Geo-Replicated Systems",
+//! SOSP 2011, section 3).
 //!
 //! **Sound** if each key is written once. **Complete** for forks of two writes. O(n·k²) for n reads of k keys. The checker
 //! follows Jepsen's `long-fork`.
@@ -38,7 +39,7 @@ impl Checker<Snapshot> for LongFork {
         let words = Words(history);
         let mut findings = Findings::new(history, "snapshot-isolation");
         let looks = Looks::of(history);
-        // For each ordered pair of writes: the first read that has the first write and lacks the second.
+        // For each ordered pair of writes: the earliest read that sees the first write but not the second.
         let mut orders: HashMap<(usize, usize), usize, foldhash::fast::FixedState> =
             HashMap::default();
         for look in &looks.all {

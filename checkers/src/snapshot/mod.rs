@@ -1,8 +1,8 @@
-//! Checkers of transactions that read several registers, where each register is written once. Such reads show the order of the
-//! writes.
+//! Checkers of transactions that read several registers, where each register is written once. These reads reveal the order of
+//! the writes: a read that sees write A but misses write B implies that A came before B.
 //!
 //! A read *has* a key if it returned the value that was written to the key. It *lacks* the key if it found no value there. Keys
-//! that are written more than once are ignored and counted, since it is unknown which of two values is newer.
+//! that are written more than once are only counted, not checked, since it is unknown which of their values is newer.
 
 mod causal_reverse;
 mod long_fork;
@@ -26,8 +26,8 @@ struct Look {
     at: usize,
     /// The positions of the writes to the keys that the read has.
     has: Vec<usize>,
-    /// The positions of the writes to the keys that the read lacks. If the outcome of such a write is unknown, it may not have
-    /// happened.
+    /// The positions of the writes to the keys that the read lacks. These include writes with an unknown outcome, which may
+    /// never have happened.
     lacks: Vec<usize>,
 }
 
@@ -80,8 +80,8 @@ impl Looks {
         }
     }
 
-    /// Returns a pass if some read has one of its keys and lacks another. Otherwise, the reads show no order of writes, and the
-    /// verdict is `unknown` with the code given in `doubt`.
+    /// Returns a pass if some read found a value for one key and none for another. Otherwise, the reads show no order of writes,
+    /// and the verdict is `unknown` with the code given in `doubt`.
     fn pass(&self, doubt: &str) -> Verdict {
         let partial = |look: &&Look| !look.has.is_empty() && !look.lacks.is_empty();
         let telling = self.all.iter().filter(partial).count() as u64;
@@ -111,11 +111,11 @@ impl Looks {
     }
 }
 
-/// Returns the key of a write in words: `key 3`.
+/// Returns the key of a write as text, such as `key 3`.
 fn key_of(history: &History<Snapshot>, write: usize) -> String {
     match &history.spans()[write].call {
         SnapshotCall::Write { key, .. } => format!("key {key}"),
-        SnapshotCall::Read(_) => unreachable!("writers are writes"),
+        SnapshotCall::Read(_) => unreachable!("the position must be that of a write"),
     }
 }
 

@@ -1,12 +1,12 @@
 //! The checker `sequential`: if a read sees a write of a client, it also sees all earlier writes of the same client.
 //!
 //! This is sequential consistency of single writes: the writes of each client take effect in the client's order (Lamport, "How
-//! to Make a Multiprocessor Computer", 1979). A write of unknown outcome need not be seen. It is always the last call of its
-//! client, so no later write depends on it.
+//! to Make a Multiprocessor Computer", 1979). A read is allowed to miss a write whose outcome is unknown. That write is always
+//! the last call of its client, so no later write depends on it.
 //!
 //! **Sound** for strong session serializability, and for all causally consistent systems, if each key is written once.
-//! **Complete** for pairs of writes whose keys are in one read. O(n·k log k) for n reads of k keys. The checker follows Jepsen's
-//! `sequential`, which reads the keys one after the other, and begins with the key that was written last.
+//! **Complete** for a pair of writes if a single read covers both keys. The cost is O(n·k log k) for n reads of k keys. The
+//! checker is modelled on Jepsen's `sequential` test, which reads the keys one by one, starting with the key written last.
 
 use std::collections::BTreeMap;
 
@@ -42,7 +42,7 @@ impl Checker<Snapshot> for Sequential {
         let mut findings = Findings::new(history, "sequential");
         let looks = Looks::of(history);
         for look in &looks.all {
-            // For each client, the earliest write that is missing although it was acknowledged.
+            // For each client, the earliest acknowledged write that this read missed.
             let mut missing: BTreeMap<u32, usize> = BTreeMap::new();
             for write in &look.lacks {
                 if matches!(spans[*write].outcome, Outcome::Ok(_)) {

@@ -90,11 +90,11 @@ fn each_sees_what_is_its_own() {
     // The writes are concurrent: nothing is violated.
     let concurrent = format!("p0: |-write x 1-|\np1: |-write y 1-|\np2:    |-{read}-|");
     assert_eq!(words(&concurrent), ["pass", "pass", "pass"]);
-    // The outcome of the write is unknown.
+    // The outcome of the write to x is unknown, so a read may lack x.
     let lost =
         format!("p0: |-write x 1 info-|\np1:                    |-write y 1-|\np2:    |-{read}-|");
     assert_eq!(words(&lost), ["pass", "pass", "pass"]);
-    // The keys are written twice, so the meaning of an empty read is unknown.
+    // Each key is written twice. The checkers can only judge keys that are written once.
     let twice = format!("{own}\np3: |-write x 2-|\np4: |-write y 3-|");
     assert_eq!(words(&twice), ["unknown", "unknown", "unknown"]);
 }
@@ -152,7 +152,7 @@ fn an_honest_store_passes_and_one_that_hides_writes_is_caught_by_each() {
     assert!(caught.iter().all(|n| *n > 0), "{caught:?}");
 }
 
-/// Compares each checker with its definition, which is applied to all pairs of reads and writes.
+/// Compares each checker with a brute-force check that applies the anomaly's definition to all pairs of reads and writes.
 #[test]
 fn agrees_with_the_definitions() {
     for seed in 0..cases(300) {

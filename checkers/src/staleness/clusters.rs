@@ -1,7 +1,7 @@
 //! Divides the calls of one register into clusters, from which the staleness of its reads is computed. A cluster consists of a
 //! value, its write and its reads.
 //!
-//! A compare-and-set counts as a read of the expected value and a write of the new value, which may happen at two different
+//! A compare-and-set counts as a read of the expected value and a write of the new value. The two may happen at different
 //! moments during the call. A write of unknown outcome counts only if another call observed its value, as in
 //! [`linear`](crate::linear).
 
@@ -26,7 +26,7 @@ pub(super) struct Cluster {
     /// The call that wrote the value; `None` for the initial value.
     pub(super) writer: Option<usize>,
     pub(super) start: i64,
-    /// The time by which the value had certainly been written: the earliest end of its write and its reads.
+    /// The time by which the value had certainly been written: the earliest end among its write and its reads.
     pub(super) end: i64,
     pub(super) reads: Vec<Read>,
 }
@@ -37,7 +37,7 @@ impl Cluster {
         self.reads.iter().max_by_key(|read| read.start)
     }
 
-    /// Returns the latest start of all calls in the cluster, if all its reads are moved earlier by this amount.
+    /// Returns the latest start among the cluster's calls, after subtracting `earlier` from the start of each read.
     pub(super) fn last_start(&self, earlier: i64) -> i64 {
         let last = self.last_read().map(|read| read.start - earlier);
         self.start.max(last.unwrap_or(i64::MIN))
@@ -53,7 +53,7 @@ pub(super) enum Unclear {
     Unfounded(usize),
 }
 
-/// The effects of one call. `start` and `end` are either positions in the record or clock times. All calls of a list use the
+/// The effects of one call. `start` and `end` are either positions in the history or clock times. All calls of a list use the
 /// same unit.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Op {
@@ -64,7 +64,7 @@ pub(super) struct Op {
     pub(super) call: usize,
 }
 
-/// Returns the effects of `calls`, in the same order, without failed calls and reads without a result.
+/// Returns the effects of `calls`, in the same order. Leaves out failed calls, and reads that have no result.
 pub(super) fn ops(
     history: &History<Register>,
     calls: &[usize],

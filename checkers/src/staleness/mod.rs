@@ -1,18 +1,18 @@
-//! The checker `staleness`: measures the age of the values that reads of registers return, in versions and in seconds. If the
+//! The checker `staleness`: measures how far reads of a register lag behind its writes, in versions and in seconds. If the
 //! system promises a limit, the checker decides whether the reads stay within it.
 //!
-//! It measures two numbers for each key to which no value is written twice:
+//! A key can be measured only if no value is written to it twice. The checker computes two numbers for each key:
 //! - The smallest k such that, in some order of the calls, every read returns one of the last k values written (k-atomicity). If
-//!   k is 1 or 2, the result is exact. Otherwise, it is a lower and an upper bound for k; see `versions`.
+//!   k is 1 or 2, the result is exact. Otherwise, the result is a lower and an upper bound for k; see `versions`.
 //! - The smallest Δ such that the calls are linearizable if every read is treated as if it had begun Δ earlier (Δ-atomicity).
 //!   The result is exact; see `seconds`.
 //!
-//! The times are those of the record. If one call ends at the same time at which another begins, the two count as overlapping.
+//! All times come from the recorded history. If one call ends exactly when another begins, the two count as overlapping.
 //! Without a promise, the checker only measures.
 //!
 //! **Sound**: the verdict is `fail` only if no order of the calls keeps the promise, and `pass` only if some order does. In all
 //! other cases, it is `unknown`, for example if values are written twice. A compare-and-set is judged as a separate read and
-//! write, so its atomicity is not checked. [`Linearizable`](crate::Linearizable) checks that, too.
+//! write, so its atomicity is not checked. [`Linearizable`](crate::Linearizable) does check the atomicity.
 //!
 //! **Complexity** for a key with n calls: at most 63 steps of O(n log n) for Δ, and usually O(n log n) for k; see `seconds` and
 //! `versions`. Keys are judged in parallel.
@@ -82,8 +82,8 @@ struct One {
     judged: Result<Measured, Unclear>,
 }
 
-/// Returns the staleness of each key; `None` for keys where it is not defined, because a value was written twice, or was read
-/// without having been written.
+/// Returns the staleness of each key. The staleness is undefined (`None`) if a value was written twice, or was read without
+/// having been written.
 pub fn staleness(history: &History<Register>) -> BTreeMap<Key, Option<Staleness>> {
     let keys = judge(history).into_iter();
     keys.map(|(key, one)| (key.clone(), one.judged.ok().map(|(found, ..)| found)))
@@ -134,7 +134,7 @@ fn measure(history: &History<Register>, calls: &[usize]) -> Result<Measured, Unc
 }
 
 /// Returns the stale read with the write that it missed. Also returns the calls that determine the latest start and the earliest
-/// end of the two conflicting clusters.
+/// end of the two conflicting clusters. A cluster consists of one value's write and its reads.
 fn told(clusters: &[Cluster], behind: Behind) -> (Option<[usize; 2]>, Vec<usize>) {
     let mut calls = Vec::new();
     let mut limits = |i: usize| {
@@ -309,7 +309,7 @@ fn late(
     }
 }
 
-/// The largest number of clusters to look at while the proof of a finding is made smaller.
+/// The maximum number of clusters to examine while shrinking the proof of a finding.
 const EFFORT: usize = 4_000_000;
 
 /// Returns a small set of calls in which some read is more than `k` versions old, and whether the set is minimal. The function

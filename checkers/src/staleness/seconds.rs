@@ -3,16 +3,17 @@
 //!
 //! A history is Δ-atomic if it becomes linearizable when the start of every read is moved Δ earlier (Golab, Li & Shah,
 //! "Analyzing consistency properties for fun and profit", PODC 2011). So a read may return a value that was current up to Δ
-//! before. Earlier starts remove constraints and add none. So if a history is possible for some Δ, it is also possible for every
-//! larger Δ.
+//! before the read began. Earlier starts remove constraints and add none. So if a history is Δ-atomic for some Δ, it is also
+//! Δ-atomic for every larger Δ.
 //!
-//! The cluster of a value consists of its write and its reads. Two clusters conflict iff the earliest end in each comes before
-//! the latest start in the other. Only the starts of reads depend on Δ. If two clusters conflict for every Δ, some read ended
-//! before the write of its value began. Such reads are reported elsewhere, so a sufficient Δ always exists here.
+//! The cluster of a value consists of its write and its reads. Cluster A must come before cluster B if some call of A ends before
+//! some call of B starts. Two clusters conflict iff each must come before the other. Only the starts of reads depend on Δ. If two
+//! clusters conflict for every Δ, some read ended before the write of its value began. Such reads are reported elsewhere and never
+//! reach this module, so a large enough Δ always exists.
 
 use super::clusters::Cluster;
 
-/// The staleness, and two clusters that conflicted for any smaller Δ.
+/// The smallest sufficient Δ, and two clusters that conflict for every smaller Δ.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct Behind {
     pub(super) by: i64,
@@ -28,7 +29,7 @@ pub(super) fn behind(clusters: &[Cluster]) -> Option<Behind> {
         .map(|c| (c.start, c.last_read().map(|read| read.start)))
         .collect();
     conflict(clusters, &order, &last, 0)?;
-    // The history is impossible for `low` and possible for `high`.
+    // Invariant: two clusters conflict for Δ = `low`, and no clusters conflict for Δ = `high`.
     let latest = last.iter().filter_map(|(_, read)| *read).max().unwrap_or(0);
     let (mut low, mut high) = (0, latest + 1);
     while high - low > 1 {
@@ -38,9 +39,8 @@ pub(super) fn behind(clusters: &[Cluster]) -> Option<Behind> {
             None => high = middle,
         }
     }
-    let (a, b) = conflict(clusters, &order, &last, low).expect("impossible for `low`");
-    // To resolve the conflict, it is sufficient to move the reads of one of the two clusters by `high`. That cluster is the
-    // stale one.
+    let (a, b) = conflict(clusters, &order, &last, low).expect("`low` has a conflict");
+    // The conflict disappears when the reads of just one of the two clusters start `high` earlier. That cluster is the stale one.
     let enough = |x: usize, y: usize| clusters[x].last_start(high) <= clusters[y].end;
     let (stale, newer) = if enough(a, b) { (a, b) } else { (b, a) };
     Some(Behind {

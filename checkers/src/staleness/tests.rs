@@ -1,5 +1,5 @@
-//! Tests the checker `staleness` with small random histories. An oracle applies the definitions of staleness to all orders of
-//! their calls.
+//! Tests the checker `staleness` with small random histories. The expected results come from a brute-force oracle, which applies
+//! the definitions of staleness to every order of a history's calls.
 
 use std::time::Duration;
 
@@ -17,7 +17,7 @@ use crate::{
     oracle::cases,
 };
 
-/// The values that were written, the latest last. A read may return one of the last `k`.
+/// A model of a register whose reads may return any of the last `k` values written. `last` holds these values, oldest first.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 struct Recent {
     k: usize,
@@ -50,7 +50,7 @@ impl Model for Recent {
     }
 }
 
-/// A write or the result of a read, with its start and end.
+/// A call: `(value written, value read, start, end)`. The call is a read if the value written is `None`.
 type Row = (Option<i64>, Option<i64>, u32, u32);
 
 fn history_of(rows: &[Row]) -> History<Register> {
@@ -128,7 +128,7 @@ fn possible(rows: &[Row], k: usize) -> bool {
     brute::linearizable(&problem)
 }
 
-/// Returns whether the history is possible if all reads begin `delta` earlier. At equal times, starts come before ends.
+/// Returns whether the history would be linearizable if all reads began `delta` earlier. At equal times, starts come before ends.
 fn possible_within(rows: &[Row], delta: u32) -> bool {
     let mut rows: Vec<Row> = (rows.iter())
         .map(|(write, seen, start, end)| {
@@ -197,7 +197,8 @@ fn agrees_with_the_oracle() {
     assert!(seen.iter().all(|seen| *seen > n / 200), "{seen:?}");
 }
 
-/// Checks that a history fails if it breaks the promise, and that the calls in the finding break the promise on their own.
+/// Checks the verdicts on the promise that reads return one of the last `k` values, for `k` from 1 to 3. A history that breaks
+/// the promise must fail, and the calls in the finding must break the promise on their own.
 fn verdicts(rows: &[Row], history: &History<Register>, versions: Versions) {
     for k in 1..=3 {
         match BoundedStaleness::measure()
@@ -221,8 +222,8 @@ fn verdicts(rows: &[Row], history: &History<Register>, versions: Versions) {
 #[test]
 fn says_by_how_much_a_read_was_behind() {
     let second = 1_000_000_000;
-    // 1 is written at 0 s, and 2 between 0.5 s and 1.0 s. At 2.2 s, a read of 1 begins. This is 1.2 s after 2 was certainly
-    // written.
+    // The value 1 is written at 0 s, and the value 2 between 0.5 s and 1.0 s. A read that returns 1 begins at 2.2 s, which is
+    // 1.2 s after the second write ended.
     let rows = [
         (Some(1), None, 1, 2),
         (Some(2), None, second / 2, second),

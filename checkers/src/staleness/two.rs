@@ -5,15 +5,15 @@
 //! section III. It builds the order of the writes from the end to the beginning:
 //! - It guesses which of the remaining writes is the last one. A write can be the last one if no other remaining write began
 //!   after it had certainly happened.
-//! - Reads that began after this write had certainly happened come after it in the order. So they return its value, or the value
-//!   of the write before it.
+//! - Reads that began after this write had certainly happened come after it in the order. Each of these reads must therefore
+//!   return the value of this write, or the value of the write before it.
 //! - If some of these reads return another value, the write of that value must come directly before the guessed one. The same
 //!   step is then repeated for that write.
 //! - If these reads return two or more other values, the guess was wrong.
 //!
-//! When no further write is forced, an *epoch* ends, and its guesses never need to be undone. Each guess may take a limited
-//! number of steps. If no guess of the epoch succeeds within the limit, the limit grows. So a guess that fails late does not
-//! delay a guess that succeeds early.
+//! A guess and the chain of writes that it forces form an *epoch*. The epoch ends when no further write is forced, and a finished
+//! epoch never needs to be undone. The search tries each possible guess for a limited number of steps, and doubles the limit if no
+//! guess succeeds. So a guess that takes long to fail cannot delay a guess that succeeds quickly.
 
 use super::clusters::Cluster;
 
@@ -103,8 +103,8 @@ impl<'a> Search<'a> {
         }
     }
 
-    /// Makes `last` the last of the remaining writes. If another write must then come directly before it, does the same with
-    /// that write, and so on.
+    /// Places the write `last` after all other remaining writes. If this forces another write to come directly before `last`,
+    /// places that write next, and so on.
     fn epoch(&mut self, mut last: usize, limit: usize) -> Epoch {
         let mut steps = 0;
         loop {
@@ -145,7 +145,7 @@ impl<'a> Search<'a> {
     /// Undoes the latest removals, in reverse order, until only the first `mark` are left.
     fn restore(&mut self, mark: usize) {
         while self.removed.len() > mark {
-            let cluster = self.removed.pop().expect("longer than the mark");
+            let cluster = self.removed.pop().expect("more than `mark` are left");
             for place in self.places[cluster].iter().rev() {
                 self.reads.relink(*place);
             }
@@ -158,9 +158,9 @@ impl<'a> Search<'a> {
 /// A doubly linked list where removed items can be restored (Knuth's dancing links).
 struct List {
     items: Vec<usize>,
-    /// The position of each item, if no item is repeated.
+    /// The position of each item in `items`. Empty for a list in which items may repeat.
     place: Vec<usize>,
-    /// The links, shifted by one. Position 0 and the last position are the ends of the list.
+    /// The links. In `prev` and `next`, `items[i]` has the index `i + 1`. The first and the last index are sentinels.
     prev: Vec<usize>,
     next: Vec<usize>,
 }

@@ -1,15 +1,16 @@
-//! Measures by how many versions the reads of a register are stale: finds bounds for the smallest k for which the register is
-//! k-atomic. If k is 1 or 2, it is found exactly. O(n log n), plus the time that the module `two` needs to decide whether k is 2.
+//! Measures the staleness of a register's reads in versions, by finding bounds on the smallest k for which the register is
+//! k-atomic. If k is 1 or 2, the result is exact. The cost is O(n log n), plus the time that the module `two` needs to decide
+//! whether k is 2.
 //!
-//! A history is k-atomic if there is an order that respects real time, and in which every read returns one of the last k values
-//! written (Aiyer, Alvisi & Bazzi 2005). For k above 2, we know no polynomial algorithm. These bounds are certain:
+//! A history is k-atomic if its calls have an order that respects real time, and in which every read returns one of the last k
+//! values written (Aiyer, Alvisi & Bazzi 2005). For k above 2, we know of no polynomial algorithm, but these bounds always hold:
 //!
-//! - *At least*: consider a value and a read of it. Some writes began after the value was certainly written, and had certainly
-//!   happened before the read began. In every order, these writes come after the write of the value and before the read. So k is
-//!   larger than the number of these writes.
+//! - *At least*: consider a value and a read of it. Count the writes that began after the value was certainly written, and had
+//!   certainly happened before the read began. In every order, these writes come after the write of the value and before the
+//!   read. So k is larger than the number of these writes.
 //! - *At most*: take an order of the writes that respects real time. Put each read as early as possible: after the write of its
 //!   value, and after all writes that had certainly happened before the read began. The result is an order of all calls, so its
-//!   k is an upper bound. Two orders of the writes are tried, by start and by end, and the smaller k counts.
+//!   k is an upper bound. The writes are sorted once by start and once by end, and the smaller of the two bounds is used.
 
 use super::{clusters::Cluster, seconds::is_atomic, two::is_two_atomic};
 
@@ -42,8 +43,8 @@ pub(super) fn versions(clusters: &[Cluster]) -> Versions {
 }
 
 /// Returns the clusters and the reads in the order of a sweep over time. A cluster is a written value with its reads. Clusters
-/// are sorted by the time from which their value was certainly written. Reads are sorted by their starts, and each read is given
-/// by its start and its cluster.
+/// are sorted by the time from which their value was certainly written. Each read is a pair of its start time and the index of
+/// its cluster, and the reads are sorted by start time.
 fn sweep(clusters: &[Cluster]) -> (Vec<usize>, Vec<(i64, usize)>) {
     let mut certain: Vec<usize> = (0..clusters.len()).collect();
     certain.sort_by_key(|i| clusters[*i].end);
@@ -58,7 +59,7 @@ fn sweep(clusters: &[Cluster]) -> (Vec<usize>, Vec<(i64, usize)>) {
 fn at_least(clusters: &[Cluster]) -> u64 {
     let mut starts: Vec<i64> = clusters.iter().map(|c| c.start).collect();
     starts.sort_unstable();
-    // A Fenwick tree over the starts. It counts the writes that have certainly happened so far.
+    // A Fenwick tree indexed by the start times of the writes. It counts the writes that have certainly happened so far.
     let mut tree = vec![0u64; starts.len() + 1];
     let mut counted = 0;
     let (certain, reads) = sweep(clusters);

@@ -2,10 +2,14 @@
 //! order in which they were appended. The longest read therefore shows the order of all appends that were seen. Every other read
 //! must return a prefix of the longest one.
 //!
-//! A transaction may read a list after its own appends. These appends are then removed from the end of the result, because other
-//! transactions could not see them yet. Appends that no read saw come after all that were seen, in an unknown order. At snapshot
-//! isolation and above, one more fact is known: if a transaction first read the longest list and then appended, its append
-//! comes first among those that no read saw. O(elements that were read).
+//! If a transaction reads a list after appending to it, the checker removes those appends from the end of the result, because
+//! other transactions could not see them yet.
+//!
+//! An append is *unseen* if no read saw it. The unseen appends come after all seen ones, in an unknown order. At snapshot
+//! isolation and above, one more fact is known: if a transaction read the longest list and then appended, its append is the
+//! first of the unseen ones.
+//!
+//! The running time is O(elements that were read).
 
 mod wrong;
 
@@ -32,7 +36,7 @@ struct Writer {
     ambiguous: bool,
     /// The position of the value in the longest list that was read, from 1; 0 if the value is not in it.
     place: u32,
-    /// Whether the value was seen in a list that contradicts the order.
+    /// Whether the value was seen in a read that is not a prefix of the longest read.
     stray: bool,
 }
 
@@ -148,8 +152,8 @@ impl<'h> Lists<'h> {
         }
     }
 
-    /// Returns, for each element of `order`, the transaction that appended it; [`NOBODY`] if it is unknown, or if it failed.
-    /// Also records violations.
+    /// Returns, for each element of `order`, the transaction that appended it, or [`NOBODY`] if that transaction is unknown or
+    /// failed. Also records violations.
     fn resolve(
         &mut self,
         table: &Table<'h>,

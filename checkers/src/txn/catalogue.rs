@@ -1,4 +1,4 @@
-//! The catalogue of anomalies of transactions: their names, their meanings, and the levels that exclude them. This is the only
+//! The catalogue of transaction anomalies: their names, their meanings, and the isolation levels that exclude them. It is the only
 //! description of these anomalies, and the [reference page](crate::catalogue) is generated from it.
 
 mod cycles;
@@ -14,7 +14,7 @@ pub enum Anomaly {
     GarbageRead,
     /// A read saw a value that its own transaction only writes later.
     FutureRead,
-    /// A list has an element more often than it was appended.
+    /// An element occurs in a list more often than it was appended.
     DuplicateElements,
     /// A list has an append but lacks an earlier append of the same transaction.
     TornAppends,
@@ -26,9 +26,9 @@ pub enum Anomaly {
     DirtyUpdate,
     /// A transaction does not see its own writes.
     Internal,
-    /// Neither of two reads of a list is the beginning of the other.
+    /// Two reads of a list disagree: neither result is a prefix of the other.
     IncompatibleOrder,
-    /// A transaction saw one write of a transaction T, and later missed another write of T.
+    /// A transaction saw one write of another transaction T, and later missed another write of T.
     NonMonotonicView,
     /// A transaction saw some writes of another transaction, but not all.
     FracturedRead,
@@ -40,15 +40,15 @@ pub enum Anomaly {
     LostUpdate,
     /// A cycle of dependencies.
     Cycle(CycleKind, Tier),
-    /// There is no certain cycle of dependencies, but no order of transactions explains all reads.
+    /// No order of the transactions explains all reads, even though the known dependencies do not form a cycle.
     NoOrder(Rule, Tier),
 }
 
 /// The kind of events that the checker puts in order to explain all reads.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Rule {
-    /// The beginnings and the commits of transactions. This is for levels at which transactions read from snapshots, and replace
-    /// no version that they did not see.
+    /// The beginnings and the commits of transactions. This is for levels at which a transaction reads from a snapshot, and may
+    /// replace only versions that it could see.
     Snapshots,
     /// Whole transactions, which run one after the other.
     Serial,
@@ -58,19 +58,19 @@ pub enum Rule {
 /// strongest.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum View {
-    /// Once a transaction has seen another transaction, it continues to see it.
+    /// Once a transaction has seen a write of another transaction T, its later reads see all writes of T.
     Monotonic,
     /// A transaction sees all writes of another transaction or none.
     Atomic,
     /// Like [`Monotonic`](Self::Monotonic), but the order of commits must also keep the order of each session.
     SessionMonotonic,
-    /// Like [`Atomic`](Self::Atomic), and a transaction also sees the past of its own session.
+    /// Like [`Atomic`](Self::Atomic), and a transaction also sees the earlier transactions of its own session.
     SessionAtomic,
-    /// A transaction sees all transactions that its session saw before, and the earlier transactions of their sessions.
+    /// Once a session has seen a transaction T, it continues to see T and all transactions before T in T's session.
     Pram,
     /// A transaction sees all transactions that happened before it.
     Causal,
-    /// A transaction sees all transactions that committed before any transaction that it saw.
+    /// A transaction that sees another transaction T also sees all transactions that committed before T.
     Prefix,
 }
 
@@ -92,7 +92,8 @@ impl View {
     }
 }
 
-/// The kinds of cycles, classified by the dependencies between their transactions. Kinds that weaker levels exclude come first.
+/// The kinds of cycles, classified by the dependencies between their transactions. The kinds are sorted by the weakest level
+/// that excludes them, so G0 comes first.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum CycleKind {
     /// All dependencies are between two writes of a key.
@@ -114,16 +115,16 @@ pub enum Tier {
     Plain,
     /// The order of the transactions of a process.
     Session,
-    /// The order of two transactions if one ended before the other began.
+    /// The real-time order: T1 comes before T2 if T1 ended before T2 began.
     Realtime,
 }
 
 /// A row of the catalogue.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Entry {
-    /// The stable code for programs: `G1a`, `G-single-realtime`.
+    /// The stable, machine-readable code, such as `G1a` or `G-single-realtime`.
     pub code: &'static str,
-    /// The name for people.
+    /// The human-readable name.
     pub name: &'static str,
     /// A description in one sentence.
     pub words: &'static str,

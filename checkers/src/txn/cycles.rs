@@ -11,8 +11,8 @@
 //! For each class, the search first uses only the edges that follow from reads and writes. Then it adds the order of sessions,
 //! and then real time.
 //!
-//! It takes linear time to decide whether there is a cycle at all. A [`Hunt`] finds the shortest cycle of a class. It may need
-//! much longer, so the budget limits it.
+//! It takes linear time to decide whether there is a cycle at all. Finding the shortest cycle of a class (a [`Hunt`]) may
+//! take much longer, so each of these searches has a budget of steps.
 
 use super::{
     Anomaly, CycleKind, Tier,
@@ -129,9 +129,9 @@ impl Cycles {
 
 /// Returns the anomaly of a cycle.
 ///
-/// A transaction of unknown outcome is assumed to have committed if another transaction read from it. If it did not commit, this
-/// read was an aborted read. So if a G0 cycle contains a transaction that is not `certain`, the history shows either G0 or an
-/// aborted read. Such a cycle is reported as G1c, because the levels that exclude G1c exclude both.
+/// A transaction of unknown outcome is assumed to have committed if another transaction read from it. If the assumption is wrong,
+/// that read was an aborted read. So if a G0 cycle contains a transaction that is not `certain`, the history shows either G0 or an
+/// aborted read. The cycle is then reported as G1c, because every level that excludes G1c also excludes G0 and aborted reads.
 pub(super) fn classify(edges: &[(u32, u32, Label)], certain: impl Fn(u32) -> bool) -> Anomaly {
     let labels = || edges.iter().map(|edge| edge.2);
     let after = labels().cycle().skip(1);
@@ -155,7 +155,8 @@ pub(super) fn classify(edges: &[(u32, u32, Label)], certain: impl Fn(u32) -> boo
     }
 }
 
-/// Returns a component as a separate graph. Its nodes keep their order, so transactions still come first.
+/// Returns a component as a separate graph. The nodes keep their order, so the transactions still have lower numbers than the
+/// auxiliary nodes, as `Graph` requires.
 fn part(graph: &Graph, component: &[u32], nodes: &[u32], local: &mut [u32]) -> Graph {
     for (i, node) in nodes.iter().enumerate() {
         local[*node as usize] = i as u32;
@@ -180,8 +181,8 @@ fn part(graph: &Graph, component: &[u32], nodes: &[u32], local: &mut [u32]) -> G
 mod tests {
     use super::*;
 
-    /// Returns the cycles in a ring of `n` transactions, each connected to the next by one label. The search runs on a stack of
-    /// 256 KiB.
+    /// Returns the cycles in a ring of `n` transactions, each connected to the next by an edge with `label`. The search runs on a
+    /// stack of 256 KiB.
     fn ring(n: u32, label: Label) -> Cycles {
         let search = move || {
             let edge = |from| Edge {
@@ -194,8 +195,8 @@ mod tests {
             super::search(&graph, 3_000_000, |_| true)
         };
         let thread = std::thread::Builder::new().stack_size(256 << 10);
-        let thread = thread.spawn(search).expect("a thread");
-        thread.join().expect("no overflow")
+        let thread = thread.spawn(search).expect("the thread starts");
+        thread.join().expect("the search fits on the small stack")
     }
 
     #[test]

@@ -1,4 +1,5 @@
-//! Compares the checker `isolation` with a search through all serial orders of transactions, on small random histories.
+//! Tests the checker `isolation` on small random histories, by comparing it with a brute-force search through all serial orders
+//! of the transactions.
 
 use history::{Codec, History, Key, Outcome, Seen, Txn, TxnOp};
 use rand::SeedableRng;
@@ -125,7 +126,7 @@ fn a_history_is_serializable_exactly_if_some_serial_order_explains_it() {
                 );
             }
         }
-        assert!(illegal > cases(60_000) / 10, "{illegal} illegal: too easy");
+        assert!(illegal > cases(60_000) / 10, "only {illegal} violations");
     }
 }
 

@@ -18,7 +18,7 @@ enum End {
     Info,
 }
 
-/// The transactions of some processes over time. Transactions of different processes may overlap.
+/// The transactions of several processes over time. Transactions of different processes may overlap.
 struct Timeline {
     lists: bool,
     /// For each worker, the earliest start of its next transaction, and the number of its process.
@@ -149,9 +149,9 @@ fn steady(rng: &mut Pcg64Mcg, lists: bool) -> History<Txn> {
     time.history()
 }
 
-/// Returns a random history of up to five transactions, from a store with weak guarantees. Each transaction sees the state after
-/// one of the latest commits. In some histories, single reads see other states. A transaction usually sees its own earlier
-/// writes, too.
+/// Returns a random history of up to five transactions, from a store with weak guarantees. Each transaction reads from a
+/// snapshot taken after one of the latest commits. In some histories, individual reads use a different snapshot. A transaction
+/// usually sees its own earlier writes, too.
 fn weak(rng: &mut Pcg64Mcg, lists: bool) -> History<Txn> {
     let n = rng.random_range(2..=5);
     let mut time = Timeline::new(rng, lists);
@@ -207,7 +207,7 @@ fn writes(lists: bool, value: i64) -> TxnOp {
     }
 }
 
-/// Applies the writes of a transaction to a list, or to a register, which is stored as a list with one element.
+/// Applies the writes of a transaction to a list or a register. A register is stored as a list with one element.
 fn write(list: &mut Saw, values: &[i64], lists: bool) {
     match values.last() {
         Some(last) if !lists => *list = vec![*last],

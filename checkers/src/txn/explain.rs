@@ -1,5 +1,5 @@
-//! Describes anomalies in words, for readers who do not know isolation levels: the transactions, their reads and writes, nodes
-//! and times.
+//! Describes anomalies in words, for readers who do not know isolation levels. A description names the transactions, with
+//! their reads, writes, nodes and times.
 
 use history::{Codec, Index, Nanos, Outcome, Seen, Txn};
 
@@ -330,8 +330,8 @@ impl Teller<'_> {
 
     fn wr(&self, from: u32, to: u32, a: &str, b: &str) -> Option<String> {
         let read = |(at, ..): &(u32, u32, Seen<'_>)| self.versions.source(*at) == Some(from);
-        // If `from` made no version that was read, look for a list that contains one of its appends. Other transactions appended
-        // to the list later, and the explanation does not need them.
+        // If `to` read no version that `from` wrote, look for a read of a list that contains an append of `from`. The later
+        // elements of that list come from other transactions, which the explanation does not need.
         let shows = |(_, key, seen): &(u32, u32, Seen<'_>)| match seen {
             Seen::List(list) => self
                 .writes(from)

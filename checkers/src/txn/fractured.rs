@@ -1,6 +1,8 @@
-//! Finds transactions that another transaction saw only in part. If the reader first saw one write and later missed another,
-//! this is a non-monotonic view (Bailis et al. 2013). If it first missed a write and later saw another, this is a fractured read
-//! (Bailis et al. 2014). O(steps of readers × steps of writers).
+//! Finds transactions that saw only some of another transaction's writes. If the reader first saw one of the writes and later
+//! missed another, the anomaly is a non-monotonic view (Bailis et al. 2013). If the reader first missed a write and later saw
+//! another, it is a fractured read (Bailis et al. 2014).
+//!
+//! A *step* is one read or write in a transaction. The cost is O(steps of readers × steps of writers).
 
 use rayon::prelude::*;
 
@@ -10,8 +12,7 @@ use super::{
     table::{Fate, Kind, Step, Table, What},
 };
 
-/// For each step of a transaction, the version that the step read or wrote. For a read, also the transaction that wrote the
-/// version.
+/// The version that each step read or wrote. For a read, it also records which transaction wrote that version.
 pub(super) struct Versions {
     versions: Vec<u32>,
     sources: Vec<u32>,
@@ -37,13 +38,13 @@ impl Versions {
         Some(self.versions[step as usize]).filter(|v| *v != UNKNOWN)
     }
 
-    /// Returns the transaction that wrote the version that a step read.
+    /// Returns the transaction whose write a step read.
     pub(super) fn source(&self, step: u32) -> Option<u32> {
         Some(self.sources[step as usize]).filter(|s| *s != NOBODY)
     }
 
-    /// Returns whether the version that the step `read` returned is certainly older than the version that the transaction
-    /// `writer` wrote to the same key in the step `write`.
+    /// Returns whether the step `read` certainly saw an older version than the step `write` created. Both steps are on the same
+    /// key, and `write` belongs to the transaction `writer`.
     pub(super) fn replaced(&self, table: &Table<'_>, read: u32, writer: u32, write: u32) -> bool {
         let key = table.step(read).key;
         let (Some(old), Some(new)) = (self.version(read), self.version(write)) else {
@@ -52,7 +53,7 @@ impl Versions {
         match table.kinds[key as usize] {
             Kind::List => old < new,
             _ if old == 0 => true,
-            // For a register, the old version is only certain to be older if the writer read it before it wrote.
+            // For a register, `old` is certainly older than `new` only if the writer read `old` before writing `new`.
             _ => table.steps(writer).any(|(at, step)| {
                 step.key == key
                     && matches!(step.what, What::Read(_))
@@ -79,8 +80,8 @@ pub(super) fn find(table: &Table<'_>, versions: &Versions) -> Incidents {
 /// Finds the non-monotonic views and fractured reads of some transactions.
 fn among(table: &Table<'_>, versions: &Versions, txns: &[u32]) -> Incidents {
     let mut incidents = Incidents::default();
-    // `reads` has the position of each read, by key. `sources` has the transactions whose writes were seen, each with the
-    // position of the first read that saw one.
+    // Both lists describe the current transaction. `reads` has the key and position of each read, sorted by key. `sources` has
+    // each writer that the transaction read from, with the position of the first read from that writer.
     let mut reads: Vec<(u32, u32)> = Vec::new();
     let mut sources: Vec<(u32, u32)> = Vec::new();
     for txn in txns.iter().copied() {

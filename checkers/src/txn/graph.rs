@@ -1,9 +1,9 @@
 //! The graph of transactions. An edge says that one transaction comes before another, and its label gives the reason. The edges
 //! are stored in compressed sparse row format, with four bytes and a label for each edge.
 //!
-//! The nodes with the lowest numbers are the transactions. The other nodes are hubs: a path through hubs counts as one edge, so
-//! that a few edges can stand for many (see `incident` and `order`). The label of such a path is the label of its first edge.
-//! [`Edges`] shows petgraph's algorithms only the edges whose labels are in a given set.
+//! The nodes with the lowest numbers are the transactions. The other nodes are auxiliary nodes, called hubs. A path through hubs
+//! counts as one edge, and has the label of its first edge. This lets a few edges stand for many (see `incident` and `order`).
+//! [`Edges`] is a view of the graph for petgraph's algorithms. The view has only the edges whose labels are in a given set.
 
 use petgraph::visit::{
     GraphBase, GraphRef, IntoNeighbors, IntoNodeIdentifiers, NodeCount, NodeIndexable, VisitMap,
@@ -47,8 +47,8 @@ impl Label {
         1 << self as u16
     }
 
-    /// Returns the kind of dependency. Labels have the same kind if they differ only in the reason why the order of the versions
-    /// is known.
+    /// Returns the kind of dependency. The kind ignores how the order of the versions is known: for example, `Rw` and
+    /// `RwSession` have the same kind.
     pub fn dependency(self) -> Dependency {
         match self {
             Self::Ww | Self::WwNext | Self::WwSession | Self::WwRealtime => Dependency::Ww,
@@ -225,7 +225,7 @@ impl VisitMap<u32> for Visited {
     }
 }
 
-/// The targets of those edges of a node whose labels are in a given set.
+/// An iterator over the successors of a node. It follows only the edges whose labels are in a given set.
 #[derive(Debug, Clone)]
 pub struct Neighbors<'g> {
     edges: Edges<'g>,

@@ -1,11 +1,15 @@
 //! Finds the shortest cycle of one class (G0, G1c, G-single and so on: see `cycles`) in one strongly connected component of the
 //! graph of transactions.
 //!
-//! Each class has a kind of edge that all its cycles contain: for G0, an edge between two writes; for G1c, an edge from a write
-//! to a read; for the other classes, an anti-dependency (an edge from a read to the write that replaced the value). For each
-//! such edge, a breadth-first search looks for a path from the end of the edge back to its start. The path must be shorter than
-//! the best cycle so far. Closed walks that meet a node twice are not reported, because they contain a shorter cycle of the same
-//! class or of a weaker one. O(edges²) in the worst case, and limited by the budget.
+//! All cycles of a class contain a certain kind of edge:
+//!
+//! - G0: an edge between two writes.
+//! - G1c: an edge from a write to a read.
+//! - The other classes: an anti-dependency (rw), which leads from a read to the write that replaced the value.
+//!
+//! For each edge of that kind, a breadth-first search looks for a path from the end of the edge back to its start. The path must be
+//! shorter than the best cycle so far. Closed walks that visit a node twice are not reported, because they contain a shorter cycle
+//! of the same class or of a weaker one. The search takes O(edges²) time in the worst case, and stops when its budget runs out.
 
 use super::{
     CycleKind, Tier,
@@ -23,9 +27,9 @@ const RW: [u16; 3] = [
     Label::Rw.bit() | Label::RwNext.bit() | Label::RwSession.bit(),
     Label::Rw.bit() | Label::RwNext.bit() | Label::RwSession.bit() | Label::RwRealtime.bit(),
 ];
-/// The labels of edges between writes that are only certain if no transaction replaces a version that it did not see. The search
-/// for dirty writes (G0) and circular information flow (G1c) does not use these edges, because levels without that guarantee
-/// exclude G0 and G1c, too.
+/// The labels of the write-write edges that rely on a guarantee: a transaction only replaces versions that it has seen. The search
+/// for dirty writes (G0) and circular information flow (G1c) does not use these edges. Weak isolation levels also forbid G0 and
+/// G1c, and at those levels the guarantee may not hold.
 const NEXT: [u16; 3] = [
     Label::WwNext.bit(),
     Label::WwNext.bit() | Label::WwSession.bit(),
@@ -34,7 +38,7 @@ const NEXT: [u16; 3] = [
 const WW: u16 = Label::Ww.bit();
 const WR: u16 = Label::Wr.bit();
 
-/// Returns the labels of all edges that are certain if no transaction replaces a version that it did not see.
+/// Returns the labels of all edges that are certain, provided that a transaction only replaces versions that it has seen.
 pub(super) fn labels(tier: Tier) -> u16 {
     let tier = tier as usize;
     WW | WR | ORDERS[tier] | RW[tier] | NEXT[tier]
@@ -106,7 +110,7 @@ impl Iterator for AlternatingNeighbors<'_> {
     }
 }
 
-/// A function that maps the two ends of an edge to their indices in the table that gives the component of each node.
+/// A function that maps the two ends of an edge to their indices in the table of component numbers.
 type Ends = fn(u32, u32) -> (usize, usize);
 
 /// The search for one class in one component.
@@ -118,13 +122,13 @@ pub(super) struct Hunt<'g> {
     /// The labels that the other edges may have. Anti-dependencies are in `rw` instead.
     path: u16,
     rw: u16,
-    /// For each state (a node with the progress of the walk), the number of the search that visited it last.
+    /// For each state, the number of the last search that visited it. A state is a node plus the flags `CAME_BY_RW` and `ENOUGH`.
     stamps: Vec<u32>,
     /// For each visited state, the previous state and the label of the edge between the two.
     parents: Vec<(u32, Label)>,
     stamp: u32,
     steps: u64,
-    /// Whether the budget ran out before the end.
+    /// Whether the budget ran out before the search was complete.
     pub(super) exhausted: bool,
 }
 
@@ -157,7 +161,7 @@ impl<'g> Hunt<'g> {
         }
     }
 
-    /// Returns the edges that the search starts from: those whose end may lead back to their start.
+    /// Returns the edges that the search starts from. An edge qualifies if a path may lead from its end back to its start.
     fn starts(&self) -> Vec<(u32, u32, Label)> {
         let alternating = Alternating {
             graph: self.graph,
@@ -199,8 +203,9 @@ impl<'g> Hunt<'g> {
         let size = (self.graph.nodes() * STATES) as usize;
         self.stamps = vec![0; size];
         self.parents = vec![(0, Label::Ww); size];
-        // After the first edge, a G-single cycle has no anti-dependencies. Along the other edges, the number of the component
-        // never grows. So a node cannot lead back to the start if its component has a lower number than that of the start.
+        // After the first edge, a G-single cycle has no anti-dependencies. So ignore those edges, and let `rank` number the
+        // components of the remaining graph in reverse topological order. The rank never grows along a path, so a node with a
+        // lower rank than the start cannot lead back to the start.
         let rank = match self.kind {
             CycleKind::GSingle => components(self.graph.with(self.path)).0,
             _ => Vec::new(),
@@ -221,7 +226,7 @@ impl<'g> Hunt<'g> {
         best
     }
 
-    /// Returns the progress of the walk after an edge; `None` if the edge is not allowed.
+    /// Returns the flags of the walk after it takes an edge; `None` if the edge is not allowed.
     fn step(&self, state: u32, label: Label) -> Option<u32> {
         let (path, rw) = (label.bit() & self.path != 0, label.bit() & self.rw != 0);
         match self.kind {
@@ -304,7 +309,7 @@ impl<'g> Hunt<'g> {
         None
     }
 
-    /// Returns the cycle that ends in a state, as edges between transactions; `None` if it meets a transaction twice.
+    /// Returns the cycle that ends in a state, as edges between transactions; `None` if the cycle visits a transaction twice.
     fn walk(&self, home: u32, begin: u32, end: u32) -> Option<Vec<(u32, u32, Label)>> {
         let mut edges = Vec::new();
         let mut to = end / STATES;

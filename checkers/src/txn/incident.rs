@@ -1,5 +1,5 @@
-//! The results of judging the accesses of transactions to a single key: edges for the graph of transactions, the version that each
-//! step read or wrote, and *incidents*, which are anomalies that are proved without a cycle.
+//! The results of analyzing how transactions accessed a single key. They consist of edges for the dependency graph, the version that
+//! each step read or wrote, and *incidents*. An incident is an anomaly that can be proved without finding a cycle in the graph.
 
 use smallvec::SmallVec;
 
@@ -12,10 +12,10 @@ use super::{
 pub(super) const NOBODY: u32 = u32::MAX;
 /// The number of an unknown version.
 pub(super) const UNKNOWN: u32 = u32::MAX;
-/// The version of an append that was never seen. It comes after all that were seen.
+/// The version of an append that no read saw. It is ordered after all versions that reads did see.
 pub(super) const UNSEEN: u32 = u32::MAX - 1;
-/// The flag that marks the number of a hub, which is a node of the graph that is not a transaction. The flag is removed when the
-/// hubs of all keys get their final numbers.
+/// The flag that marks the number of a hub. A hub is a helper node in the graph: it is not a transaction, and only serves to reduce
+/// the number of edges. The flag is removed when the hubs of all keys get their final numbers.
 pub(super) const HUB: u32 = 1 << 31;
 
 /// An anomaly that is proved without a cycle of transactions.
@@ -29,7 +29,7 @@ pub(super) struct Incident {
     pub(super) txns: SmallVec<[u32; 3]>,
 }
 
-/// The first incident of each anomaly, and how many other incidents of this anomaly there are.
+/// The first incident of each kind of anomaly, with the number of further incidents of that kind.
 #[derive(Debug, Default)]
 pub(super) struct Incidents(pub(super) Vec<(Incident, u64)>);
 
@@ -71,7 +71,7 @@ impl Incidents {
     }
 }
 
-/// The version that a step of a transaction read or wrote. For a read, also the transaction that wrote the version.
+/// The version that a step of a transaction read or wrote. For a read, it also names the writer of that version.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Version {
     pub(super) step: u32,
@@ -109,9 +109,11 @@ impl Part {
     }
 
     /// Adds an edge from each transaction in `from` to each in `to`, but none from a transaction to itself. Both lists must be
-    /// sorted and without duplicates. The number of edges is linear: if there are many pairs, the edges go through hubs. If a
-    /// transaction is in both lists, two chains of hubs lead around it: one leads to the transactions before it in `to`, and one
-    /// to those after it.
+    /// sorted and without duplicates. If there are many pairs, the edges go through hubs, so that the number of edges stays
+    /// linear in the length of the lists.
+    ///
+    /// If a transaction T is in both lists, a single hub would create a path from T to itself. Two chains of hubs are used instead:
+    /// one chain leads from T to the transactions before T in `to`, and the other to the transactions after T.
     pub(super) fn fan(&mut self, from: &[u32], to: &[u32], label: Label) {
         if from.len() * to.len() <= 2 * (from.len() + to.len()) {
             for a in from {

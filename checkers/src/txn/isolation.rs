@@ -21,11 +21,12 @@ use super::{
 };
 use crate::{Budget, Cause, Checker, Evidence, Finding, Verdict};
 
-/// The divisor of the budget for a single search. Each search, such as that for one class of cycles in one component, may use
-/// 1/`SHARE` of the whole budget.
+/// The divisor of the budget: a single search may use 1/`SHARE` of the whole budget. For example, one search looks for one class
+/// of cycles in one component of the dependency graph.
 const SHARE: u64 = 50;
-/// The largest number of steps for which a history is judged at all levels. Some levels need a search for an order of
-/// transactions. A longer history is judged at those levels only if the expected level needs such a search, too.
+/// The size of the largest history that is always judged at every level, counted in steps (reads and writes of transactions).
+/// Some levels need a search for an order of transactions. For a larger history, this search runs only if the expected level
+/// needs it.
 const FEW: usize = 100_000;
 /// The number of keys that one task judges.
 const KEYS: usize = 256;
@@ -42,7 +43,7 @@ pub struct Isolation {
 pub struct Found {
     /// The anomaly.
     pub anomaly: Anomaly,
-    /// The clearest instance of the anomaly. Its `property` is the weakest level that excludes the anomaly.
+    /// The clearest instance of the anomaly. The finding's `property` is the weakest level that excludes the anomaly.
     pub finding: Finding,
 }
 
@@ -89,24 +90,24 @@ impl Isolation {
         }
     }
 
-    /// Assumes at every level that a process writes the versions of a register in order: each of its writes comes after the
-    /// versions that it wrote or saw before. By default, this is assumed only for levels that keep sessions in order.
+    /// Assumes at every level that each write to a register comes after all versions that the same process wrote or saw before.
+    /// By default, this is assumed only for levels that keep sessions in order.
     #[deprecated(note = "choose a level that implies the assumption")]
     pub fn assume_sequential_keys(mut self) -> Self {
         self.assumed.sequential_keys = true;
         self
     }
 
-    /// Assumes at every level that each single register is linearizable. By default, this is assumed only for levels with real
-    /// time.
+    /// Assumes at every level that each single register is linearizable. By default, this is assumed only for levels that
+    /// depend on real time.
     #[deprecated(note = "choose a level that implies the assumption")]
     pub fn assume_linearizable_keys(mut self) -> Self {
         self.assumed.linearizable_keys = true;
         self
     }
 
-    /// Uses only the order of each session from the record, and ignores the order between sessions. Levels with real time are
-    /// then not judged. This is for formats without real time, such as Plume's.
+    /// Ignores the recorded order between sessions, and uses only the order within each session. Levels that depend on real time
+    /// are not judged. Use this for history formats that do not record real time, such as Plume's.
     pub fn without_real_time(mut self) -> Self {
         self.assumed.no_real_time = true;
         self
@@ -159,8 +160,8 @@ impl Isolation {
         );
         nodes += hubs;
         let graph = {
-            // If the outcome of a transaction is unknown and no read saw it, it need not have happened. So its edges are left
-            // out.
+            // A transaction with an unknown outcome might not have committed. So its edges are left out, unless a read saw one of
+            // its writes.
             let there = |node: u32| committed.get(node as usize).is_none_or(|there| *there);
             let edges = parts.iter().map(|part| &part.edges);
             let edges = edges.chain([&sessions, &real_time]).flatten();
@@ -176,7 +177,8 @@ impl Isolation {
             graph: &graph,
         };
         let asked = table.size() <= FEW || self.needs_order();
-        // Most histories of registers are correct. A serial order that respects real time proves this for all levels at once.
+        // Most histories of registers are correct, so first look for a serial order that respects real time. If one exists, the
+        // history satisfies every level.
         let promising = asked && !self.assumed.no_real_time && incidents.0.is_empty();
         let ((fractured, cycles), (ought, strict)) = rayon::join(
             || {
@@ -262,7 +264,8 @@ impl Isolation {
         }
     }
 
-    /// Returns all findings in words. Each has a witness that is as small as possible: the transactions that prove the anomaly.
+    /// Describes all findings in words. Each finding has a witness, which is a set of transactions that proves the anomaly. The
+    /// witness is made as small as possible.
     fn conclude(&self, table: &Table<'_>, survey: &Survey) -> Judgement {
         let (versions, cycles) = (&survey.versions, &survey.cycles);
         let teller = Teller { table, versions };
@@ -457,7 +460,7 @@ impl Judgement {
         Verdict::Pass(self.evidence.clone())
     }
 
-    /// Describes in one sentence which levels are violated, and for which no violation was found.
+    /// Describes in one sentence which levels are violated, and which levels showed no violation.
     fn levels(&self) -> String {
         let violated = list(&self.violated, "and");
         match self.unviolated.is_empty() {

@@ -21,16 +21,16 @@ pub enum Level {
     /// Monotonic atomic view, with one order of commits that keeps the order of each session. Biswas & Enea, Plume and AWDIT
     /// call this read committed.
     StrongSessionReadCommitted,
-    /// Read atomic, with one order of commits that keeps the order of each session. A transaction also sees the past of its own
-    /// session.
+    /// Read atomic, with one order of commits that keeps the order of each session. A transaction also sees the earlier
+    /// transactions of its own session.
     StrongSessionReadAtomic,
-    /// Once a session has seen a transaction of another session, it continues to see this transaction and all earlier ones of
-    /// that session. The order of commits is the same for all sessions.
+    /// Once session A has seen a transaction of session B, A continues to see that transaction and all earlier transactions of
+    /// B. The order of commits is the same for all sessions.
     Pram,
     /// A transaction sees everything that happened before it, and the order of commits is the same for all sessions. This is
     /// also called transactional causal consistency, or causal convergence.
     Causal,
-    /// Every transaction sees a prefix of one order of commits, and the past of its own session.
+    /// Every transaction sees a prefix of one order of commits, and the earlier transactions of its own session.
     PrefixConsistency,
     /// Snapshot isolation, but sites may see independent transactions in different orders.
     ParallelSnapshotIsolation,
@@ -134,13 +134,13 @@ impl Level {
         self == weaker || self.below().iter().any(|below| below.implies(weaker))
     }
 
-    /// Returns the levels of a set that imply no other level of the set.
+    /// Returns the weakest of `levels`: those that imply none of the others.
     pub(super) fn weakest(levels: &[Self]) -> Vec<Self> {
         let least = |a: &Self| !levels.iter().any(|b| a != b && a.implies(*b));
         levels.iter().copied().filter(least).collect()
     }
 
-    /// Returns the levels of a set that no other level of the set implies.
+    /// Returns the strongest of `levels`: those that are implied by none of the others.
     pub(super) fn strongest(levels: &[Self]) -> Vec<Self> {
         let most = |a: &Self| !levels.iter().any(|b| a != b && b.implies(*a));
         levels.iter().copied().filter(most).collect()

@@ -1,15 +1,15 @@
 //! Tests the checker `isolation` on small random histories, in which some calls fail and some answers are lost. For each level,
 //! a search decides whether the level allows the history. The searches do not use a graph of transactions. For each transaction
-//! of unknown outcome, they try both that it took effect and that it did not. They look for:
+//! of unknown outcome, they try both cases: it took effect, or it did not. For each level, the search looks for:
 //!
-//! - *serializable*, *repeatable read* (which is the same as serializable here, because the transactions only use single keys),
-//!   *strong session* and *strict serializable*: a serial order that explains every read; see `differential`.
-//! - *snapshot isolation* and its strong variants: an order of beginnings and commits. A transaction reads the versions that
-//!   were committed when it began, and replaces no version that others committed since then.
+//! - *serializable*, *repeatable read*, *strong session* and *strict serializable*: a serial order that explains every read; see
+//!   `differential`. Repeatable read equals serializable here, because the transactions read individual keys, never predicates.
+//! - *snapshot isolation* and its strong variants: an order of starts and commits. A transaction reads the versions that were
+//!   committed before it started. It must not overwrite a version that another transaction committed after that start.
 //! - *read committed*: for each key, an order of blocks. A block is what one committed transaction appended to the key. Every
-//!   read ends between two blocks, and no cycle of reads and writes leads from a transaction back to itself.
-//! - *read uncommitted*: one order of transactions. Every read returns the beginning of the list that this order makes, apart
-//!   from elements of transactions that did not commit.
+//!   list that was read must end at a block boundary, and the write-write and write-read dependencies must have no cycle.
+//! - *read uncommitted*: one order of transactions, which determines the list of each key. Every read must return a prefix of
+//!   that list. Elements from transactions that did not commit are ignored.
 
 pub(super) mod blocks;
 mod snapshots;
@@ -131,7 +131,7 @@ fn snapshot_isolation_is_what_some_order_of_beginnings_and_commits_explains() {
             );
         }
     }
-    assert!(illegal > cases(8_000) / 10, "{illegal} illegal: too easy");
+    assert!(illegal > cases(8_000) / 10, "too few illegal: {illegal}");
 }
 
 #[test]
@@ -152,7 +152,7 @@ fn read_committed_is_what_some_orders_of_blocks_explain() {
             judgement.found
         );
     }
-    assert!(illegal > cases(8_000) / 20, "{illegal} illegal: too easy");
+    assert!(illegal > cases(8_000) / 20, "too few illegal: {illegal}");
 }
 
 #[test]
@@ -177,7 +177,7 @@ fn read_uncommitted_is_what_one_order_of_appends_explains() {
     }
     assert!(
         said > cases(8_000) / 2 && illegal > said / 50,
-        "{illegal} of {said} illegal: too easy"
+        "too few histories were decided ({said}) or illegal ({illegal})"
     );
 }
 

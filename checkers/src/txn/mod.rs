@@ -7,8 +7,9 @@
 //!   that need no cycle.
 //! - `graph` collects the edges, and `scc` finds the strongly connected components.
 //! - `cycles` and `hunt` find the shortest cycle of each class.
-//! - `views` and `orders` judge levels for which these cycles are not enough.
-//! - `shrink` reduces an anomaly to a witness: a small set of transactions that proves the violation alone. It uses [`project`].
+//! - `views` and `orders` judge the isolation levels that cannot be decided from these cycles alone.
+//! - `shrink` reduces an anomaly to a witness: a small set of transactions that is enough to prove the violation. `shrink` uses
+//!   [`project`].
 //! - `explain` describes the witness in words.
 //!
 //! [`Anomaly`] is the catalogue of anomalies, [`Level`] the lattice of isolation levels, and [`Isolation`] the checker.
@@ -16,16 +17,17 @@
 //! **What is certain.** A transaction with the outcome `ok` committed, and a transaction with the outcome `fail` did not. If the
 //! outcome is unknown (`info`), the transaction counts as committed iff a committed transaction read one of its writes.
 //!
-//! For lists with distinct elements, the check of serializability and strict serializability is sound and complete: if there are
-//! no other anomalies and the graph has no cycle, a topological order of the graph is a serial order that explains every read.
+//! For lists with distinct elements, the check of serializability and strict serializability is sound and complete. If the graph
+//! has no cycle and there is no other anomaly, a topological order of the graph is a serial order that explains every read.
 //! The check of read committed is also sound and complete.
 //!
 //! Two orders are not known: the order of a register's versions, and the order of appends that no read saw. In these two cases,
-//! `orders` searches for an order of transactions. This decides snapshot isolation, serializability and their variants, unless
-//! the search exceeds its budget. Parallel snapshot isolation and prefix consistency are judged only by what is certain, so some
+//! `orders` searches for an order of transactions. The search decides snapshot isolation, serializability and their variants,
+//! unless it exceeds its budget. Parallel snapshot isolation and prefix consistency are judged only by what is certain, so some
 //! of their violations are missed.
 //!
-//! O(n log n) for n steps if there is no violation. The search for the shortest cycles takes longer, and the budget limits it.
+//! If there is no violation, the check takes O(n log n) time for n steps. The search for the shortest cycles takes longer, and
+//! the budget limits it.
 
 mod append;
 mod catalogue;

@@ -1,10 +1,11 @@
 //! Finds two kinds of edges for the dependency graph of transactions: the order of each process's transactions, and real-time
 //! order. Both follow from the recorded history alone, without the values that were read or written.
 //!
-//! In real time, a transaction comes before every transaction that began after it had ended. There may be n² such pairs, but the
-//! number of edges here is linear. Additional nodes, called hubs, stand for moments, and each moment leads to the next. A
-//! transaction leads to the first moment after its end. A moment leads to the transactions that began between it and the next
-//! moment. A new moment is only made when a transaction begins and another one has ended since the last moment.
+//! In real time, a transaction comes before every transaction that began after it had ended. There may be n² such pairs. To keep
+//! the number of edges linear, the graph gets additional nodes, called hubs, which stand for moments in time. Each hub has an edge
+//! to the next hub. A transaction has an edge to the first hub after its end. A hub has edges to the transactions that began
+//! between that hub and the next. When a transaction begins, a new hub is created only if some transaction has ended since the
+//! last hub.
 
 use foldhash::fast::FixedState;
 use hashbrown::HashMap;
@@ -46,7 +47,7 @@ pub(super) fn realtime(table: &Table<'_>, committed: &[bool], first: u32) -> (Ve
     ends.par_sort_unstable();
     let mut ends = ends.into_iter().peekable();
     let mut hubs = 0;
-    // Whether a transaction began since the last moment was made.
+    // Whether a transaction began since the last hub was created.
     let mut stale = true;
     for (txn, span) in table.history.spans().iter().enumerate() {
         if !committed[txn] {

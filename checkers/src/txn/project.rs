@@ -3,24 +3,25 @@
 //! If a transaction is removed but its writes remain in the results of other transactions, these results look like violations. So
 //! the writes are removed, too. An element is deleted from every read of its list if all transactions that appended it are
 //! removed. If a read of a register saw a value of a removed transaction, the whole read is removed. Values that were written
-//! more than once are removed everywhere: otherwise, if one of two writers were removed, the other would look wrong. Values that
-//! were never written stay.
+//! more than once are removed everywhere: otherwise, if one of two writers were removed, the other would look wrong. If a read
+//! returned a value that nobody wrote, the value stays.
 //!
 //! **A legal history stays legal** at every level that is defined by an order of events. For lists, monotonic atomic view and
-//! read atomic are exceptions (see below). The proof begins with the order that explains the history. It is an order of
-//! transactions, of beginnings and commits, or of the blocks of a key (a block is what one transaction appended). If the same
-//! transactions are removed from this order, it explains the rest of the history:
-//! - Without the blocks of the removed transactions, a list has exactly the elements of the others. So every read of the list
-//!   still sees everything that came before it.
-//! - If a read of a register remains, the write that it saw remains, too. No other write comes between the two.
-//! - If a dependency led to a removed transaction, it now leads to the transaction before that one.
+//! read atomic are exceptions (see below). Proof: take the order that explains the history. Depending on the level, it orders
+//! the transactions, their beginnings and commits, or the blocks of a key. A block is what one transaction appended to the key.
+//! Delete the removed transactions from this order. The resulting order explains the reduced history:
+//! - Without the blocks of the removed transactions, a list has exactly the elements of the remaining transactions. So every read
+//!   of the list still sees all elements that were appended before the read.
+//! - If a read of a register remains, the write that it saw remains, too. No other write comes between that write and the read.
+//! - A dependency on a removed transaction becomes a dependency on that transaction's predecessor in the order.
 //!
-//! So any set of transactions may be removed. If the rest of an illegal history is still illegal, the rest is a proof on its
-//! own. O(steps on the keys concerned).
+//! So any set of transactions may be removed. If the reduced history is illegal, it proves on its own that the whole history is
+//! illegal. The reduction takes O(steps on the keys that the remaining transactions use).
 //!
 //! The exceptions: for a read of a list, monotonic atomic view and read atomic only consider the transaction T that appended the
-//! last element. If T is removed, another transaction U appended the last element. The reader may have missed another write of
-//! U. It missed this write in the whole history, too, but there these levels did not consider U.
+//! last element. If T is removed, the list ends with an element of some other transaction U. If the reader missed another write
+//! of U, the reduced history violates these levels. The reader missed that write in the whole history, too, but there the levels
+//! did not consider U.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -28,7 +29,8 @@ use history::{Event, History, Index, Moment, Outcome, Seen, Txn, TxnCall, TxnRet
 
 use super::table::{Table, What};
 
-/// Returns the part of a history that consists of the transactions with these invocations, without any effects of the others.
+/// Returns a history with only the transactions that were invoked at the indices `onto`. The effects of all other transactions
+/// are removed.
 pub fn project(history: &History<Txn>, onto: &[Index]) -> History<Txn> {
     let table = Table::new(history);
     let keep: BTreeSet<Index> = onto.iter().copied().collect();
@@ -64,7 +66,7 @@ pub(super) fn onto(table: &Table<'_>, keep: &[u32]) -> History<Txn> {
         }
     }
     events.sort_by_key(|event| event.index);
-    History::new(table.history.nodes().clone(), events).expect("a part of a history is one")
+    History::new(table.history.nodes().clone(), events).expect("the reduced history is valid")
 }
 
 /// The writer of each value, for the keys that the remaining transactions use.

@@ -12,12 +12,12 @@
 //! A value that was read but never written may be the initial value, if the caller allows this ([`Start::Unknown`]). A second
 //! value of this kind is a garbage read.
 //!
-//! For these facts, the graph of transactions only gets edges from readers to later writers (rw). It needs no edges between
-//! writers (ww). At a level where one of these facts is certain, other edges already lead from the writer of the older version
-//! to the writer of the newer one: reads, the order of sessions, or real time.
+//! The four facts above add only edges from readers to later writers (rw) to the graph of transactions. Edges between writers (ww)
+//! would be redundant. At a level where a fact is certain, the writer of the older version already has a path to the writer of the
+//! newer one. This path consists of edges for reads, for the order of sessions, or for real time.
 //!
-//! At snapshot isolation and stronger levels, more is known; see `chains`. O(n log n), plus one step for each read and each
-//! writer that overlaps it.
+//! At snapshot isolation and stronger levels, more is known; see `chains`. The check takes O(n log n) time, plus one step for each
+//! pair of a read and a writer that overlap in time.
 
 mod chains;
 
@@ -40,7 +40,7 @@ pub(super) struct Assumed {
     pub(super) sequential_keys: bool,
     /// Each single register is linearizable, at every level.
     pub(super) linearizable_keys: bool,
-    /// The order of the record is only valid within each session, so real time is unknown.
+    /// The order of the recorded history is only valid within each session, so real time is unknown.
     pub(super) no_real_time: bool,
     /// The initial value.
     pub(super) start: Start,
@@ -227,8 +227,9 @@ impl Registers {
         }
     }
 
-    /// Checks whether a value that was read but never written can be the initial value. If not, the error contains a value that
-    /// was never written. It also contains the transaction that had read a different initial value before, or [`NOBODY`].
+    /// Checks whether a value that was read but never written can be the initial value. If not, the error is a pair. Its first
+    /// part is the value to report as garbage. Its second part is the transaction that read a different initial value earlier, or
+    /// [`NOBODY`].
     fn was_first(
         &mut self,
         seen: Option<i64>,
@@ -248,8 +249,8 @@ impl Registers {
         }
     }
 
-    /// Returns whether a value that was read is a version of another transaction that did not fail. Adds the edge from the
-    /// writer to the reader, and records violations.
+    /// Judges a read of `value`, and records violations. If the value was written only once, by another transaction that did not
+    /// fail, adds the edge from the writer to the reader and returns `true`.
     fn seen(
         &self,
         table: &Table<'_>,
@@ -342,9 +343,11 @@ impl Registers {
         after
     }
 
-    /// Adds edges for real time: if a version was acknowledged or read before a write began, that write made a newer version. A
-    /// reader of the older version only needs edges to the later writers that overlap the reader, and to one later writer that
-    /// had ended when the reader began. Writers that began after the reader had ended come after it in real time anyway.
+    /// Adds edges for real time: if a version was acknowledged or read before a write began, that write made a newer version.
+    ///
+    /// A reader of the older version needs edges to only some of the later writers. It needs one to each writer that overlaps it
+    /// in time. Of the writers that ended before the reader began, one is enough. Writers that began after the reader ended need
+    /// no edge, because they follow the reader in real time anyway.
     fn realtime(&self, table: &Table<'_>, accesses: &[Access], label: Label, part: &mut Part) {
         let mut all: Vec<u32> = writes(table, accesses).collect();
         all.dedup();

@@ -1,18 +1,19 @@
 //! Finds strongly connected components (Tarjan 1972) without recursion, so that a path of a million nodes needs no deep stack.
-//! It uses petgraph's traits, but not its algorithms: petgraph's Tarjan recurses, and its Kosaraju needs the reversed graph.
-//! O(nodes + edges).
+//! The code uses petgraph's traits, but not its algorithms: petgraph's Tarjan recurses, and its Kosaraju needs the reversed
+//! graph. The running time is O(nodes + edges).
 
 use petgraph::visit::{IntoNeighbors, NodeIndexable};
 
-/// Returns the number of the component of each node, and the number of components. Components are numbered in reverse
-/// topological order: an edge between two of them leads from the higher number to the lower.
+/// Returns each node's component number, and the count of components. Components are numbered in reverse topological order: an
+/// edge between two components leads from the higher number to the lower.
 pub fn components<G>(graph: G) -> (Vec<u32>, u32)
 where
     G: IntoNeighbors + NodeIndexable + Copy,
 {
     const FRESH: u32 = u32::MAX;
     let n = graph.node_bound();
-    // The low link of each visited node: the earliest visit among the open nodes that the search has reached from it.
+    // The low link of each visited node: the earliest visit time of any open node that the search has reached from that node. A
+    // node is open from its visit until it is assigned to a component.
     let mut low = vec![FRESH; n];
     let mut component = vec![FRESH; n];
     let mut open: Vec<u32> = Vec::new();

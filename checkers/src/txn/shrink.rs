@@ -1,11 +1,14 @@
-//! Reduces a witness as far as possible. A witness is a set of transactions that proves an anomaly. At first, it has the
-//! transactions of the anomaly, and those that prove the order of their versions. Then each transaction that is not needed is
-//! removed. To find out whether a transaction is needed, the checker judges the history of the others alone (see
-//! [`project`](super::project)). So the remaining transactions prove the anomaly on their own. If any one of them is removed,
-//! the others do not prove it.
+//! Reduces a witness as far as possible. A witness is a set of transactions that proves an anomaly.
+//!
+//! The initial witness has two parts. The *core* consists of the transactions of the anomaly. The *supporting* transactions prove
+//! the order of the versions that the core read and wrote.
+//!
+//! The checker then tries to remove each transaction in turn. It judges a history that consists of only the other transactions
+//! (see [`project`](super::project)), and drops the transaction if the anomaly is still there. In the end, the remaining
+//! transactions prove the anomaly on their own, and each of them is needed for the proof.
 //!
 //! Even the initial witness has at most [`MOST`] transactions. So the cost does not depend on the size of the history, but only on
-//! the number of accesses to the keys concerned.
+//! the number of accesses to the keys that these transactions use.
 
 use std::collections::BTreeSet;
 
@@ -55,7 +58,7 @@ impl Witness {
         }
     }
 
-    /// Returns the witness of a missed write, without reducing it.
+    /// Returns the witness of a breach of an isolation level (a missed write or a cycle), without reducing it.
     pub(super) fn breach(breach: &Breach) -> Self {
         Self {
             txns: breach.txns().to_vec(),
@@ -63,7 +66,7 @@ impl Witness {
         }
     }
 
-    /// Returns the witness of transactions that have no order, without reducing it.
+    /// Returns the witness of transactions that cannot be put in any valid order, without reducing it.
     pub(super) fn disorder(disorder: &Disorder) -> Self {
         Self {
             txns: disorder.txns.clone(),
@@ -80,8 +83,8 @@ impl Witness {
     }
 }
 
-/// Returns a minimal witness of an anomaly. `core` has the transactions of the anomaly. Returns `None` if there are too many of
-/// them, or if they only show the anomaly together with other transactions that were not found.
+/// Returns a minimal witness of an anomaly. `core` has the transactions of the anomaly. Returns `None` if `core` is too large,
+/// or if the proof needs supporting transactions that were not found.
 pub(super) fn shrink(
     isolation: &Isolation,
     table: &Table<'_>,
@@ -126,7 +129,7 @@ pub(super) fn shrink(
     }
 }
 
-/// Adds the transactions that may be needed to prove the order of the versions that some transactions read and wrote.
+/// Adds the supporting transactions to `all`. They may be needed to prove the order of the versions that `core` read and wrote.
 fn support(table: &Table<'_>, versions: &Versions, core: &BTreeSet<u32>, all: &mut BTreeSet<u32>) {
     let steps = || core.iter().flat_map(|txn| table.steps(*txn));
     let keys: BTreeSet<u32> = steps().map(|(_, step)| step.key).collect();
@@ -138,8 +141,10 @@ fn support(table: &Table<'_>, versions: &Versions, core: &BTreeSet<u32>, all: &m
     }
 }
 
-/// Adds the transactions that prove the order of a list: the transaction with the longest read, the transactions that appended
-/// the last elements of the reads, and those that appended the first elements in which two reads differ.
+/// Adds the transactions that prove the order of a list's elements:
+/// - the transaction with the longest read;
+/// - the transactions that appended the last elements of each read in `core`;
+/// - for each pair of reads in `core`, the transactions that appended the first elements in which the two reads differ.
 fn lists(
     table: &Table<'_>,
     versions: &Versions,
@@ -182,8 +187,10 @@ fn lists(
     }
 }
 
-/// Adds the transactions that prove the order of a register's versions: the writers and the first readers of the versions that
-/// were read, and the earlier accesses of the processes concerned.
+/// Adds the transactions that prove the order of a register's versions. For each version that `core` read, these are:
+/// - the writer of the version;
+/// - of all transactions that read or wrote the version, the first that was known to have committed;
+/// - for each transaction in `core`, the last earlier transaction of the same process that read or wrote the version.
 fn registers(
     table: &Table<'_>,
     versions: &Versions,
@@ -224,8 +231,8 @@ fn registers(
     chains(table, versions, accesses, all);
 }
 
-/// Adds the transactions that read one version of a register and then wrote another, if they lead to or from the versions
-/// concerned. They show which version came first.
+/// Adds transactions that read one version of a register and then wrote another, and so show which of the two came first. A
+/// transaction is added if it shares one of its two versions with a transaction that is already in `all`.
 fn chains(table: &Table<'_>, versions: &Versions, accesses: &[Access], all: &mut BTreeSet<u32>) {
     let of = |group: &[Access], write: bool| {
         let mut known = group.iter().filter_map(|a| {
@@ -261,7 +268,7 @@ fn chains(table: &Table<'_>, versions: &Versions, accesses: &[Access], all: &mut
             break;
         }
     }
-    // Add the writers of these versions. The writer of the first version can still be missing.
+    // Add the writers of all these versions, because the writer of the first version in a chain may not be in `all` yet.
     for access in accesses {
         let made = matches!(table.step(access.step).what, What::Write(_));
         let version = versions.version(access.step);
@@ -271,7 +278,7 @@ fn chains(table: &Table<'_>, versions: &Versions, accesses: &[Access], all: &mut
     }
 }
 
-/// Judges some transactions alone, and returns the instance of the anomaly that they show; `None` if they do not show it.
+/// Judges a history of only the transactions in `kept`. Returns the instance of `anomaly` in this history, if there is one.
 fn shows(
     isolation: &Isolation,
     table: &Table<'_>,
@@ -294,7 +301,7 @@ fn shows(
             edges.map(|(a, b, l)| (name(*a), name(*b), *l)).collect(),
         ));
     }
-    // Returns the number of a key in the whole history. In the part that is judged, the key has another number.
+    // The small history numbers its keys differently. This closure returns the number that a key has in the whole history.
     let whole = |key: u32| {
         let steps = kept.iter().flat_map(|txn| table.steps(*txn));
         let mut keys = steps.map(|(_, step)| step.key);
@@ -302,7 +309,7 @@ fn shows(
         keys.find(|key| table.keys[*key as usize] == name)
     };
     let txn = |txn: u32| kept.get(txn as usize).copied().unwrap_or(NOBODY);
-    let key = |key: u32| whole(key).expect("a part has no other keys");
+    let key = |key: u32| whole(key).expect("every key is in the whole history");
     if let Some(disorder) = disorders.found.iter().find(|d| d.anomaly() == anomaly) {
         return Some(Shows::Disorder(disorder.renamed(&txn, &key)));
     }

@@ -55,16 +55,16 @@ pub(super) struct Access {
     pub(super) txn: u32,
 }
 
-/// A history in flat form. The number of a transaction is its position among the spans.
+/// A history in flat form. The number of a transaction is its position among the history's spans (calls with their outcomes).
 pub(super) struct Table<'h> {
     pub(super) history: &'h History<Txn>,
     pub(super) keys: Vec<&'h Key>,
     pub(super) kinds: Vec<Kind>,
     pub(super) fates: Vec<Fate>,
-    /// The process of each transaction. It is copied here because the spans of the history are large, and the checks of the keys
-    /// need the processes in random order.
+    /// The process of each transaction. The per-key checks look up processes in random order, which is faster in this compact
+    /// copy than in the large spans of the history.
     pub(super) processes: Vec<u32>,
-    /// The position in the record at which each transaction was known to have committed, or [`NEVER`].
+    /// For each transaction, the index of the event that reported its commit, or [`NEVER`].
     committed: Vec<u32>,
     steps: Vec<Step<'h>>,
     /// The position of the first step of each transaction.
@@ -74,9 +74,9 @@ pub(super) struct Table<'h> {
     by_key: Vec<u32>,
 }
 
-/// The number that stands for no position in the record.
+/// The placeholder for an event index if no event reported a commit.
 const NEVER: u32 = u32::MAX;
-/// The number of transactions that one task processes.
+/// The number of transactions in a piece of the history. Each piece is handled by one parallel task.
 const PIECE: usize = 1 << 14;
 
 /// The numbers of the keys. The keys are numbered in the order in which they appear.
@@ -276,7 +276,7 @@ impl<'h> Table<'h> {
         self.fates[txn as usize]
     }
 
-    /// Returns the position in the record at which a transaction was known to have committed.
+    /// Returns the index of the event that reported the commit of a transaction, if there is one.
     pub(super) fn committed_by(&self, txn: u32) -> Option<u32> {
         Some(self.committed[txn as usize]).filter(|at| *at != NEVER)
     }

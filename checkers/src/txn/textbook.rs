@@ -1,5 +1,6 @@
 //! Tests that the checker `isolation` finds the textbook anomalies of transactions, and reports each under its usual name. Each
-//! history is drawn as a diagram. Each test states the expected findings, and the weakest isolation levels that they violate.
+//! history is drawn as a diagram. Each test states the expected findings, and the weakest isolation levels that are violated.
+//! In the comments, T1 is the first transaction of a diagram, T2 the second, and so on.
 
 use history::{Txn, dsl::parse};
 
@@ -7,7 +8,7 @@ use super::{Isolation, Judgement, Level};
 use crate::{Budget, Checker, Finding, Verdict};
 
 fn judge(drawing: &str) -> Judgement {
-    let history = parse::<Txn>(drawing).expect("a good drawing");
+    let history = parse::<Txn>(drawing).expect("a valid diagram");
     Isolation::expecting(Level::StrictSerializable).judge(&history, Budget::default())
 }
 
@@ -39,10 +40,10 @@ fn a_serial_history_passes_with_its_evidence() {
         r#"p0: |-txn [["append",1,1],["r",1,null]] -> [["append",1,1],["r",1,[1]]] -|
            p1:                                                                        |-txn [["r",1]] -> [["r",1,[1]]] -|"#,
     )
-    .expect("a good drawing");
+    .expect("a valid diagram");
     let checker = Isolation::expecting(Level::StrictSerializable);
     let Verdict::Pass(evidence) = checker.check(&history, Budget::default()) else {
-        panic!("no pass");
+        panic!("the history did not pass");
     };
     assert_eq!(
         evidence.counts[..2],
@@ -57,7 +58,7 @@ fn a_serial_history_passes_with_its_evidence() {
 #[test]
 fn a_dirty_write_of_a_transaction_that_may_have_failed_is_none_for_sure() {
     // If T1 did not commit, T2 saw an aborted value, which read uncommitted allows. If T1 committed, the writes of T1 and T3 are
-    // interleaved.
+    // interleaved: T1 wrote y first, but T3 wrote x first.
     expect(
         r#"p0: |-txn [["append","x",1],["append","y",1]] info-|
            p1: |-txn [["r","y"]] -> [["r","y",[1]]] -|
@@ -262,7 +263,7 @@ fn stale_reads_by_session_and_by_real_time() {
         &["G-single-realtime"],
         &["strong-snapshot-isolation"],
     );
-    // Real time shows the order of a register's versions only at levels that respect real time.
+    // The checker infers the order of a register's versions from real time only for isolation levels that respect real time.
     let drawing = r#"p0: |-txn [["w","x",1]]-|
            p1:                         |-txn [["w","x",2]]-|
            p2:                                               |-txn [["r","x"]] -> [["r","x",1]]-|"#;

@@ -1,6 +1,6 @@
 //! Tests witnesses on small random histories. A witness is the set of transactions that proves an anomaly. These transactions
-//! alone must show the anomaly. If any one of them is removed, the others must not show it. Also, if transactions are removed
-//! from a legal history, the rest must be legal.
+//! alone must show the anomaly. If any one of them is removed, the anomaly must disappear. The file also tests that a legal
+//! history stays legal when transactions are removed from it.
 
 use history::{History, Index, Txn};
 use rand::{RngExt, SeedableRng};
@@ -48,8 +48,8 @@ fn every_witness_is_a_proof_and_none_is_without_any_one_of_its_transactions() {
             };
             total += 1;
             if !found.finding.minimal {
-                // This witness was not minimized, so skip it. On their own, its transactions may show a worse anomaly. In the
-                // whole history, contradictory reads of other transactions hide that anomaly.
+                // Skip a witness that was not minimized. Taken alone, its transactions may show a worse anomaly than the
+                // reported one. In the whole history, contradictory reads by other transactions hide the worse anomaly.
                 whole += 1;
                 continue;
             }
@@ -98,8 +98,8 @@ fn any_part_of_a_legal_history_is_legal() {
         for level in ORDERS {
             let accused =
                 |judgement: &super::Judgement| super::differential::violates(judgement, level);
-            // For levels at which the checker is complete, this follows from the checks above. It must also hold for levels at
-            // which the checker misses violations.
+            // If the checker finds a violation in the part, it must find one in the whole history. At levels where the checker
+            // is complete, this follows from the checks above. The rule must also hold at all other levels.
             assert!(accused(&whole) || !accused(&part), "{level}, {}", told());
         }
     }

@@ -1,5 +1,5 @@
-//! Compares the check of each session guarantee with a search through all orders of the calls. The tests use small random
-//! histories, in which some calls fail and some answers are lost.
+//! Tests the checker of each session guarantee against a brute-force search through all orders of the calls. The tests use small
+//! random histories, in which some calls fail and some answers are lost.
 
 use history::{
     Event, History, Index, Key, Moment, Nanos, Nodes, Outcome, Process, Reason, Register,
@@ -70,8 +70,7 @@ fn random(rng: &mut Pcg64Mcg) -> History<Register> {
     History::new(Nodes::default(), events).expect("well formed")
 }
 
-/// Returns whether some order of the ops in `among` keeps the order that `before` gives, and lets each read see the last write
-/// to its key.
+/// Returns whether the ops in `among` have an order that respects `before`, and in which each read sees the last write to its key.
 fn ordered(
     ops: &Ops<'_>,
     among: &[usize],
@@ -197,7 +196,7 @@ fn a_guarantee_is_violated_exactly_if_no_order_keeps_it() {
     }
     assert!(
         illegal.iter().all(|n| *n > cases(4_000) / 100),
-        "{illegal:?}: too easy"
+        "too few random histories violate some guarantee: {illegal:?}"
     );
 }
 

@@ -1,13 +1,13 @@
 //! Judges the guarantees that a system gives to each session: read your writes, monotonic reads, monotonic writes, writes follow
 //! reads, PRAM, causal consistency, and sequential consistency of each single key.
 //!
-//! [`Sessions`] is the checker, which judges registers. Each guarantee has its own file. The module `ops` defines what a session
-//! is and which reads count: a session is a process until its first call of unknown outcome. Real time is ignored: a session
-//! that receives no updates may read old values forever. A value must be written only once per key, because only then does a
-//! read of this value show which write it saw. Other values are ignored and counted.
+//! [`Sessions`] is the checker. It works on histories of registers, and each guarantee has its own file. The module `ops` defines
+//! sessions, and which reads count. A session consists of the calls of one process, up to its first call of unknown outcome.
+//! Real time is ignored: a session that receives no updates may read old values forever. A read shows which write it saw only if
+//! its value was written to the key exactly once. Reads of other values are left out of the check, and their number is recorded.
 //!
-//! PRAM implies the first three guarantees, and causal consistency implies the first four. Sequential consistency of keys also
-//! implies the first four, as far as a single key can show them.
+//! PRAM implies the first three guarantees in the list above, and causal consistency implies the first four. Sequential
+//! consistency of each key also implies the first four, but only among the calls on a single key.
 
 mod causal;
 mod monotonic_reads;

@@ -2,8 +2,8 @@
 //!
 //! A violation shows in the session's own reads: it read one version, then another, and then the first again. It is also a
 //! violation to read the initial value after another version. The definition is in Terry et al., "Session guarantees for weakly
-//! consistent replicated data", 1994, section 3.2. Sound, and complete if one session and one key are considered at a time. O(n
-//! log n).
+//! consistent replicated data", 1994, section 3.2. The check is sound. It is complete for violations that show within one
+//! session and one key. It takes O(n log n) time.
 
 use std::collections::BTreeMap;
 

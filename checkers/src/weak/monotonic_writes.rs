@@ -3,7 +3,7 @@
 //! A register shows the order of writes only to a session that reads it more than once. So a violation has this form: session A
 //! read a write of session B, and then read an earlier write of B to the same key. The definition is in Terry et al., "Session
 //! guarantees for weakly consistent replicated data", 1994, section 3.4. The check assumes monotonic reads: A's second read
-//! must not be older than its first. PRAM (pipelined RAM) consistency implies both guarantees.
+//! must not see an older state than its first. PRAM (pipelined RAM) consistency implies both guarantees.
 //!
 //! The check is sound. It is complete for violations that involve only one key and one reading session. O(n log n).
 
@@ -11,11 +11,11 @@ use std::collections::BTreeMap;
 
 use super::ops::{FIRST, Known};
 
-/// Returns the ops that contradict the guarantee: two writes of a session, and reads of them in the opposite order.
+/// Returns the violations. Each consists of four ops: two writes of one session, and two reads that saw them in the opposite order.
 pub(super) fn find(known: &Known<'_>) -> Vec<Vec<u32>> {
     let mut found = Vec::new();
     for ops in &known.sessions {
-        // For each key and each session that wrote to it: the read of the latest write so far.
+        // For each key and each writing session: the read that has seen the writer's latest write so far.
         let mut latest: BTreeMap<(u32, u32), u32> = BTreeMap::new();
         for op in ops {
             let Some(source) = known.read(*op).filter(|source| *source != FIRST) else {

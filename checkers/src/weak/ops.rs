@@ -1,18 +1,19 @@
 //! Turns the calls on registers into ops, grouped by session, for checking session guarantees. An op is a write, or a read whose
 //! writer is known.
 //!
-//! A session is a process. It ends with its first call of unknown outcome. The client then continues under a new process number.
-//! This begins another session, and the guarantees do not apply across the two. Failed calls did not happen. A write of unknown
-//! outcome counts if its value was read, and is then the last op of its session. A compare-and-set is a read followed by a
-//! write. Some reads are ignored because they show no order: reads of values that were written to a key more than once, and
-//! reads of values that no call can have written.
+//! Each process of the history is one session. A session ends with its first call of unknown outcome. The client then continues
+//! under a new process number, which begins a new session. The guarantees do not apply across sessions.
+//!
+//! Failed calls are skipped, because they had no effect. A write of unknown outcome counts only if its value was read, and is
+//! then the last op of its session. A compare-and-set is a read followed by a write. A read is ignored if its writer cannot be
+//! identified: either the value was written to the key more than once, or no call can have written it.
 
 use std::collections::BTreeMap;
 
 use hashbrown::{HashMap, HashSet};
 use history::{History, Key, Outcome, Register, RegisterOp, RegisterReturn};
 
-/// The number that stands for the initial value, which has no write.
+/// The placeholder for the writer of the initial value, which no op wrote.
 pub(super) const FIRST: u32 = u32::MAX;
 
 /// The effect of an op.
@@ -27,7 +28,7 @@ pub(super) enum Does {
 /// A read or a write.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Op {
-    /// The position of its call.
+    /// The position of the op's call in the history.
     pub(super) at: u32,
     pub(super) session: u32,
     pub(super) key: u32,
@@ -81,8 +82,8 @@ impl<'h> Ops<'h> {
             keys,
             left_out: 0,
         };
-        // A compare-and-set that happened saw the value that it expected, so the write of that value happened, too. Repeat until
-        // nothing is added.
+        // Collect the values that were read. A compare-and-set that took effect read its expected value, so the write of that
+        // value took effect, too. That write may itself be a compare-and-set, so repeat until nothing is added.
         let mut seen: HashSet<(u32, i64), Fast> = HashSet::default();
         loop {
             let before = seen.len();
@@ -122,11 +123,11 @@ impl<'h> Ops<'h> {
     }
 }
 
-/// A list of ops, with the write that each read saw. If the ops are only a part of a history, this write may be missing. Then the
-/// read is ignored.
+/// A list of ops, with the write that each read saw. If the ops are only a part of a history, a read's write may be missing from
+/// the list. Such a read is ignored.
 pub(super) struct Known<'o> {
     pub(super) ops: &'o [Op],
-    /// The writer of each read, or [`FIRST`]. For writes, and for reads without their writers, the op itself.
+    /// The writer of each read, or [`FIRST`]. A write points to itself, and so does a read whose writer is missing.
     pub(super) source: Vec<u32>,
     /// The ops of each session, in order.
     pub(super) sessions: Vec<Vec<u32>>,

@@ -1,14 +1,15 @@
-//! Read your writes: a session reads the value that it last wrote to a key, or a newer one.
+//! Checks the guarantee "read your writes": a session reads the value that it last wrote to a key, or a newer value.
 //!
-//! After a session has written to a key, it must not read the initial value, or a value that it has replaced itself. Any value
-//! of another session counts as newer. The definition is in Terry et al., "Session guarantees for weakly consistent replicated
-//! data" (PDIS 1994), section 3.1. Sound, and complete if one key is considered at a time. O(n log n).
+//! After a session has written to a key, the session must read neither the initial value nor one of its own older values. Any
+//! value from another session counts as newer. The definition is in Terry et al., "Session guarantees for weakly consistent
+//! replicated data" (PDIS 1994), section 3.1. The check is sound. It is also complete if each key is considered separately. It
+//! takes O(n log n) time.
 
 use std::collections::BTreeMap;
 
 use super::ops::{FIRST, Known};
 
-/// Returns the ops that contradict the guarantee: the write that was missed, the read, and the writer of the value that it read.
+/// Returns the ops of each violation: the older write that the read saw (if any), the write that the read missed, and the read.
 pub(super) fn find(known: &Known<'_>) -> Vec<Vec<u32>> {
     let mut found = Vec::new();
     for ops in &known.sessions {

@@ -1,12 +1,12 @@
-//! Decides for each session whether all writes and the session's own reads can be ordered so that each of these reads sees the
-//! last write before it. The checks of PRAM and of causal consistency both use this search. They differ in the constraints on the
-//! order.
+//! Searches, for each session, for an order of operations (ops) that explains the session's reads. The order contains all writes
+//! and the session's own reads, and each read must see the last write to its key before it. The checks of PRAM and of causal
+//! consistency both use this search, with different constraints on the order.
 //!
-//! The search adds constraints in rounds, until there are no new ones. If a write to a key must come before a read of the
-//! session, it must also come before the write that the read saw. If the constraints have a cycle, or if a write must come
-//! before a read of the initial value, there is no order. Otherwise there is one (Bouajjani et al., "On verifying causal
-//! consistency", POPL 2017, theorem 5, for causal memory). The order is stored as one vector per op, which has only the latest
-//! preceding op of each session. O(rounds · n · k) for each of k sessions.
+//! The search adds constraints in rounds, until there are no new ones. Suppose that the session's read R saw the write W. If
+//! another write to the same key must come before R, then it must also come before W. No order exists if the constraints have a
+//! cycle, or if a write must come before a read of the initial value. Otherwise an order exists (Bouajjani et al., "On verifying
+//! causal consistency", POPL 2017, theorem 5, for causal memory). The order is stored as one vector clock per op, which holds
+//! only the latest preceding op of each session. O(rounds · n · k) for each of k sessions.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
@@ -17,16 +17,16 @@ use super::ops::{FIRST, Known};
 /// The constraints on an order, in addition to the order of each session.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Keeps {
-    /// A write comes before each read of this session that saw it.
+    /// A write comes before the reads that saw it, but only for reads of the session that is being checked.
     OwnReads,
-    /// A write comes before each read of any session that saw it.
+    /// A write comes before the reads that saw it, in all sessions.
     AllReads,
 }
 
 /// The writes of each key, by session, with their positions.
 type Writes = BTreeMap<u32, Vec<(u32, Vec<(u32, u32)>)>>;
 
-/// For each session without an order, returns the ops that prove this.
+/// Finds the sessions that have no valid order. For each of them, returns the ops that prove the contradiction.
 pub(super) fn find(known: &Known<'_>, keeps: Keeps) -> Vec<Vec<u32>> {
     let mut writes: Writes = BTreeMap::new();
     for (session, ops) in known.sessions.iter().enumerate() {
@@ -35,7 +35,7 @@ pub(super) fn find(known: &Known<'_>, keeps: Keeps) -> Vec<Vec<u32>> {
             if runs.last().is_none_or(|run| run.0 != session as u32) {
                 runs.push((session as u32, Vec::new()));
             }
-            let run = runs.last_mut().expect("there is one now");
+            let run = runs.last_mut().expect("the session has an entry");
             run.1.push((known.place[*op as usize], *op));
         }
     }
@@ -54,7 +54,7 @@ pub(super) fn find(known: &Known<'_>, keeps: Keeps) -> Vec<Vec<u32>> {
     found.collect()
 }
 
-/// A constraint that was added: this write must come before another.
+/// A constraint that was added: the write `from` must come before another write.
 #[derive(Debug, Clone, Copy)]
 struct Added {
     from: u32,
@@ -118,7 +118,7 @@ impl Order<'_> {
         }
     }
 
-    /// Returns all ops in an order, or a cycle.
+    /// Returns all ops in topological order, or a cycle if there is one.
     fn sorted(&self) -> Result<Vec<u32>, Vec<u32>> {
         const OPEN: u8 = 1;
         const DONE: u8 = 2;
@@ -153,7 +153,7 @@ impl Order<'_> {
         Ok(order)
     }
 
-    /// Returns a vector clock for each op: for each session, the position of the session's last op that comes before this op.
+    /// Returns a vector clock for each op. The clock has one entry per session: the position of that session's latest preceding op.
     fn vectors(&self, order: &[u32]) -> Vec<u32> {
         let width = self.known.sessions.len();
         let mut seen = vec![0u32; self.known.ops.len() * width];

@@ -1,17 +1,19 @@
-//! Checks each key for sequential consistency: there must be one order of the key's reads and writes that respects the order of
-//! every session, and in which each read sees the last write before it (Lamport 1979; for one location it is called coherence).
+//! Checks each key for sequential consistency (Lamport 1979), which for a single key is also called coherence. The key's reads
+//! and writes must fit into one order that respects the order of every session. In this order, each read must see the last write
+//! before it.
 //!
-//! If values are written once, a write and its reads are next to each other in this order. So it is sufficient to find an order
-//! of the versions, in which the versions that a session wrote or read are in the session's order. If there is such an order,
-//! the key also keeps all four session guarantees, such as monotonic reads. Sound and complete. O(n).
+//! If each value is written only once, every write in this order is directly followed by all reads of its value. So it is
+//! sufficient to order the writes (the versions of the key) such that no session goes back to an older version. If that is
+//! possible, the key also satisfies all four session guarantees, such as monotonic reads. The check is sound and complete, and
+//! takes O(n log n).
 
 use super::{
     ops::{FIRST, Known},
     versions::{Edge, Key, acyclic, cycle},
 };
 
-/// Returns the ops that contradict the guarantee: a cycle of versions, the initial value after another version, or a version
-/// that was read before it was written.
+/// Returns the ops of each violation. There are three kinds: the versions form a cycle, a session reads the initial value after
+/// another version, or a session reads a version before writing that version itself.
 pub(super) fn find(known: &Known<'_>) -> Vec<Vec<u32>> {
     let mut found = Vec::new();
     for key in Key::all(known) {

@@ -49,7 +49,7 @@ impl Guarantee {
         SequentialKeys,
     ];
 
-    /// Returns the name on the command line: `monotonic-reads`.
+    /// Returns the name that is used on the command line, such as `monotonic-reads`.
     pub fn name(self) -> &'static str {
         match self {
             ReadYourWrites => "read-your-writes",
@@ -170,7 +170,7 @@ pub struct Sessions {
     initial: Option<i64>,
 }
 
-/// The largest number of witnesses to reduce. A witness is a set of calls that proves a violation.
+/// The largest number of witnesses to shrink for each guarantee. A witness is a set of calls that proves a violation.
 const SHRUNK: usize = 8;
 
 impl Sessions {
@@ -345,8 +345,8 @@ fn story(history: &History<Register>, calls: &[usize]) -> String {
     told.collect::<Vec<String>>().join(" ")
 }
 
-/// For each call of unknown outcome in `calls`, adds a call that read its write and so proves that it happened. Without such a
-/// read, the call would be ignored.
+/// Adds reads to `calls`: for each write of unknown outcome, a call that read the written value. The read proves that the write
+/// happened. A check of these calls alone would otherwise ignore the write.
 fn observe(history: &History<Register>, known: &Known<'_>, calls: &mut Vec<usize>) {
     let unknown = |at: usize| matches!(history.spans()[at].outcome, Outcome::Info(_));
     let at = |op: usize| known.ops[op].at as usize;

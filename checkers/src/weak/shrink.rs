@@ -1,15 +1,16 @@
-//! Reduces a witness as far as possible. A witness is a set of calls that contradicts a guarantee. Any call may be removed:
-//! fewer calls mean fewer constraints, and a read whose write was removed is ignored. After each removal, the remaining calls
-//! are judged again.
+//! Reduces a witness as far as possible. A witness is a set of calls that contradicts a session guarantee, such as monotonic
+//! reads. Removing a call never creates a false violation: fewer calls mean fewer constraints, and a read whose write was removed
+//! is ignored. After each removal, the remaining calls are judged again, and the call is put back if the violation is gone.
 
 use std::collections::BTreeMap;
 
 use super::ops::{Known, Op};
 
-/// The largest number of ops in a witness that is reduced.
+/// The size limit for reducing a witness, in ops (reads and writes). A larger witness is left as it is.
 const MOST: usize = 256;
 
-/// Returns the ops of a minimal set of calls that still contradicts a guarantee, and whether the witness was reduced at all.
+/// Returns the ops of a minimal set of calls that still contradicts a guarantee. The flag is `false` if the witness was left
+/// unreduced, because it is too large or does not contradict the guarantee by itself.
 pub(super) fn shrink(
     known: &Known<'_>,
     witness: &[u32],

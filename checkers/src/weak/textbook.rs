@@ -1,4 +1,4 @@
-//! Tests textbook violations of the guarantees for sessions. Each history is drawn as a diagram, and each test states the
+//! Tests textbook violations of the session guarantees. Each history is drawn as a diagram, and each test states the
 //! guarantees that the history violates.
 
 use history::{Register, dsl::parse};
@@ -108,8 +108,8 @@ fn sessions_that_see_writes_in_different_orders_are_causal_and_not_sequential() 
 
 #[test]
 fn a_session_ends_with_the_first_call_of_unknown_outcome() {
-    // Process 10 is the same client as process 0, under a new number. It is a new session, so the guarantees do not apply across
-    // the two.
+    // Process 10 is the same client as process 0, under a new number. The new number starts a new session, so the guarantees do
+    // not relate the calls of process 10 to those of process 0.
     expect(
         "p0: |--write x 1--| |--write x 2 info--|
          p10:                                      |--read x -> 1--| |--read x -> 2--|

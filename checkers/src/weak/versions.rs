@@ -1,11 +1,11 @@
-//! Decides whether the versions of one key can be ordered. The constraints are the edges of a graph of writes, and a cycle
-//! proves that there is no order.
+//! Decides whether the versions of one key can be ordered. Each constraint "write A is older than write B" is an edge in a graph
+//! of writes. A cycle in this graph proves that there is no order.
 
 use std::collections::{BTreeMap, VecDeque};
 
 use super::ops::Known;
 
-/// A constraint between two versions: the first is older than the second, according to two ops of a session.
+/// The constraint that version `from` is older than version `to`. `why` holds the two ops of one session that imply this.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Edge {
     pub(super) from: u32,
@@ -56,7 +56,7 @@ pub(super) fn acyclic(edges: &[Edge]) -> bool {
     while let Some(node) = free.pop() {
         done += 1;
         for edge in rows.get(&node).into_iter().flatten() {
-            let n = left.get_mut(&edge.to).expect("every end is there");
+            let n = left.get_mut(&edge.to).expect("every node is in `left`");
             *n -= 1;
             if *n == 0 {
                 free.push(edge.to);

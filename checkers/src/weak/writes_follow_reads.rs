@@ -1,11 +1,11 @@
-//! Checks the guarantee *writes follow reads*: if a session reads a value of a key and then writes to the key, its write is seen
-//! after that value.
+//! Checks the guarantee *writes follow reads*: if a session reads a value of a key and then writes to the key, every reader must
+//! see the write as newer than that value.
 //!
 //! So in the order of versions, each value that a session read comes before the session's later writes to the key. A violation
-//! is a cycle in this order, or a session that reads two versions in the opposite order. The definition is in Terry et al.,
-//! "Session guarantees for weakly consistent replicated data", 1994, section 3.3. The guarantee is judged together with
-//! monotonic reads, because causal consistency implies both. Sound, and complete if one key and one reading session are
-//! considered at a time. O(n·k) for n ops in k sessions.
+//! is a cycle in this order, or a session whose reads contradict this order. The definition is in Terry et al., "Session
+//! guarantees for weakly consistent replicated data", 1994, section 3.3. The guarantee is judged together with monotonic reads,
+//! because causal consistency implies both. The check is sound. It is complete for violations that show in one key and one reading
+//! session. It takes O(n·k) for n ops in k sessions.
 
 use super::{
     ops::{FIRST, Known},
@@ -60,7 +60,7 @@ pub(super) fn find(known: &Known<'_>) -> Vec<Vec<u32>> {
     found
 }
 
-/// Adds edges for the order in which a session read the versions: the first that it read is older than the next.
+/// Adds edges for the order in which a session read the versions: each version is older than the next version that was read.
 fn reads_in_order(known: &Known<'_>, session: &[u32], edges: &mut Vec<Edge>) {
     let reads = session
         .iter()

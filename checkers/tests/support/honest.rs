@@ -1,5 +1,5 @@
-//! Generates histories of an honest register, which is one that works correctly. Each call takes effect at a moment between its
-//! start and its end, so the histories are valid by construction.
+//! Generates histories of a register that works correctly. Each call takes effect at a moment between its start and its end, so
+//! the histories are valid by construction. The exception is a history with `Case::stale`, which gets one stale read.
 
 #![allow(unreachable_pub, reason = "shared by a test and a benchmark")]
 
@@ -26,7 +26,7 @@ pub struct Case {
     pub stale: bool,
 }
 
-/// Something that happens to a worker's call.
+/// A stage in the life of a worker's call.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 enum Step {
     Invoke,
@@ -107,7 +107,7 @@ pub fn history(case: &Case, seed: u64) -> History<Register> {
                 };
                 if *op == RegisterOp::Read && !planted && called > case.ops * 9 / 10 {
                     planted = true;
-                    // The initial value is stale by now, and no call ever writes it.
+                    // Return the initial value. It was overwritten long ago and no call writes it again, so this read is stale.
                     *outcome = Outcome::Ok(RegisterReturn::Value(None));
                 }
                 if *op != RegisterOp::Read && rng.random_range(0..1000) < case.info {

@@ -1,5 +1,5 @@
-//! An example of how to add a database to schism: one Redis server. It serves the built-in counter workload, and the workload in
-//! `tickets.rs`.
+//! An example of how to add a database to schism. The database is Redis, and all clients use the same server. The example supports
+//! the built-in counter workload, and the workload in `tickets.rs`.
 
 use std::{
     io,
@@ -122,7 +122,7 @@ impl Client {
 impl Session for Client {
     type Error = Wrong;
 
-    /// Decides whether a call that failed certainly did not happen. schism cannot decide this, because only the author of a
+    /// Decides whether an error proves that the call had no effect. schism cannot decide this, because only the author of a
     /// client knows what the errors of the database mean.
     fn classify(error: &Wrong) -> (Certainty, &'static str) {
         match error {

@@ -53,7 +53,7 @@ impl Workload for Tickets {
     }
 }
 
-/// A checker for the order of the numbers. Each number must be larger than all numbers that were drawn before it was requested.
+/// A checker for the order of the numbers. A call must return a larger number than every call that ended before it began.
 struct InOrder;
 
 impl Checker<Counter> for InOrder {
@@ -69,8 +69,8 @@ impl Checker<Counter> for InOrder {
         "sound and complete"
     }
 
-    /// Goes through the calls in the order in which they began. Compares each number with the largest number that was drawn
-    /// before this call began.
+    /// Goes through the calls in the order in which they began. Compares the number of each call with the largest number that was
+    /// drawn before that call began.
     fn check(&self, history: &History<Counter>, _: Budget) -> Verdict {
         let drawn: Vec<_> = history
             .spans()

@@ -16,7 +16,7 @@ use serde::de::DeserializeOwned;
 pub(crate) struct Failure(pub(crate) String);
 
 impl Failure {
-    /// Returns a function for `map_err` that adds the failed operation and its file to an error.
+    /// Returns a function for `map_err` that prefixes an error with the failed operation and the file's path.
     pub(crate) fn io<E: Into<io::Error>>(doing: &str, path: &Path) -> impl FnOnce(E) -> Self {
         move |error| Self(format!("{doing} {}: {}", path.display(), error.into()))
     }
@@ -28,7 +28,7 @@ impl fmt::Display for Failure {
     }
 }
 
-/// Parses a request, which is JSON in one argument.
+/// Parses a request, which is passed as JSON in a single command-line argument.
 pub(crate) fn request<T: DeserializeOwned>(word: &OsString) -> Result<T, Failure> {
     let text = word.to_string_lossy();
     serde_json::from_str(&text).map_err(|error| Failure(format!("the request is invalid: {error}")))

@@ -6,12 +6,12 @@
 //! schism node power off     ends all processes of the node at once; then the lab boots the node again
 //! ```
 //!
-//! In a PID namespace, reboot(2) ends the first process of the namespace, and with it all others. The parent of the first process
-//! sees from the terminating signal whether a restart or a halt was requested (pid_namespaces(7)). Here the parent is the lab's
-//! supervisor, which boots the node again.
+//! In a PID namespace, reboot(2) ends the first process of the namespace, which ends all the others too. The parent of the first
+//! process can tell from the terminating signal whether a restart or a halt was requested (pid_namespaces(7)). Here the parent is
+//! the lab's supervisor, which boots the node again.
 //!
-//! Outside of such a namespace, the same call restarts the machine. So schism makes the call only if two checks show that this
-//! is a node of a lab: the PID namespace is not the machine's own, and the first process is schism's init.
+//! In the machine's own PID namespace, reboot(2) restarts the whole machine. So schism first makes sure that it is running on a
+//! node of a lab. The PID namespace must differ from the machine's own, and the first process must be schism's init.
 
 use std::{ffi::OsString, fs, process::ExitCode};
 

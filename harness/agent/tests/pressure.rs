@@ -14,7 +14,7 @@ use std::{
 use serde_json::{Value, json};
 use tempfile::TempDir;
 
-/// The directory for the files of some daemons. All these daemons end with the test.
+/// A temporary directory for the pid files of the helper's daemons. Dropping it stops all these daemons.
 struct Place(TempDir);
 
 impl Place {
@@ -111,7 +111,7 @@ fn processor_time_is_burnt_until_it_is_stopped() {
     assert_eq!(
         place.pid("f1"),
         pid,
-        "a start that is repeated starts nothing"
+        "a repeated start must not start a new process"
     );
 
     let ticks = || stat(pid).unwrap()[11].parse::<u64>().unwrap();
@@ -127,15 +127,15 @@ fn processor_time_is_burnt_until_it_is_stopped() {
         let text = fs::read_to_string(task.unwrap().path().join("stat")).unwrap();
         let (_, rest) = text.rsplit_once(") ").unwrap();
         if rest.starts_with('R') {
-            assert_eq!(rest.split(' ').nth(16), Some("19"), "its nice value");
+            assert_eq!(rest.split(' ').nth(16), Some("19"), "wrong nice value");
         }
     }
-    eventually("it is seen to burn", || place.state("f1") > 0);
+    eventually("`state` reports CPU load", || place.state("f1") > 0);
 
     for _ in 0..2 {
         place.stop("f1");
         assert!(gone(pid));
-        assert!(!place.directory().exists(), "nothing outlives the stop");
+        assert!(!place.directory().exists(), "`stop` left the directory");
     }
     assert_eq!(place.state("f1"), 0);
 }
@@ -164,7 +164,7 @@ fn memory_is_taken_for_real_and_never_more_than_is_free() {
     assert!((100..130).contains(&resident(pid)), "{}", resident(pid));
     assert!(place.state("f1") >= 100);
     let first = fs::read_to_string(format!("/proc/{pid}/oom_score_adj")).unwrap();
-    assert_eq!(first.trim(), "1000", "the kernel takes it first");
+    assert_eq!(first.trim(), "1000", "the OOM killer must pick the daemon");
     place.stop("f1");
     assert!(gone(pid));
 }
@@ -243,12 +243,12 @@ fn a_process_can_open_nothing_more_and_its_successor_neither() {
     fs::write(&pid_file, format!("{}\n", one.child.id())).unwrap();
     place.start("f1", &load);
     assert!(!one.opens());
-    assert!(other.opens(), "another process is not concerned");
+    assert!(other.opens(), "other processes must not be affected");
     assert_eq!(place.state("f1"), 1);
 
     let mut successor = Opener::new();
     fs::write(&pid_file, format!("{}\n", successor.child.id())).unwrap();
-    eventually("its successor is short, too", || !successor.opens());
+    eventually("the successor cannot open files", || !successor.opens());
 
     // Kill the daemon that keeps the limit low: `stop` must also work without it.
     let keeper = place.pid("f1");
@@ -259,8 +259,8 @@ fn a_process_can_open_nothing_more_and_its_successor_neither() {
             .unwrap()
             .success()
     );
-    eventually("the keeper is gone", || gone(keeper));
-    assert_eq!(place.state("f1"), 2, "the limits are low still");
+    eventually("the daemon is gone", || gone(keeper));
+    assert_eq!(place.state("f1"), 2, "both limits must still be low");
     place.stop("f1");
     assert!(one.opens() && successor.opens());
     assert_eq!(one.limits(), before);
@@ -277,7 +277,7 @@ fn it_ends_by_itself_when_its_time_is_up() {
     fs::write(&pid_file, format!("{}\n", one.child.id())).unwrap();
     text(&place.try_start("f1", 1, &json!({"limit": {"pid_file": pid_file}})));
     text(&place.try_start("f2", 1, &json!({"cpu": {"threads": 1}})));
-    eventually("all of it is gone", || !place.directory().exists());
+    eventually("the directory is removed", || !place.directory().exists());
     assert_eq!(one.limits(), before);
     assert!(one.opens());
 }
@@ -290,7 +290,7 @@ fn two_at_once_end_independently() {
     place.start("f2", &load);
     place.stop("f1");
     assert_eq!(place.state("f1"), 0);
-    eventually("the other one goes on", || place.state("f2") > 0);
+    eventually("f2 keeps running", || place.state("f2") > 0);
     place.stop("f2");
     assert!(!place.directory().exists());
 }

@@ -1,4 +1,4 @@
-//! Tests the helper that damages files and restores them. The tests compare every byte.
+//! Tests `schism node spoil`, the helper that damages files and restores them. The tests compare every byte.
 #![expect(clippy::unwrap_used, reason = "a test that cannot go on has failed")]
 
 use std::{
@@ -82,7 +82,7 @@ fn with(mut request: Value, changes: &Value) -> Value {
     request
 }
 
-/// Returns the chunks in which two versions differ.
+/// Returns the chunks in which two versions of a file differ.
 fn differing(a: &[u8], b: &[u8]) -> Vec<usize> {
     assert_eq!(a.len(), b.len());
     let pairs = a.chunks(CHUNK).zip(b.chunks(CHUNK)).enumerate();
@@ -112,13 +112,13 @@ fn bits_are_flipped_in_the_chunks_of_one_stripe_and_flipped_back() {
     assert_eq!(disk.status(), "4");
     assert!(
         complaint(&disk.apply(&request)).contains("undo"),
-        "what is recorded is not lost"
+        "a second apply must not overwrite the undo record"
     );
 
     assert!(disk.undo().starts_with("4 pieces restored, 0 left alone"));
     assert_eq!(disk.read("data/a/wal"), before);
     assert_eq!(disk.status(), "0");
-    assert!(!disk.path("records").exists(), "nothing outlives undo");
+    assert!(!disk.path("records").exists(), "undo removes the record");
     assert!(disk.undo().starts_with("0 pieces restored"));
 }
 
@@ -163,7 +163,7 @@ fn an_end_that_was_cut_off_comes_back_unless_the_file_has_grown_since() {
         [&before[..2 * CHUNK + 200], b"new"].concat()
     );
 
-    // The last chunk belongs to another node.
+    // Truncation is refused, because the last chunk is in another node's stripe.
     let other = with(request, &json!({"index": 1, "of": 3}));
     assert!(complaint(&disk.apply(&other)).contains("belongs to this node"));
 }
@@ -181,7 +181,7 @@ fn chunks_go_back_to_what_they_were_a_while_ago() {
     new[3 * CHUNK] = 254;
     thread::scope(|scope| {
         let applied = scope.spawn(|| disk.apply(&request));
-        // By now, the helper has read the file, and waits. If it has not read the file yet, it will report that nothing changed.
+        // Give the helper time to read the old contents. If it reads only after the write below, it reports that nothing changed.
         thread::sleep(std::time::Duration::from_millis(500));
         fs::write(disk.path("data"), &new).unwrap();
         let out = applied.join().unwrap();
@@ -207,7 +207,7 @@ fn chunks_get_into_the_place_of_others() {
     ));
     let after = disk.read("data");
     let [one] = differing(&before, &after)[..] else {
-        panic!("one chunk is damaged whatever the probability");
+        panic!("exactly one chunk must be damaged, even with probability 0");
     };
     assert_eq!(one % 2, 0);
     let there = &after[one * CHUNK..][..CHUNK];

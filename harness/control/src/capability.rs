@@ -1,6 +1,7 @@
-//! The capabilities of a system under test: what can be done with it on its nodes. The code for each system (its *target*)
-//! provides the capabilities, and the code for faults uses them. So neither has to know the other. Most methods return
-//! [`Command`]s. Commands are data, so they can be shown, tested, and recorded on disk before they run.
+//! The capabilities of a system under test: traits for actions such as killing a process or finding the leader. The code that
+//! supports a particular system is called a *target*. Targets implement the traits and faults call them, so targets and faults
+//! need not know each other. Most methods return [`Command`]s. Commands are data, so they can be shown, tested, and recorded on
+//! disk before they run.
 
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
@@ -41,7 +42,7 @@ impl Cluster {
     /// # Panics
     /// Panics if the node does not belong to this cluster.
     pub fn remote(&self, node: &str) -> &Arc<dyn Remote> {
-        self.remotes.get(node).expect("a node of this cluster")
+        self.remotes.get(node).expect("the node is in this cluster")
     }
     /// Runs a function for several nodes at the same time, and waits for all of them. The results are in the order of
     /// `nodes`.
@@ -97,8 +98,8 @@ pub trait System: Send + Sync {
     fn start(&self, cluster: &Cluster) -> Result<(), Error>;
     /// Waits until every node serves clients. Returns an error if that takes longer than `within`.
     fn await_healthy(&self, cluster: &Cluster, within: Duration) -> Result<(), Error>;
-    /// Returns the time that the system may need to serve again after all faults have ended. The settings of a run contain
-    /// such a time, too, and the longer of the two applies.
+    /// Returns the time that the system may need to serve again after all faults have ended. A run allows this
+    /// much time or the time in the setting `run.settle`, whichever is longer.
     fn recovers_within(&self) -> Duration {
         Duration::ZERO
     }
@@ -118,8 +119,8 @@ pub trait System: Send + Sync {
     fn net(&self) -> Option<&dyn Net> {
         None
     }
-    /// Returns the capability to change the system's own wall clocks, if the system can change them independently of the
-    /// machine's clock. Otherwise, faults change the clocks of its processes from outside.
+    /// Returns the capability to change the system's wall clocks, if the system can set them independently of the machine's
+    /// clock. Without this capability, faults change the clocks of the system's processes by external means.
     fn clocks(&self) -> Option<&dyn Clocks> {
         None
     }
@@ -135,7 +136,7 @@ pub trait System: Send + Sync {
     fn membership(&self) -> Option<&dyn Membership> {
         None
     }
-    /// Returns the files of a node that are kept after a run, such as its log.
+    /// Returns the files to keep from a node after a run, such as its log.
     fn log_files(&self, _node: &Node) -> Vec<String> {
         Vec::new()
     }
@@ -155,8 +156,8 @@ pub trait Processes: Send + Sync {
     /// Returns a command that kills the system's process on a node with SIGKILL. The command exits with zero only once the
     /// process is gone.
     fn kill(&self, node: &Node) -> Command;
-    /// Returns the words that reports put before the name of a killed node, if [`kill`](Self::kill) does something other than
-    /// `kill -9`.
+    /// Returns a description of what [`kill`](Self::kill) does, or `None` if it is a plain `kill -9`. Reports put the description
+    /// before the name of the killed node.
     fn kill_words(&self) -> Option<&'static str> {
         None
     }
@@ -168,16 +169,16 @@ pub trait Processes: Send + Sync {
     /// Returns a command that lets a stopped process continue with SIGCONT. The command also exits with zero if the process
     /// is gone.
     fn resume(&self, node: &Node) -> Command;
-    /// Returns a command that prints the state of the process, `running`, `paused` or `gone`, and exits with zero.
+    /// Returns a command that prints the state of the process (`running`, `paused` or `gone`) and exits with zero.
     fn state(&self, node: &Node) -> Command;
-    /// Returns a command that prints `restarted` if the process has ended since the run began, and something other than
-    /// these commands started it again. Returns `None` if nothing else would start the process.
+    /// Returns a command that prints `restarted` if the process ended during the run and something other than schism started it
+    /// again. Returns `None` if only schism ever starts the process.
     fn restarted(&self, _node: &Node) -> Option<Command> {
         None
     }
     /// Returns a command that checks whether any process accepts connections at a port of a node. The command prints
-    /// `silent at port 7000` if there is no such process, or if all of them are stopped. Otherwise, it prints something
-    /// else. Returns `None` if this cannot be seen on the node.
+    /// `silent at port 7000` if no process listens at the port, or if all listening processes are stopped. Otherwise, it prints
+    /// something else. Returns `None` if the check is impossible on the node.
     fn serves(&self, _node: &Node, _port: u16) -> Option<Command> {
         None
     }
@@ -192,7 +193,7 @@ pub trait Processes: Send + Sync {
         None
     }
     /// Returns the path of a file that can add variables to the environment of the process. If the file exists when the
-    /// process starts, each line `NAME=value` sets one variable. Returns `None` if nothing can be added.
+    /// process starts, each line `NAME=value` sets one variable. Returns `None` if the system has no such file.
     fn environment_file(&self, _node: &Node) -> Option<String> {
         None
     }
@@ -259,7 +260,7 @@ pub struct Chore {
 /// The capability to remove and add members while the system serves. Each command runs on the node of the member that it
 /// concerns, and sends its requests to the other members. A change may take effect although the command that requested it got
 /// an error or no answer. So every command reads the list of members first, and exits with zero only once it has seen the wanted
-/// result.
+/// result in that list.
 pub trait Membership: Send + Sync {
     /// Returns a command that removes a member, so that the others no longer count it as a member. The system decides what
     /// happens to the process and the data of the removed member.
@@ -309,8 +310,8 @@ pub enum Protocol {
     Tcp,
     /// UDP.
     Udp,
-    /// ICMP, and ICMPv6 without the messages that find neighbours. Examples are pings, and messages about packets that are
-    /// too big or could not be delivered.
+    /// ICMP and ICMPv6, such as pings and messages about packets that are too big or could not be delivered. IPv6 Neighbor
+    /// Discovery is excluded.
     Icmp,
 }
 
@@ -345,10 +346,10 @@ pub enum Measure {
     Loss,
 }
 
-/// The capability to cut links. A cut has the name of its fault, so that overlapping faults heal independently. All commands
-/// are idempotent.
+/// The capability to cut links. Each cut is labelled with the name of its fault, so that overlapping faults can be healed
+/// independently. All commands are idempotent.
 pub trait Net: Send + Sync {
-    /// Returns the means by which links are cut, in words for people: `nftables`, `iptables`, `the store's own links`.
+    /// Returns a human-readable name of the mechanism that cuts links: `nftables`, `iptables`, `the store's own links`.
     fn means(&self) -> &str;
     /// Returns a command that makes `node` drop everything that arrives from these peers. Packets from `node` to the peers
     /// still leave, so a cut in both directions consists of two such cuts.
@@ -365,14 +366,14 @@ pub trait Net: Send + Sync {
     /// Returns a command that checks whether `node` reaches `to`. The command runs on `node`, sends something that `to` must
     /// answer, and exits with zero only if the answer comes within a second.
     fn reaches(&self, node: &Node, to: &Node) -> Command;
-    /// Returns a command that checks whether `node` reaches `to` at a TCP port. A refused connection is an answer, too. The
-    /// command works like that of [`reaches`](Self::reaches). Returns `None` if the links have no ports.
+    /// Returns a command that checks whether `node` reaches `to` at a TCP port. A refused connection counts as an answer.
+    /// In other respects, the command works like [`reaches`](Self::reaches). Returns `None` if the links have no ports.
     fn reaches_port(&self, _node: &Node, _to: &Node, _port: u16) -> Option<Command> {
         None
     }
     /// Returns a command that checks whether `node` reaches `to` at this port, or at the port that [`reaches`](Self::reaches)
-    /// uses. An answer from one of the two ports is enough, because a cut must stop the traffic to both. Otherwise, the command
-    /// works like that of `reaches`. Returns `None` if the links have no ports.
+    /// uses. A cut must stop the traffic to both ports, so an answer from either port shows that the link is not cut. In other
+    /// respects, the command works like `reaches`. Returns `None` if the links have no ports.
     fn crosses(&self, _node: &Node, _to: &Node, _port: u16) -> Option<Command> {
         None
     }
@@ -385,12 +386,12 @@ pub trait Net: Send + Sync {
     fn ends_with_processes(&self) -> bool {
         false
     }
-    /// Returns whether the method `slow` can delay and lose messages. It can for systems that implement their own links.
+    /// Returns whether the method `slow` can delay and drop messages. This is true for systems that implement their own links.
     fn slows(&self) -> bool {
         false
     }
-    /// Returns a command that delays or loses messages that arrive at `node` from each of these nodes. The seed decides the
-    /// fate of each message. [`heal`](Self::heal) ends this, too. Returns `None` if the links can only be cut.
+    /// Returns a command that delays or drops the messages that `node` receives from these nodes. The seed decides what happens
+    /// to each message. [`heal`](Self::heal) also ends the delays and losses. Returns `None` if the links can only be cut.
     fn slow(
         &self,
         _fault: &str,
@@ -400,12 +401,12 @@ pub trait Net: Send + Sync {
     ) -> Option<Command> {
         None
     }
-    /// Returns a command that measures the link from `node` to `to`. The command runs on `node`. Returns `None` if something
-    /// else has to measure the link.
+    /// Returns a command that measures the link from `node` to `to`. The command runs on `node`. Returns `None` if the link
+    /// must be measured by other means.
     fn measure(&self, _what: Measure, _node: &Node, _to: &Node) -> Option<Command> {
         None
     }
-    /// Returns a command that prints how many packets from all peers of a fault were dropped on `node`, as one number. The
-    /// command exits with a non-zero status if the number cannot be known.
+    /// Returns a command that prints how many packets the cuts of a fault have dropped on `node`, summed over all peers. The
+    /// command exits with a non-zero status if it cannot determine the number.
     fn dropped(&self, fault: &str, node: &Node) -> Command;
 }

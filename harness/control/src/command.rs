@@ -16,8 +16,8 @@ pub struct Command {
     /// Whether the command needs root. It then runs through sudo, unless the login is root already.
     #[serde(default)]
     pub root: bool,
-    /// Whether the command may run twice without harm. If a connection breaks while a command runs, only such a command is
-    /// sent again.
+    /// Whether the command may run twice without harm. If the connection breaks while the command runs, the command is sent
+    /// again only if this flag is set.
     #[serde(default)]
     pub idempotent: bool,
     /// The longest time that the command may take.
@@ -41,7 +41,7 @@ impl Command {
         }
     }
     /// Creates a command that runs a POSIX shell script. The script reads `args` as `$1`, `$2` and so on. The script itself
-    /// should be a constant. Everything that varies belongs in `args`, where nothing needs quotes.
+    /// should be a constant. Pass all variable values in `args`, where they need no shell quoting.
     pub fn script<S: Into<String>>(script: &str, args: impl IntoIterator<Item = S>) -> Self {
         let words = ["/bin/sh", "-c", script, "schism"].map(String::from);
         Self::new(words.into_iter().chain(args.into_iter().map(Into::into)))
@@ -96,11 +96,11 @@ impl Output {
     pub fn success(&self) -> bool {
         self.status == 0
     }
-    /// Returns the standard output as text, without white space at its ends.
+    /// Returns the standard output as text, without leading or trailing white space.
     pub fn text(&self) -> String {
         String::from_utf8_lossy(&self.stdout).trim().to_owned()
     }
-    /// Returns the standard error as text, without white space at its ends.
+    /// Returns the standard error as text, without leading or trailing white space.
     pub fn complaint(&self) -> String {
         String::from_utf8_lossy(&self.stderr).trim().to_owned()
     }

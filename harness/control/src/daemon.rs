@@ -47,7 +47,7 @@ impl Daemon {
     /// Returns a command that starts the daemon, unless it is already running. The command exits with zero if the daemon is still
     /// alive a moment after its start. Otherwise, the command prints the last lines of the daemon's log to standard error.
     ///
-    /// If two such commands run at the same time, one waits for the other. Two can overlap if a connection is lost and the
+    /// If two such commands run at the same time, one waits for the other. This can happen if a connection is lost and the
     /// command is sent again.
     pub fn start(&self) -> Command {
         let fixed = [self.directory.clone(), self.environment_file()];
@@ -62,21 +62,22 @@ impl Daemon {
     }
 
     /// Returns a command that asks the daemon to end, with SIGTERM, and waits until the daemon and all processes that it
-    /// started have ended. The other processes get the signal, too, if they outlive the daemon, or if the daemon has not
-    /// ended after ten seconds. The command fails if a process still exists ten seconds after that.
+    /// started have ended. At first, only the daemon gets the signal. If the other processes outlive the daemon, or if the daemon
+    /// has not ended after ten seconds, all remaining processes get the signal. The command fails if any process still exists ten
+    /// seconds after this second signal.
     pub fn terminate(&self) -> Command {
         self.end_by("TERM")
     }
 
-    /// Returns a command that asks the daemon to end with another signal, such as `INT`. Otherwise, the command works like
-    /// that of [`terminate`](Self::terminate).
+    /// Returns a command that asks the daemon to end with the given signal, such as `INT`. Apart from the signal, this works like
+    /// [`terminate`](Self::terminate).
     pub fn end_by(&self, signal: &str) -> Command {
         self.script(include_str!("daemon/terminate.sh"), [signal.to_owned()])
             .deadline(Duration::from_secs(60))
     }
 
     /// Returns a command that runs a script on the node of the daemon. While the script runs, the daemon does not run and
-    /// cannot be started. If the daemon already runs, the command exits with 1 and does not run the script.
+    /// cannot be started. If the daemon is already running, the command exits with 1 and does not run the script.
     pub fn while_gone<S: Into<String>>(
         &self,
         script: &str,
@@ -113,7 +114,7 @@ find || { echo gone; exit 0; }
     }
 
     /// Returns a command that removes the directory of the daemon with everything in it. If a filesystem is mounted on a
-    /// subdirectory, the subdirectory stays, but empty.
+    /// subdirectory, that subdirectory is emptied but not removed.
     pub fn remove(&self) -> Command {
         const REMOVE: &str = r#"
 rm -rf "$1" 2>/dev/null && exit 0
@@ -134,7 +135,7 @@ rm -rf "$1"
     }
 }
 
-/// A system that consists of one daemon on each node. Such a system has the capability [`Processes`] without further code.
+/// A system that consists of one daemon on each node. Such a system implements [`Processes`] automatically.
 pub trait Daemons: Send + Sync {
     /// Returns the daemon of a node.
     fn daemon(&self, node: &Node) -> Daemon;
@@ -146,7 +147,7 @@ pub trait Daemons: Send + Sync {
     fn ends_by(&self) -> &str {
         "TERM"
     }
-    /// Returns a command that removes the files which a killed daemon leaves outside of its directory, if there are any.
+    /// Returns a command that removes the files that a killed daemon leaves outside its directory; `None` if it leaves none.
     fn remove_strays(&self) -> Option<Command> {
         None
     }

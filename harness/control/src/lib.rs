@@ -1,5 +1,6 @@
-//! Runs commands on the nodes of a cluster: over SSH, on this machine, and for containers of this machine. Also defines the
-//! capabilities of a system under test, which say what faults can do with it.
+//! Runs commands on the nodes of a cluster. A node can be this machine, a container on this machine, or a host that is reached
+//! over SSH. The crate also defines the *capabilities* of a system under test: traits for the actions that faults need, such as
+//! killing a process or finding the leader.
 
 mod capability;
 mod command;

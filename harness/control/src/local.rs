@@ -42,8 +42,8 @@ impl Local {
         }
     }
 
-    /// Waits until the command ends. At the deadline, kills the whole process group. Schism has no right to kill processes
-    /// that sudo runs, but their own timer kills them.
+    /// Waits until the command ends. At the deadline, kills the whole process group. Schism has no permission to kill a
+    /// command that runs under sudo. That command is wrapped in `timeout`, which kills it shortly after the deadline.
     fn wait(&self, mut child: Child, command: &Command) -> Result<std::process::ExitStatus, Error> {
         let until = Instant::now() + command.deadline;
         let mut nap = Duration::from_micros(200);
@@ -53,7 +53,7 @@ impl Local {
             }
             if Instant::now() >= until {
                 let group = rustix::process::Pid::from_child(&child);
-                // The group may have ended just now. If its processes belong to root, they live until their timer ends them.
+                // Ignore errors. The group may have just ended, or its processes may belong to root and be left to `timeout`.
                 let _ = rustix::process::kill_process_group(group, rustix::process::Signal::KILL);
                 thread::spawn(move || child.wait());
                 return Err(Error::Deadline {
@@ -103,7 +103,8 @@ impl Remote for Local {
         let err = reader(child.stderr.take());
         let status = self.wait(child, command)?;
         let reading = || self.io(format!("reading the output of {program}"));
-        // A process that the command left behind may keep the output open. After a short wait, that is an error.
+        // A process that the command left behind may keep the output open. If the output is still open after a short wait,
+        // return an error.
         let take =
             |from: mpsc::Receiver<std::io::Result<Vec<u8>>>| match from.recv_timeout(AFTERMATH) {
                 Ok(bytes) => bytes.map_err(reading()),
@@ -130,7 +131,7 @@ impl Remote for Local {
             _ => Path::new("."),
         };
         let write = || {
-            // Nobody can guess the name of this file. The file is removed if it is not renamed.
+            // The temporary file has an unpredictable name, and is removed if an error prevents the rename.
             let mut file = tempfile::NamedTempFile::new_in(directory)?;
             file.write_all(contents)?;
             let mode = std::os::unix::fs::PermissionsExt::from_mode(mode);
@@ -153,8 +154,8 @@ impl Remote for Local {
     }
 }
 
-/// Reads a whole stream on a thread of its own. A stream that is longer than the limit results in an error. The rest of such a
-/// stream is still read and discarded, so that the writer never blocks.
+/// Reads a whole stream on a thread of its own. A stream that is longer than the limit results in an error. The excess
+/// is still read and discarded, so that the writer never blocks.
 fn reader(pipe: Option<impl Read + Send + 'static>) -> mpsc::Receiver<std::io::Result<Vec<u8>>> {
     let (send, receive) = mpsc::channel();
     thread::spawn(move || {

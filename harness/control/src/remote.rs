@@ -22,8 +22,8 @@ pub trait Remote: Send + Sync {
     /// Copies a file of the node to a local file. Copies at most `limit` bytes, from the end of the file. Returns the size
     /// of the file on the node.
     fn download(&self, from: &str, to: &Path, limit: u64) -> Result<u64, Error>;
-    /// Returns the container, if the node is one. Commands for such a node run on the machine of the container, and not
-    /// inside it.
+    /// Returns the container, if the node is one. Commands for such a node run on the container's host, and not inside
+    /// the container.
     fn container(&self) -> Option<&Container> {
         None
     }
@@ -48,7 +48,7 @@ pub trait RemoteExt: Remote {
 
 impl<R: Remote + ?Sized> RemoteExt for R {}
 
-/// Returns a command as one line for messages. Words that are long or have several lines become `…`.
+/// Returns a command as one line for messages. Arguments that are long or have several lines become `…`.
 pub(crate) fn brief(argv: &[String]) -> String {
     let word = |word: &String| match word.contains('\n') || word.len() > 200 {
         true => "…".to_owned(),
@@ -71,7 +71,7 @@ pub enum Error {
         /// The reason, such as the message of the operating system.
         reason: String,
     },
-    /// The server's host key is not trusted. For example, `known_hosts` has no key for this host, or has another one.
+    /// The server's host key is not trusted. For example, `known_hosts` has no key for this host, or has a different key.
     #[error("{node}: {reason}")]
     HostKey {
         /// The name of the node.
@@ -107,7 +107,7 @@ pub enum Error {
         /// The deadline of the command.
         after: Duration,
     },
-    /// The command had to exit with zero, and did not.
+    /// The command exited with a nonzero status, and the caller required zero.
     #[error("{node}: exit status {status} of {command}: {stderr}")]
     Status {
         /// The name of the node.

@@ -2,27 +2,32 @@
 //!
 //! # Connections
 //!
-//! A session of libssh2 has one stream of packets, and at most one packet that is only partly sent. So only one thread at a
-//! time uses a session here. Each node has a small *pool* of sessions. The first session is opened at once, and the pool
-//! keeps it for the whole run, unless it breaks. If a slow command uses this session, the next command opens another one. So
-//! a slow command never delays a fast one, a fast command usually needs no new login, and nothing depends on the order of
-//! interleaved packets. Each running command has its own session, and the pool keeps a few idle sessions for later commands.
+//! A libssh2 session has a single stream of packets, and must finish sending one packet before it starts the next. This module
+//! therefore gives each running command its own session, so nothing depends on the order of interleaved packets.
+//!
+//! Each node has a small *pool* that keeps a few idle sessions for later commands. The first session is opened at once, and stays
+//! open for the whole run unless it breaks. If a slow command occupies this session, the next command opens another session. So
+//! a slow command never delays a fast one, and a fast command usually needs no new login.
 //!
 //! # Timeouts
 //!
-//! These waits have a timeout: connecting and logging in together, the server's answer to a new command, and each command. A
-//! command on the node does not notice that its SSH client is gone. So each command runs under `timeout -s KILL` (coreutils),
-//! with slightly more time than its deadline. This timer also ends the command if schism itself is killed. It does not end
-//! daemons that the command started with `setsid`. TCP keepalive detects within a minute that a host has vanished.
+//! There are three timeouts: one for connecting and logging in, one for the server to accept a new command, and one for the
+//! command to finish. When the SSH client gives up, the command on the node does not notice and keeps running. So each command
+//! runs under `timeout -s KILL` (coreutils), which kills it shortly after its deadline, even if schism itself was killed.
+//! `timeout` does not kill daemons that the command started with `setsid`. TCP keepalive detects within a minute that a host has
+//! vanished.
 //!
 //! Two waits have no timeout: resolving a host name, and waiting for an SSH agent that prompts its user.
 //!
 //! # Retries
 //!
-//! A broken session is thrown away. A command that is marked as idempotent then runs once more on a new session. The same is
-//! true for any command that was not sent yet, if its session came from the pool. Every other command fails, and the error
-//! says whether the command may have run. A command that took too long or printed too much never runs again. An error here
-//! never becomes the outcome of a call to the system under test.
+//! A broken session is thrown away. Its command is retried once on a new session in two cases:
+//!
+//! - The command is marked as idempotent.
+//! - The session came from the pool, and broke before the command was sent.
+//!
+//! In all other cases the command fails, and the error says whether the command may have run. A command that took too long or
+//! printed too much is never retried. An SSH error never becomes the outcome of a call to the system under test.
 
 #[cfg_attr(
     not(feature = "ssh"),
@@ -176,9 +181,9 @@ impl Remote for Ssh {
     }
 
     fn upload(&self, contents: &[u8], to: &str, mode: u32) -> Result<(), Error> {
-        // Root may write anywhere, so the script runs as root. The contents travel as Base64, which every node can decode.
-        // If the connection breaks, the input of the script just ends. The script therefore compares the size, to notice
-        // that a part is missing.
+        // The script runs as root, so that it can write anywhere. The contents travel as Base64, which every node can decode.
+        // If the connection breaks, the script just sees the end of its input. The script therefore checks the size of the file
+        // to detect an incomplete upload.
         let script = r#"
 umask 077
 beside="$1.schism-$$"
@@ -233,7 +238,7 @@ chmod "$2" -- "$beside" && mv -fT -- "$beside" "$1"
     }
 }
 
-/// Opens a session when the server has room for another login.
+/// Opens a session. Waits first if too many logins to the same server are in progress.
 fn log_in(endpoint: &Endpoint) -> Result<Session, Error> {
     let _turn = Turn::take(endpoint.address(), endpoint.patience);
     Session::open(endpoint)

@@ -6,9 +6,9 @@
 //! contains only the message of sudo.
 //!
 //! A password is sent over standard input, and never as an argument. sudo does not always ask for the password (`NOPASSWD`, or a
-//! cached ticket), and a password that sudo did not read must not become the input of the command. So the mark also follows the
-//! password in the input, and the shell script reads everything up to the mark. Neither sudo nor read(1) takes more than its own
-//! line from a pipe, so the command gets its whole input.
+//! cached ticket), and an unread password must not reach the command as input. So schism also sends the mark on standard input,
+//! after the password, and the shell script discards everything up to the mark. Both sudo and read(1) stop reading from a pipe at
+//! the end of a line, so the command gets its whole input.
 
 use crate::Error;
 
@@ -35,8 +35,8 @@ pub(crate) fn wrap(words: Vec<String>, password: Option<&str>) -> (Vec<String>, 
     (wrapped, format!("{password}{MARK}\n"))
 }
 
-/// Checks that sudo ran the command. Removes the mark and the messages of sudo before it from the standard error of the
-/// command. Returns an error if there is no mark.
+/// Checks that sudo ran the command. Removes the start of `stderr`, up to and including the mark, so that only the command's own
+/// output remains. Returns an error if there is no mark.
 pub(crate) fn admitted(stderr: &mut Vec<u8>, node: &str, user: &str) -> Result<(), Error> {
     let mark = format!("{MARK}\n");
     let at = stderr

@@ -60,7 +60,7 @@ fn a_daemon_goes_through_its_life_and_every_command_may_be_repeated() {
     assert_eq!(
         run(&d.resume()).0,
         0,
-        "resuming what was killed meanwhile is no error"
+        "resuming a daemon that was killed must succeed"
     );
     assert_eq!(run(&d.pause()).0, 1);
 }
@@ -68,7 +68,7 @@ fn a_daemon_goes_through_its_life_and_every_command_may_be_repeated() {
 #[test]
 fn what_it_started_is_paused_and_killed_with_it() {
     let dir = tempfile::tempdir().unwrap();
-    // The child has a session of its own, as the processes of PostgreSQL do, and it has a child, too.
+    // The child has a session of its own, as the processes of PostgreSQL do, and it starts a grandchild.
     let script = "setsid sh -c 'sleep 61 & echo $! >grandchild; wait' & echo $! >child; wait";
     let d = sleeper(dir.path(), &["sh", "-c", script]);
     assert_eq!(run(&d.start()).0, 0);

@@ -1,5 +1,5 @@
-//! Reads text files. A file may be plain, compressed by gzip or zstd, or in UTF-16, as some Windows programs write it. It may
-//! also be a pipe.
+//! Reads text files. A file may be plain or compressed with gzip or zstd. The text may be in UTF-8, or in UTF-16, which some
+//! Windows programs write. The file may also be a pipe.
 
 use std::{
     collections::BTreeMap,

@@ -13,9 +13,11 @@ const BUFFER: usize = 1 << 20;
 /// The greatest number of symbolic links to follow.
 const LINKS: usize = 40;
 
-/// Writes a file. An existing file keeps its mode and owner. If writing fails, it keeps its content, too, unless it had to be
-/// overwritten in place. This happens if the file has several hard links, or if a new file with the same owner cannot be
-/// created next to it. Symbolic links are followed. Devices and pipes receive the data directly, and `-` is standard output.
+/// Writes a file. Symbolic links are followed. Devices and pipes receive the data directly, and `-` is standard output.
+///
+/// An existing file keeps its mode and owner. If writing fails, the file also keeps its old content, unless it was being
+/// overwritten in place. A file is overwritten in place if it has several hard links, or if a new file with the same owner
+/// cannot be created in its directory.
 pub fn write(path: &Path, fill: impl FnOnce(&mut dyn Write) -> io::Result<()>) -> io::Result<()> {
     if path == Path::new("-") {
         return filled(io::stdout().lock(), fill).map(drop);
@@ -49,13 +51,13 @@ fn filled<W: Write>(to: W, fill: impl FnOnce(&mut dyn Write) -> io::Result<()>) 
     out.into_inner().map_err(io::IntoInnerError::into_error)
 }
 
-/// Returns whether a new file can be created in the same directory and given to the same owner.
+/// Returns whether a new file can be created in the directory of `place`, with the same owner as the existing file.
 fn is_replaceable(place: &Path, there: &Metadata) -> bool {
     let beside = tempfile::tempfile_in(parent(place)).and_then(|file| file.metadata());
     beside.is_ok_and(|own| own.uid() == 0 || own.uid() == there.uid())
 }
 
-/// Writes a temporary file in the same directory, then renames it to `place`.
+/// Writes a temporary file in the directory of `place`, then renames the file to `place`.
 fn anew(
     place: &Path,
     like: Option<&Metadata>,

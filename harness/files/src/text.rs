@@ -14,7 +14,7 @@ use crate::input;
 /// The greatest depth of nested brackets. The YAML library also refuses deeper nesting, but takes a long time to detect it.
 const DEEPEST: usize = 100;
 
-/// Reads a whole file, which must be in UTF-8 after decoding.
+/// Reads a whole file. Decompresses it and converts it from UTF-16 if necessary. The result must be valid UTF-8.
 pub fn read(path: &Path) -> io::Result<String> {
     let mut bytes = Vec::new();
     if let Some(mut source) = input::open(path)? {
@@ -38,7 +38,7 @@ pub fn read_yaml(path: &Path) -> io::Result<String> {
     }
 }
 
-/// Reads a value from YAML, in which `<<` merges the keys of another map.
+/// Parses a value from YAML, with support for merge keys (`<<`), which copy the keys of another map.
 pub fn from_yaml<T: DeserializeOwned>(text: &str) -> Result<T, Error> {
     // Parse the text in one step where possible, because only then do errors have a line and a column.
     if !text.contains("<<") {

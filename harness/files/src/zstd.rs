@@ -1,4 +1,4 @@
-//! Decompresses a zstd file. Such a file may consist of several frames, and the library's own decoder reads only one of them.
+//! Decompresses a zstd file. The file may consist of several frames, but the decoder of the `ruzstd` library reads only one frame.
 
 use std::io::{self, BufRead, Read};
 
@@ -7,7 +7,7 @@ use ruzstd::decoding::{
     errors::{FrameDecoderError, ReadFrameHeaderError},
 };
 
-/// The content of a file that zstd compressed.
+/// A reader that decompresses all frames of a zstd file, one after the other.
 pub(crate) struct Frames<R> {
     packed: R,
     frame: FrameDecoder,

@@ -5,8 +5,8 @@ use history::{Event, Moment, Nanos, Operation, Process};
 
 use crate::{Worker, Workers};
 
-/// The information that a generator may use. If a generator restricts other generators to some workers, it gives those generators
-/// a copy of the context that contains only these workers.
+/// The information that a generator may use. To restrict its inner generators to some workers, a generator passes them
+/// a copy of the context that contains only those workers.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Context {
     /// The current time.
@@ -96,9 +96,9 @@ impl<O: Operation, G: Generator<O>> Generator<O> for Option<G> {
     }
 }
 
-/// Remembers the open calls of one generator. This is necessary because the generator also receives the events of calls that
-/// other generators make on the same workers. After the generator has answered [`Next::Call`], the next event that reports the
-/// start of a call is about this call, because the scheduler asks for no other call in between.
+/// The open calls of one generator. A generator must track them because it also receives the events of other generators' calls
+/// on the same workers. Once the generator has answered [`Next::Call`], the scheduler starts that call before it asks for
+/// another. So the next invocation event belongs to this generator.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Own {
     awaited: bool,

@@ -9,20 +9,21 @@
 //! test can run a generator in virtual time and compare the list of events ([`simulate`]).
 //!
 //! - **An answer is final.** A returned call starts *now*, and the caller of [`Generator::next`] must use it. Many generators
-//!   are combinators, which are made from other generators, their children. A combinator asks a child for a call only if it can
-//!   use the call now. So no call waits in a combinator and becomes outdated. [`any`] can simply take the first child that has
-//!   a call, and [`GeneratorExt::stagger`], which limits the rate of calls, asks its child only when a call is due. Jepsen's
-//!   generators, in contrast, can return a call for a later time, which may then be thrown away and asked for again. Here, a
-//!   generator that has no call yet answers [`Next::NotBefore`]. This answer contains no call, so nothing is thrown away.
+//!   are combinators: they wrap other generators, called their children. A combinator asks a child for a call only if the call
+//!   can start now. So a combinator never holds a call that could become outdated. For example, [`any`] simply takes the first
+//!   child that has a call, and the rate limiter [`GeneratorExt::stagger`] asks its child only when a call is due. Jepsen's
+//!   generators, in contrast, can return a call for a later time. Jepsen may discard that call and ask again. Here, a generator
+//!   that has no call yet answers [`Next::NotBefore`]. This answer contains no call, so nothing is discarded.
 //! - **A generator does not choose the worker.** It names a set of workers, usually all of `cx.workers`, and the scheduler
 //!   picks one of them. Some combinators restrict their children to fewer workers ([`reserve`], [`per_key`], [`each_process`],
-//!   [`GeneratorExt::on`]). They ask a child only if one of its workers is idle, so every returned call can start immediately.
+//!   [`GeneratorExt::on`]). These combinators ask a child only if one of the child's workers is idle, so every returned call can
+//!   start immediately.
 //! - **`Done` is final.** A generator that is done may be asked again, and answers `Done` again.
 //! - **Any event ends a wait.** After each event, the scheduler asks again, even if the previous answer was to wait
 //!   longer.
-//! - **`update` reports events.** It reports every invocation right after the generator returned the call, and every
-//!   completion. A combinator passes on the events of its children's workers. `cx.free` has the workers that are idle after the
-//!   event.
+//! - **`update` reports events.** The scheduler calls it for every invocation and every completion. An invocation is reported
+//!   right after the generator returned the call. A combinator passes each child the events of that child's workers. `cx.free`
+//!   has the workers that are idle after the event.
 //!
 //! # The scheduler
 //!

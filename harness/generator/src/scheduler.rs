@@ -1,7 +1,7 @@
 //! The scheduler: the state machine that decides when each call to the system under test starts, and on which worker.
 //!
-//! The scheduler has no clock and no threads. A driver passes it the current time and the calls that ended, and carries out the
-//! steps that it returns. The driver for real runs is in the crate `runner`, and the one for virtual time is
+//! The scheduler has no clock and no threads. A driver passes in the current time and the calls that ended, and carries out the
+//! scheduler's steps. The driver for real runs is in the crate `runner`, and the one for virtual time is
 //! [`simulate`](crate::simulate). The scheduler remembers the present state of each worker, but no past calls. So memory does not
 //! limit the length of a run.
 
@@ -9,8 +9,8 @@ use history::{Event, Index, Moment, Nanos, Operation, Outcome, Process};
 
 use crate::{Context, Generator, Next, Worker, Workers};
 
-/// A generator may wait although no call is open, because it waits for something outside the run. The scheduler asks such a
-/// generator again after this pause, in nanoseconds.
+/// The interval, in nanoseconds, at which the scheduler polls a waiting generator if no call is open. The generator may be
+/// waiting for something outside the run.
 const IDLE_PENDING: u64 = 1_000_000;
 
 /// The next step of the driver.
@@ -24,7 +24,7 @@ pub enum Step<C> {
     WaitForCompletion,
     /// Print this line for the user, and poll again.
     Log(String),
-    /// Stop: no calls remain, and none is open.
+    /// Stop: there are no more calls to start, and all calls have ended.
     Finished,
 }
 
@@ -68,8 +68,8 @@ impl<O: Operation, G: Generator<O>> Scheduler<O, G> {
         }
     }
 
-    /// Returns the next step. The driver must poll again until a step tells it to wait. It must carry out `Start` and `Log`,
-    /// because they are returned only once. The other steps do not change the scheduler.
+    /// Returns the next step. The driver must poll again until a step tells it to wait. The driver must carry out every `Start`
+    /// and `Log`, because each is returned only once. The other steps do not change the scheduler.
     pub fn poll(&mut self, now: Nanos) -> Step<O::Call> {
         self.cx.now = self.cx.now.max(now);
         if self.exhausted && self.waiting.is_none() {
@@ -98,7 +98,7 @@ impl<O: Operation, G: Generator<O>> Scheduler<O, G> {
                 }
             },
             // Only return a time that is still to come. For a time that has passed, the driver would poll again and again
-            // without a pause, so the arms below treat it like `Pending`.
+            // without a pause, so the arms below treat a past time like `Pending`.
             Next::NotBefore(at) if at > self.cx.now => Step::WaitUntil(at),
             Next::NotBefore(_) | Next::Pending if self.cx.idle() => {
                 Step::WaitUntil(Nanos(self.cx.now.0 + IDLE_PENDING))
@@ -139,7 +139,7 @@ impl<O: Operation, G: Generator<O>> Scheduler<O, G> {
     }
 
     /// Continues with another generator. Workers, processes and open calls stay as they are. Use this for a final phase that must
-    /// run whatever happened before it, or for a phase that is chosen during the run.
+    /// run regardless of what happened earlier, or for a phase that is chosen during the run.
     pub fn resume<H: Generator<O>>(self, generator: H) -> Scheduler<O, H> {
         Scheduler {
             generator,

@@ -1,7 +1,8 @@
 //! The seed: the single number that determines all random choices of a run.
 //!
-//! The parts of a run do not share one stream of random numbers. Otherwise, one more draw in one part would change all later
-//! choices of the others. Each part derives its own seed from its name, so one part can change while the others stay the same.
+//! The parts of a run do not share one stream of random numbers. If they did, an extra draw in one part would change all later
+//! choices of the other parts. Instead, each part derives its own seed from the run's seed and the part's name. So one part can
+//! change while the others stay the same.
 
 use std::fmt;
 

@@ -10,8 +10,8 @@ use history::{Event, Index, Moment, Nanos, Operation, Outcome, Reason};
 
 use crate::{Generator, Scheduler, Step, Worker};
 
-/// How many times in a row a generator may wait while no call is open. If it waits more often, the simulation assumes that it
-/// would wait forever, because without open calls, nothing but the time changes.
+/// How many times in a row a generator may wait while no call is open. Without open calls, only the time changes. So if the
+/// generator reaches this limit, the simulation assumes that the generator would wait forever.
 const STUCK: usize = 100_000;
 
 /// A simulated system: it determines how long a call takes and how it ends.
@@ -50,11 +50,11 @@ pub fn imperfect<O: Operation>(ret: impl Fn(&O::Call) -> O::Return) -> impl Syst
     }
 }
 
-/// Runs a generator to its end, and returns all events. Calls that end at the same time end in the order in which they began, and
-/// before any new call begins.
+/// Runs a generator to its end, and returns all events. If several calls end at the same time, their completions are recorded in
+/// the order in which the calls began, and before any new call begins.
 ///
 /// # Panics
-/// If the generator waits for something although no call is open.
+/// If the generator keeps waiting although no call is open.
 pub fn simulate<O: Operation>(
     concurrency: usize,
     generator: impl Generator<O>,

@@ -1,4 +1,5 @@
-//! A set of workers, small enough to be copied for each decision. A worker makes one call after another.
+//! A set of workers, small enough to be copied for each scheduling decision. A worker makes calls to the system under test, one
+//! at a time.
 
 /// The index of a worker, below [`Workers::MAX`].
 pub type Worker = usize;
@@ -48,7 +49,11 @@ impl Workers {
     /// # Panics
     /// If `worker` is not below [`Workers::MAX`].
     pub fn insert(&mut self, worker: Worker) {
-        assert!(worker < Self::MAX, "workers are below {}", Self::MAX);
+        assert!(
+            worker < Self::MAX,
+            "a worker's index must be below {}",
+            Self::MAX
+        );
         self.0[worker / 64] |= 1 << (worker % 64);
     }
     /// Removes a worker, and returns whether it was in the set.

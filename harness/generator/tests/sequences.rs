@@ -1,5 +1,6 @@
-//! Tests every combinator by the events that it produces in virtual time. An event is written as `time process what`: `what` is
-//! `+` and the value for a call, and `=` (ok), `!` (fail) or `?` (info) for the end of a call.
+//! Tests every generator combinator by checking the events that it produces in virtual time. An event is written as
+//! `time process what`. For example, `0 p1 +2` means that at time 0, process 1 starts to write the value 2. For the end of a call,
+//! `what` is `=` (ok), `!` (fail) or `?` (info).
 
 use std::time::Duration;
 

@@ -34,7 +34,7 @@ fn edn() -> String {
                 "{{:index {index}, :type :{kind}, :process {process}, :f :{f}, :value [{key} {value}], :time {}}}",
                 u64::from(index) * 1000
             )
-            .expect("into memory");
+            .expect("writing to a String cannot fail");
         }
     }
     text
@@ -42,7 +42,7 @@ fn edn() -> String {
 
 fn bench(c: &mut Criterion) {
     let text = match std::env::var_os("SCHISM_BENCH_EDN") {
-        Some(path) => std::fs::read(path).expect("SCHISM_BENCH_EDN is a file that can be read"),
+        Some(path) => std::fs::read(path).expect("SCHISM_BENCH_EDN must name a readable file"),
         None => edn().into_bytes(),
     };
     let ops = || Reader::new(Format::Edn, &text[..]);

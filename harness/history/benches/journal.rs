@@ -46,7 +46,7 @@ fn write(events: &[Event<Register>]) -> Vec<u8> {
     let nodes = Nodes::new(["n1", "n2", "n3", "n4", "n5"]);
     let mut writer = journal::Writer::<Register, _>::new(Vec::new(), nodes);
     for event in events {
-        writer.write(event).expect("into memory");
+        writer.write(event).expect("writing to memory cannot fail");
     }
     writer.into_inner()
 }

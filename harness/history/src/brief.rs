@@ -1,10 +1,10 @@
-//! Shortens error messages that quote their input. If a file of a gigabyte has no line break, a message must not print all of it.
+//! Shortens error messages that quote their input. For example, a message must not quote a whole line that is a gigabyte long.
 
 /// How many bytes of a message to keep from its beginning, and how many from its end. The end often says what to do about the
 /// error.
 const KEPT: (usize, usize) = (400, 200);
 
-/// Returns the message, without its middle if it is long.
+/// Cuts out the middle of a long message. Returns a short message unchanged.
 pub(crate) fn brief(message: String) -> String {
     let (head, tail) = KEPT;
     if message.len() <= head + tail {

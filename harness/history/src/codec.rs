@@ -1,5 +1,5 @@
-//! Converts calls and their results to the text of a recorded history, and back. Everywhere else, they are typed values and not
-//! strings.
+//! Converts calls and their results to the text of a recorded history, and back. Everywhere else in schism, calls and results are
+//! typed values, not strings.
 
 use serde_json::value::RawValue;
 
@@ -25,8 +25,8 @@ pub trait Codec: Operation {
     fn encode_call(call: &Self::Call) -> Fields;
     /// Returns the result of `call` as JSON text; `None` if the only result is that the call succeeded.
     fn encode_return(call: &Self::Call, ret: &Self::Return) -> Option<String>;
-    /// Returns the call with these fields. An error says what is wrong with the fields. It is a sentence fragment that begins
-    /// with a lowercase letter.
+    /// Returns the call with these fields. An error says what is wrong with the fields, in a sentence fragment that begins with
+    /// a lowercase letter.
     fn decode_call(
         f: &str,
         key: Option<Key>,
@@ -35,23 +35,23 @@ pub trait Codec: Operation {
     /// Returns the result of `call`, from the value that was recorded when the call ended. Errors have the same form as in
     /// `decode_call`.
     fn decode_return(call: &Self::Call, value: Option<&RawValue>) -> Result<Self::Return, String>;
-    /// Does the same as [`decode_call`](Self::decode_call), but faster. This is only for fields that are written exactly as
-    /// [`encode_call`](Self::encode_call) writes them. If it returns `None`, the caller uses `decode_call`.
+    /// Does the same as [`decode_call`](Self::decode_call), but faster. Handles only fields that are written exactly as
+    /// [`encode_call`](Self::encode_call) writes them. If the result is `None`, the caller uses `decode_call`.
     fn usual_call(_f: &str, _key: Option<&Key>, _value: Option<&str>) -> Option<Self::Call> {
         None
     }
-    /// Does the same as [`decode_return`](Self::decode_return), but faster. This is only for values that are written exactly as
-    /// [`encode_return`](Self::encode_return) writes them. If it returns `None`, the caller uses `decode_return`.
+    /// Does the same as [`decode_return`](Self::decode_return), but faster. Handles only values that are written exactly as
+    /// [`encode_return`](Self::encode_return) writes them. If the result is `None`, the caller uses `decode_return`.
     fn usual_return(_call: &Self::Call, _value: Option<&str>) -> Option<Self::Return> {
         None
     }
-    /// Returns the value to record when `call` has succeeded, for formats such as Jepsen's. There, the argument is repeated if
-    /// the call has no result.
+    /// Returns the value to record when `call` has succeeded, for formats such as Jepsen's. These formats repeat the argument
+    /// if the call has no result.
     fn encode_repeating(call: &Self::Call, ret: &Self::Return) -> Option<String> {
         Self::encode_return(call, ret).or_else(|| Self::encode_call(call).value)
     }
-    /// Returns the result of `call`, from a value that may be the repeated argument instead. Override this method together with
-    /// `encode_repeating` if an argument could be mistaken for a result.
+    /// Returns the result of `call`, from a recorded value that is either the result or the repeated argument. Override this
+    /// method together with `encode_repeating` if an argument could be mistaken for a result.
     fn decode_repeating(
         call: &Self::Call,
         value: Option<&RawValue>,
@@ -59,7 +59,7 @@ pub trait Codec: Operation {
         Self::decode_return(call, value)
     }
     /// Returns whether the calls of this function have a key. Some formats write the key into the value, as `[key value]`. If
-    /// the calls have no key, such a pair is an ordinary value.
+    /// the calls have no key, a list of two elements is read as an ordinary value.
     fn takes_key(_f: &str) -> bool {
         true
     }

@@ -1,9 +1,9 @@
 //! Values from histories that other programs wrote.
 //!
-//! The types of values are those of EDN, the data notation of Clojure. Jepsen writes its histories in EDN, and all other formats
-//! that schism reads have fewer types. A [`Datum`] is only an intermediate form: a reader makes it, and then it is converted to
-//! a call or a result. A datum is three words wide. Equal names share their memory, since a history repeats `:append` a million
-//! times.
+//! The values have the types of EDN, the data notation of Clojure. Jepsen writes its histories in EDN, and all other formats that
+//! schism reads have fewer types. A [`Datum`] is only an intermediate form: a parser produces it, and it is later converted to a
+//! call or a result. A datum takes four machine words. Equal names share one allocation, because a history can repeat a keyword
+//! such as `:append` a million times.
 
 use std::{fmt, sync::Arc};
 
@@ -99,7 +99,7 @@ impl Datum {
             _ => None,
         }
     }
-    /// Returns the value of a map under this name. If the name occurs twice, the last value counts.
+    /// Looks up the key `name` in a map. If the key occurs more than once, returns the last value.
     pub fn get(&self, name: &str) -> Option<&Self> {
         let entries = self.as_map()?.iter();
         entries
@@ -110,7 +110,7 @@ impl Datum {
     /// Returns the value as JSON text. Keywords, symbols and characters become strings; sets and lists become arrays; the keys of
     /// maps become strings. Tags are left out.
     pub fn to_json(&self) -> String {
-        serde_json::to_string(self).expect("keys are strings, and strings cannot fail")
+        serde_json::to_string(self).expect("every map key is serialized as a string")
     }
 }
 
@@ -124,7 +124,7 @@ impl fmt::Display for Datum {
             Self::Float(x) if x.is_nan() => f.write_str("##NaN"),
             Self::Float(x) if x.is_infinite() && *x > 0.0 => f.write_str("##Inf"),
             Self::Float(x) if x.is_infinite() => f.write_str("##-Inf"),
-            // This always prints a point or an exponent. Without them, the number would be read as an integer.
+            // `{:?}` always prints a decimal point or an exponent, so the number is not read back as an integer.
             Self::Float(x) => write!(f, "{x:?}"),
             Self::Number(text) | Self::Symbol(text) => f.write_str(text),
             Self::Char(c) => character(f, *c),
@@ -179,7 +179,7 @@ fn string(f: &mut fmt::Formatter<'_>, text: &str) -> fmt::Result {
             '\n' => f.write_str("\\n")?,
             '\r' => f.write_str("\\r")?,
             '\t' => f.write_str("\\t")?,
-            // Control characters are all below U+00A0.
+            // Four hex digits are enough, because all control characters are below U+00A0.
             c => write!(f, "\\u{:04x}", u32::from(c))?,
         }
         rest = chars.as_str();
@@ -253,7 +253,7 @@ impl<'de> Visitor<'de> for FromJson {
         Ok(Datum::text(text))
     }
     fn visit_seq<A: SeqAccess<'de>>(self, mut seq: A) -> Result<Datum, A::Error> {
-        // Do not reserve memory for the length that the text claims: it may be wrong.
+        // Do not reserve memory based on `size_hint`: the input may claim a wrong length.
         let mut items = Vec::new();
         while let Some(item) = seq.next_element()? {
             items.push(item);

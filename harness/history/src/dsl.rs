@@ -7,13 +7,13 @@
 //! ```
 //!
 //! - `pN:` is the process. Write `pN@node:` if the node matters. A process may have several lines.
-//! - One `|` begins a call and the next `|` ends it. Their columns are the times. A call that begins in the column where another
-//!   ends is concurrent with it.
+//! - One `|` begins a call and the next `|` ends it. Their columns are the times. If one call begins in the column where another
+//!   call ends, the two calls are concurrent.
 //! - Between the two `|` are the function, the key (`_` if there is none) and the value as JSON. If the second word begins with
 //!   `[`, `{` or `"`, it is the value of a call without a key. Dashes and spaces around the text have no meaning.
-//! - After the value comes the outcome. Success is written as `ok`, as `-> RETURN` with JSON or `nil`, or not at all. The other
-//!   outcomes are `fail` and `info` (unknown), with an optional class (`fail:refused`). Write `...` instead of the second `|` if
-//!   the end of the call was not seen.
+//! - After the value comes the outcome. For success, write `ok`, `-> RETURN` or nothing. `RETURN` is JSON or `nil`. The other
+//!   outcomes are `fail` and `info` (unknown), with an optional error class (`fail:refused`). Write `...` instead of the second
+//!   `|` if the end of the call was not seen.
 //! - Blank lines, and lines that begin with `#`, are ignored.
 
 use serde_json::value::RawValue;

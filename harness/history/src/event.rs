@@ -21,7 +21,7 @@ impl Nodes {
     pub fn name(&self, id: NodeId) -> &str {
         self.0.get(usize::from(id.0)).map_or("?", |n| n)
     }
-    /// Returns all names, in the order of their ids.
+    /// Returns the id and the name of each node, in the order of the ids.
     pub fn iter(&self) -> impl ExactSizeIterator<Item = (NodeId, &str)> {
         self.0
             .iter()
@@ -62,7 +62,7 @@ pub enum Moment<O: Operation> {
 }
 
 impl<O: Operation> Moment<O> {
-    /// Returns the word for the field `type` of a history: `invoke`, `ok`, `fail` or `info`.
+    /// Returns the value of the event's `type` field in a history file: `invoke`, `ok`, `fail` or `info`.
     pub(crate) fn word(&self) -> &'static str {
         match self {
             Self::Invoke(_) => "invoke",

@@ -87,8 +87,8 @@ pub struct FaultSpan {
     pub nodes: Vec<String>,
     /// For a partition, groups of nodes that could still talk to each other.
     pub sides: Vec<Vec<String>>,
-    /// The time from which the fault was certainly in force: the end of a successful injection. `None` if no injection was
-    /// successful.
+    /// The time at which the injection succeeded. From then on, the fault was certainly in force. `None` if no injection
+    /// succeeded.
     pub injected: Option<Nanos>,
     /// The time at which the injection began: the earliest moment at which the fault may have had an effect.
     pub began: Nanos,
@@ -135,8 +135,8 @@ impl FaultSpan {
                 FaultStep::Plan => {}
                 FaultStep::Inject => {
                     span.began = e.time;
-                    // The injection may know more than the plan. For example, a plan for "the leader" gets its node only at that
-                    // moment.
+                    // The injection may know more than the plan. For example, a fault aimed at "the leader" is assigned to a node
+                    // only when it is injected.
                     span.what.clone_from(&e.what);
                     span.nodes.clone_from(&e.nodes);
                     span.sides.clone_from(&e.sides);
@@ -224,7 +224,7 @@ mod tests {
         assert_eq!((span.injected, span.healed), (None, None));
         assert_eq!(span.errors, ["ssh died"]);
         assert!(!span.took_effect());
-        assert!(span.overlaps(Nanos(99), Nanos(100)), "nobody undid it");
+        assert!(span.overlaps(Nanos(99), Nanos(100)), "it was never healed");
     }
 
     #[test]

@@ -1,6 +1,8 @@
-//! The history of a run: all calls in the record, each with its end.
+//! The history of a run: all calls, each paired with its completion. A history is built from a record, which is the sequence of
+//! invocations and completions in the run.
 //!
-//! [`History::new`] is the only function that checks whether a record is valid. Code that has a [`History`] can rely on it.
+//! [`History::new`] is the only function that checks whether a record is valid. Code that has a [`History`] can assume that the
+//! history is valid.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -49,7 +51,7 @@ pub enum Malformed {
         /// The position of the call that was open.
         open: Index,
     },
-    /// A process makes a call after the outcome of its last call was lost. Such a process has ended.
+    /// A process makes a call although its previous call had an unknown outcome (`info`), which ends a process.
     #[error("event {at}: process {process} makes a call after the outcome of its last one was lost (info ends a process)", at = .index.0, process = .process.0)]
     Revenant {
         /// The position of the event.
@@ -126,7 +128,7 @@ impl<O: Operation> History<O> {
             let (time, moment) = match span.completed == Some(index) {
                 false => (span.start, Moment::Invoke(span.call.clone())),
                 true => (
-                    span.end.expect("what is completed has an end"),
+                    span.end.expect("a completed call has an end time"),
                     Moment::Complete(span.outcome.clone()),
                 ),
             };
@@ -155,7 +157,7 @@ impl<O: Operation> History<O> {
         &self.nodes
     }
 
-    /// Returns the name of the node that a call was sent to; `?` if it is not known.
+    /// Returns the name of the node that a call was sent to, or `?` if the node is not known.
     pub fn node_name(&self, span: &Span<O>) -> &str {
         span.node.map_or("?", |id| self.nodes.name(id))
     }
@@ -165,7 +167,7 @@ impl<O: Operation> History<O> {
 pub(crate) struct Pairing<O: Operation> {
     spans: Vec<Span<O>>,
     /// The states of the processes with small numbers. Runs of schism use small, dense numbers, but histories of other programs
-    /// may have any numbers. Large numbers go into a map, so that a single one cannot make this vector take gigabytes.
+    /// may have any numbers. Large numbers go into a map, so that one large number cannot grow this vector to gigabytes.
     dense: Vec<State>,
     sparse: BTreeMap<u32, State>,
     last: Option<(Index, Nanos)>,
@@ -182,7 +184,7 @@ enum State {
     Ended,
 }
 
-/// The limit for process numbers in `Pairing::dense`, which then takes at most 8 MiB.
+/// The limit for process numbers in `Pairing::dense`. With this limit, the vector takes at most 8 MiB.
 const DENSE: u32 = 1 << 20;
 
 impl<O: Operation> Default for Pairing<O> {
@@ -263,7 +265,7 @@ impl<O: Operation> Pairing<O> {
         }
     }
 
-    /// Returns whether the outcome of a process's last call is unknown, so that the process cannot make another call.
+    /// Returns whether the outcome of a process's last call is unknown. If so, the process cannot make another call.
     pub(crate) fn ended(&self, process: Process) -> bool {
         matches!(self.state(process), State::Ended)
     }

@@ -200,7 +200,7 @@ pub fn read<O: Codec>(input: impl BufRead) -> Result<Journal<O>, JournalError> {
 }
 
 fn syntax(error: &serde_json::Error, line: usize) -> JournalError {
-    // Remove the line number of serde_json, which saw only this one line.
+    // Remove the position from serde_json's message. Its line number is wrong, because serde_json saw only this one line.
     let text = error.to_string();
     let reason = text.split(" at line ").next().unwrap_or(&text).to_owned();
     JournalError::Line {
@@ -346,7 +346,7 @@ impl<O: Codec> Reader<O> {
         Ok(Some(Key::Text(self.shared(&name))))
     }
 
-    /// Returns a shared copy of a name. Histories have few keys and many calls.
+    /// Returns a shared copy of a key's name. Sharing saves memory, because histories have few keys and many calls.
     fn shared(&mut self, name: &str) -> Arc<str> {
         match self.names.get(name) {
             Some(shared) => Arc::clone(shared),

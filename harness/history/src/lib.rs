@@ -1,5 +1,5 @@
 //! The record of a test run, as data: the calls of the clients, their outcomes, and the injected faults. Most other crates of the
-//! workspace build on this one. It has no clock and reads no files, and it uses threads only to parse a history in parallel.
+//! workspace build on this one. This crate uses no clock and reads no files. It uses threads only to parse a history in parallel.
 
 mod brief;
 mod codec;

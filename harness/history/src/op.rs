@@ -1,9 +1,9 @@
 //! Operations: the calls that clients can make, and their outcomes.
 //!
 //! Schism distinguishes three terms everywhere. An *outcome* (defined here) says how a call ended, and is recorded during the
-//! run. A *failure* is a problem of schism itself, such as a lost SSH connection or a full disk. It is an error and never
-//! becomes an outcome. A *verdict* is the conclusion about the system under test. The crate `checkers` derives it later from the
-//! whole history.
+//! run. A *failure* is a problem of schism itself, such as a lost SSH connection or a full disk. A failure is reported as
+//! an error, never as an outcome. A *verdict* is the conclusion about the system under test. The crate `checkers` derives the
+//! verdict later from the whole history.
 
 use std::{fmt, fmt::Debug, sync::Arc};
 
@@ -27,15 +27,15 @@ pub trait Operation: Debug + Clone + PartialEq + Send + Sync + 'static {
 pub struct Nanos(pub u64);
 
 impl Nanos {
-    /// Returns a time of whole milliseconds.
+    /// Creates a time from whole milliseconds.
     pub const fn from_millis(ms: u64) -> Self {
         Self(ms * 1_000_000)
     }
-    /// Returns a time of whole seconds.
+    /// Creates a time from whole seconds.
     pub const fn from_secs(s: u64) -> Self {
         Self(s * 1_000_000_000)
     }
-    /// Returns the time in seconds, for people and charts.
+    /// Returns the time in seconds, for display and charts.
     pub fn as_secs_f64(self) -> f64 {
         self.0 as f64 / 1e9
     }
@@ -88,7 +88,7 @@ impl fmt::Display for Key {
 /// The outcome of a call, as far as it can be known.
 #[derive(Debug, Clone, PartialEq)]
 pub enum Outcome<R> {
-    /// The call took effect and returned this.
+    /// The call took effect and returned this value.
     Ok(R),
     /// The call certainly did not take effect, and never will.
     Fail(Reason),
@@ -96,9 +96,9 @@ pub enum Outcome<R> {
     Info(Reason),
 }
 
-/// The reason why a call failed, or why its outcome is unknown. It has a short class for statistics (`timeout`, `refused`,
-/// `cas-mismatch`). It may also have a detail in the words of the system under test. A reason takes only one pointer, because
-/// histories hold millions of them.
+/// The reason why a call failed, or why its outcome is unknown. A reason has a short class for statistics (`timeout`, `refused`,
+/// `cas-mismatch`). It may also have a detail, which is a message from the system under test. A reason is only as large as one
+/// pointer, because a history can hold millions of reasons.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Reason(Arc<(Box<str>, Box<str>)>);
 
@@ -107,7 +107,7 @@ impl Reason {
     pub fn new(class: &str) -> Self {
         Self::with_detail(class, "")
     }
-    /// Returns a reason with a class, and a detail in the words of the system under test.
+    /// Returns a reason with a class, and with a message from the system under test as its detail.
     pub fn with_detail(class: &str, detail: &str) -> Self {
         Self(Arc::new((class.into(), detail.into())))
     }
@@ -115,7 +115,7 @@ impl Reason {
     pub fn class(&self) -> &str {
         &self.0.0
     }
-    /// Returns the detail in the words of the system under test; empty if there is none.
+    /// Returns the message from the system under test, or an empty string if there is none.
     pub fn detail(&self) -> &str {
         &self.0.1
     }

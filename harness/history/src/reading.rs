@@ -22,7 +22,7 @@ pub struct ClockReading {
     pub offset: i64,
     /// The largest possible error of the offset.
     pub uncertainty: Nanos,
-    /// Whether the clock was measured during the fault, and not after it was healed.
+    /// Whether the clock was measured during the fault (true) or after the fault was healed (false).
     pub during: bool,
 }
 

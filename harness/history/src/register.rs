@@ -1,4 +1,5 @@
-//! Registers: read, write and compare-and-set, each on one of many keys. Most systems are tested with this operation first.
+//! Defines how a history records the calls to registers: read, write and compare-and-set, each on one of many keys. Most systems
+//! are tested with registers first.
 
 use serde_json::value::RawValue;
 

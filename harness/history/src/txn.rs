@@ -1,9 +1,9 @@
-//! Transactions of small steps, in the form that Elle reads. Elle is Jepsen's checker for transactions (Kingsbury & Alvaro
+//! Transactions as lists of steps, in the form that Elle reads. Elle is Jepsen's checker for transactions (Kingsbury & Alvaro
 //! 2020). The steps append to lists and read whole lists, or write and read registers. Each step uses one key.
 //!
-//! The written form is `{"f":"txn","value":[["append",3,1],["r",4,[1,2]]]}`. In a call, the value of a read is `null`. The names
-//! that Knossos uses for steps, `read` and `write`, are also accepted. A million transactions fit in well under a gigabyte,
-//! because all steps of a call are in one array, and so are all results of a return.
+//! The written form is `{"f":"txn","value":[["append",3,1],["r",4,[1,2]]]}`. In a call, the value of a read is `null`. Knossos,
+//! another Jepsen checker, names the steps `read` and `write`; these names are also accepted. A million transactions fit in well
+//! under a gigabyte, because each transaction keeps all its steps in one array, and all results of its reads in another.
 
 use std::{borrow::Cow, fmt, mem, ops::Range, sync::Arc};
 
@@ -15,7 +15,7 @@ use serde_json::value::RawValue;
 
 use crate::{Codec, Fields, Key, Operation, foreign::usual_steps};
 
-/// Transactions over lists and registers of integers. Lists are empty at first, registers absent.
+/// Transactions over lists and registers of integers. Initially, lists are empty and registers are absent.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Txn;
 
@@ -143,7 +143,7 @@ impl TxnReturn {
         returned.finish()
     }
 
-    /// Returns the results in this part of a shared array, which belong to one transaction.
+    /// Returns the results of one transaction, which are stored in the range `part` of a shared array.
     pub(crate) fn part(shared: &Arc<Vec<i64>>, part: Range<usize>) -> Self {
         Self {
             shared: (!part.is_empty()).then(|| Arc::clone(shared)),
@@ -346,7 +346,7 @@ fn json(call: &TxnCall, ret: Option<&TxnReturn>) -> String {
             TxnOp::Read => "r",
         };
         let key = serde_json::to_string(&step.key).expect("a key is JSON");
-        write!(text, "[\"{f}\",{key},").expect("a string takes everything");
+        write!(text, "[\"{f}\",{key},").expect("writing to a String cannot fail");
         match step.op {
             TxnOp::Append(v) | TxnOp::Write(v) => text.push_str(&v.to_string()),
             TxnOp::Read => match reads.as_mut().and_then(Iterator::next) {

@@ -1,5 +1,5 @@
-//! Tests the import of histories that other programs wrote. EDN must be read correctly. What schism exports must be readable
-//! again. Errors must name a position in the text.
+//! Tests the import of histories that other programs wrote. EDN must be read correctly. Schism must be able to import its own
+//! exports. Errors must name a position in the text.
 #![expect(clippy::unwrap_used, reason = "all of this file is a test")]
 
 use std::io::Read;
@@ -15,11 +15,11 @@ use schism_history::{
 };
 
 fn parsed(text: &str) -> Datum {
-    edn::parse(text.as_bytes()).unwrap().expect("a form")
+    edn::parse(text.as_bytes()).unwrap().expect("an EDN form")
 }
 
 fn refused(text: &[u8]) -> (usize, String) {
-    edn::parse(text).expect_err("not EDN")
+    edn::parse(text).expect_err("the text must be rejected as invalid EDN")
 }
 
 #[test]
@@ -223,7 +223,8 @@ fn formats_are_told_by_their_first_lines() {
     }
 }
 
-/// Returns the transactions of a text in the form of Plume or AWDIT, such as `Process(0) [[:w 1 2] [:r 3 4]]`.
+/// Parses a history in the format of the isolation checker Plume or AWDIT. Returns each transaction as a string, such as
+/// `Process(0) [[:w 1 2] [:r 3 4]]`.
 fn transactions(text: &str) -> Result<Vec<String>, String> {
     let ops = foreign::Reader::new(Format::Plume, text.as_bytes());
     let ops: Result<Vec<_>, _> = ops.collect();
@@ -277,7 +278,7 @@ proptest! {
     ) {
         let line = |(i, (reads, key, value, session, step, kind)): (usize, &(bool, i64, i64, i64, i64, u8))| {
             let does = if *reads { 'r' } else { 'w' };
-            // As in real texts, most transactions have a larger number than those before them, and several accesses.
+            // As in real histories, transaction numbers mostly increase, and most transactions have several accesses.
             let number = if *kind == 0 { 0 } else { (i / 3) as i64 + step };
             match kind {
                 1 => format!("{does}({key}, {value}, {session}, {number})\n"),
@@ -334,7 +335,7 @@ fn what_the_text_leaves_open_is_settled_and_counted() {
     };
     assert_eq!(imported.notes, expected);
     let [read, cas] = imported.history.spans() else {
-        panic!("two calls")
+        panic!("expected exactly two calls")
     };
     assert_eq!((read.invoked, read.completed), (Index(5), Some(Index(7))));
     assert!(matches!(&read.outcome, Outcome::Fail(why) if why.class() == "nil-read"));
@@ -381,7 +382,7 @@ fn what_is_no_register_is_refused_with_its_place() {
         let error = registers(&format!("{call}{second}")).expect_err("refused");
         assert_eq!(error.to_string(), reason);
     }
-    let torn = registers("[{:type :invoke, :process 0, :f :read}\n").expect_err("torn");
+    let torn = registers("[{:type :invoke, :process 0, :f :read}\n").expect_err("truncated");
     let expected = "line 2, column 1: the text ends before the ']' that ends the history";
     assert_eq!(torn.to_string(), expected);
 }
@@ -405,8 +406,8 @@ fn events() -> impl Strategy<Value = Vec<Event<Register>>> {
         any::<(i64, i64)>()
             .prop_map(|(from, to)| (RegisterOp::Cas { from, to }, RegisterReturn::Done)),
     ];
-    // The class and the detail may have any characters, and the detail may be empty. Even then, the class must be read back as
-    // it was written.
+    // The class of an error must be read back as it was written, even if the class and the detail contain arbitrary characters,
+    // or the detail is empty.
     let reason = (hostile(), hostile()).prop_map(|(c, d)| Reason::with_detail(&c, &d));
     let call = (key, op, reason, 0..3_u8);
     prop::collection::vec(call, 0..12).prop_map(|calls| {
@@ -479,7 +480,7 @@ fn transactions_are_read_as_the_journal_reads_them() {
         .replace(":f :txn, :f :txn", ":f :txn");
     let ops = foreign::open(named.as_bytes()).expect("EDN").1;
     let theirs = foreign::history::<Txn>(ops, Keys::InField);
-    // This conversion goes through JSON, which has no keywords. So it turns `:y` into a string.
+    // `foreign::history` converts through JSON, which has no keywords, so `:y` became "y". Restore the colon before comparing.
     let theirs = theirs.map(|i| format!("{:?}", i.history.spans()).replace("\"y\"", "\":y\""));
     assert_eq!(
         format!("{:?}", ours.history.spans()),

@@ -87,7 +87,7 @@ fn the_same_history_in_edn_and_json_has_the_same_ops() {
                     Caller::Process(n) => n.to_string(),
                     Caller::Other(name) => name.to_string(),
                 };
-                // The JSON writes the entries of maps in another order.
+                // The JSON and EDN files list the entries of a map in different orders, so compare the sorted characters.
                 let mut value: Vec<char> = op.value.to_json().chars().collect();
                 value.sort_unstable();
                 (op.kind, caller, op.f, value, op.index, op.time)
@@ -168,7 +168,7 @@ fn survives(text: &[u8]) -> Result<(), TestCaseError> {
             Err(ForeignError::Unrecognized(_) | ForeignError::Io(_)) => prop_assert!(false),
             Ok(imported) => prop_assert!(imported.history.spans().len() <= text.len()),
         }
-        // Also read the ops that do not belong to registers.
+        // Read the text again without converting it to a register history, to cover other kinds of operations too.
         let ops = foreign::Reader::new(format, text)
             .take_while(Result::is_ok)
             .count();

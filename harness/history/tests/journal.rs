@@ -1,5 +1,5 @@
-//! Tests that a journal, schism's record of a run, is read as it was written. It must also be readable if a crash has cut off
-//! its end.
+//! Tests the journal, the file in which schism records the events of a run. Reading a journal must return the events that were
+//! written. A journal must also be readable if a crash has cut off its end.
 
 use proptest::prelude::*;
 use schism_history::{
@@ -20,7 +20,7 @@ fn event(index: u32, process: u32, moment: Moment<Register>) -> Event<Register> 
 fn written(nodes: &Nodes, events: &[Event<Register>]) -> Vec<u8> {
     let mut writer = journal::Writer::new(Vec::new(), nodes.clone());
     for event in events {
-        writer.write(event).expect("into memory");
+        writer.write(event).expect("writing to memory succeeds");
     }
     writer.into_inner()
 }
@@ -73,10 +73,10 @@ proptest! {
         });
         let events: Vec<_> = calls.chain(ends).collect();
         let text = written(&nodes, &events);
-        let read = journal::read::<Register>(&text[..]).expect("what we wrote");
+        let read = journal::read::<Register>(&text[..]).expect("the written journal is readable");
         prop_assert_eq!(read.torn, None);
         prop_assert_eq!(read.lines, events.len());
-        prop_assert_eq!(read.history, History::new(nodes, events).expect("well formed"));
+        prop_assert_eq!(read.history, History::new(nodes, events).expect("the events form a valid history"));
     }
 }
 
@@ -104,7 +104,7 @@ fn a_journal_cut_at_any_byte_is_a_prefix() {
         let read =
             journal::read::<Register>(&text[..cut]).unwrap_or_else(|e| panic!("cut at {cut}: {e}"));
         let lines = text[..cut].iter().filter(|b| **b == b'\n').count();
-        // A line is complete even if only its line feed is missing.
+        // A line that lacks only its line feed counts as complete.
         let whole = lines + usize::from(text.get(cut) == Some(&b'\n'));
         assert_eq!(read.lines, whole, "cut at {cut}");
         let bytes = cut
@@ -122,7 +122,7 @@ fn a_journal_cut_at_any_byte_is_a_prefix() {
         } else {
             nodes.clone()
         };
-        let prefix = History::new(known, events[..whole].iter().cloned()).expect("a prefix");
+        let prefix = History::new(known, events[..whole].iter().cloned()).expect("a valid prefix");
         assert_eq!(read.history, prefix, "cut at {cut}");
     }
 }
@@ -192,7 +192,7 @@ fn a_completion_of_nothing_is_not_written() {
     let mut writer = journal::Writer::<Register, _>::new(Vec::new(), Nodes::default());
     let orphan = event(0, 0, Moment::Complete(Outcome::Ok(RegisterReturn::Done)));
     assert_eq!(
-        writer.write(&orphan).expect_err("refused").kind(),
+        writer.write(&orphan).expect_err("no invocation").kind(),
         std::io::ErrorKind::InvalidInput
     );
     assert!(writer.into_inner().is_empty());

@@ -1,5 +1,5 @@
-//! Tests that histories stay the same when they are written as EDN and read again. This includes calls, outcomes, reasons,
-//! processes, positions, times and nodes, for many operations.
+//! Tests that histories stay the same when they are written as EDN and read again. The tests cover many kinds of operations,
+//! and compare calls, outcomes, reasons, processes, positions, times and nodes.
 #![expect(clippy::unwrap_used, reason = "all of this file is a test")]
 
 use schism_history::{
@@ -18,8 +18,8 @@ use schism_history::{
     },
 };
 
-/// Returns a history that has each call with every possible end: successful, failed, with an unknown outcome, and without an
-/// end. Calls overlap, and the nodes do not appear in the order of their ids.
+/// Returns a history that repeats each call with every possible outcome: success, failure, unknown, and no completion at all.
+/// Calls overlap, and the nodes do not appear in the order of their ids.
 fn history<O: Codec>(calls: &[(O::Call, O::Return)]) -> History<O> {
     let ends = |ret: &O::Return| {
         [
@@ -47,7 +47,7 @@ fn history<O: Codec>(calls: &[(O::Call, O::Return)]) -> History<O> {
             moment,
         };
         invoked.push(event(3 * i + 1, Moment::Invoke(call.clone())));
-        // The call ends after the next one has begun, but before the one after that begins.
+        // Call `i` ends after call `i + 1` has begun, but before call `i + 2` begins.
         ended.extend(end.map(|end| event(3 * i + 5, Moment::Complete(end))));
     }
     let mut events: Vec<Event<O>> = invoked.into_iter().chain(ended).collect();
@@ -65,8 +65,8 @@ fn as_edn<O: Codec>(history: &History<O>) -> String {
     String::from_utf8(writer.into_inner()).unwrap()
 }
 
-/// Returns a history as a journal. Histories are compared in this form, because the ids of nodes depend on the order in which the
-/// nodes are named.
+/// Returns a history as a journal. Histories are compared in this form because a journal has the names of nodes, not their ids.
+/// The ids may change in a round trip, because they depend on the order in which the nodes are first named.
 fn as_journal<O: Codec>(history: &History<O>) -> String {
     let mut writer = journal::Writer::new(Vec::new(), history.nodes().clone());
     for event in history.events() {
@@ -96,7 +96,7 @@ fn keys() -> [Option<Key>; 3] {
     [Key::Int(-3), name("x"), name("a \"b\"\n] :c")].map(Some)
 }
 
-/// Tests calls without a key, and the same calls with keys, for operations that need no key. Returns both histories as EDN.
+/// Tests an operation whose key is optional: first without a key, and then with keys. Returns both histories as EDN.
 fn with_and_without<O: Codec>(
     calls: impl Fn(Option<Key>) -> Vec<(O::Call, O::Return)>,
 ) -> [String; 2] {
@@ -182,7 +182,7 @@ fn counters_come_back_though_jepsens_repeat_what_was_added() {
     let ops = Reader::new(Format::Edn, text.as_bytes());
     let theirs = foreign::history::<Counter>(ops, Keys::InField).unwrap();
     let [one] = theirs.history.spans() else {
-        panic!("one addition")
+        panic!("expected exactly one call")
     };
     assert_eq!(one.outcome, Outcome::Ok(CounterReturn::Done));
 }

@@ -1,6 +1,6 @@
-//! The configuration of a lab, which is a cluster of namespaces on this machine: the number of nodes, where their data is stored,
-//! and whether the lab ends with the program that created it. The configuration is validated here once, and all other code trusts
-//! it.
+//! The configuration of a lab. A lab is a cluster whose nodes are Linux namespaces on this machine. The configuration sets the
+//! number of nodes, where their data is stored, and whether the lab ends with its *owner*, the program that created it. The
+//! configuration is validated here once, and all other code trusts it.
 
 use std::{
     net::Ipv4Addr,
@@ -15,8 +15,8 @@ use crate::LabError;
 
 /// The default directory for the state of labs. Each lab has its own directory in it.
 pub const LABS: &str = "/run/schism/labs";
-/// The default directory for the data of nodes on a real disk. Each lab has its own directory in it. It is not below `/run`,
-/// which is in memory on most machines.
+/// The default directory for the data of nodes on a real disk. Each lab has its own subdirectory. The path is outside `/run`,
+/// because most machines keep `/run` in memory.
 pub(crate) const STORES: &str = "/var/lib/schism/labs";
 /// The largest number of nodes in one lab.
 pub const MAX_NODES: u8 = 50;
@@ -63,8 +63,8 @@ pub struct LabConfig {
     pub store: PathBuf,
     /// Whether the lab ends with its owner, even if the owner is killed. Otherwise it lives until `down`.
     pub owned: bool,
-    /// The program that the lab starts for its own processes. It needs two hidden modes, which are subcommands that users never
-    /// call: `node lab-supervisor …` must call [`supervisor_main`](crate::supervisor_main), and `node lab-init …` must call
+    /// The executable that runs the lab's own processes. It must provide two hidden subcommands, which users never call:
+    /// `node lab-supervisor …` must call [`supervisor_main`](crate::supervisor_main), and `node lab-init …` must call
     /// [`node_init_main`](crate::node_init_main).
     pub exe: PathBuf,
 }
@@ -154,7 +154,7 @@ impl LabConfig {
     }
 }
 
-/// Checks whether this can be the name of a lab. The name becomes part of paths.
+/// Checks that `name` is a valid name for a lab. The rules are strict because the name becomes part of paths.
 pub(crate) fn check_name(name: &str) -> Result<(), LabError> {
     let fits = |b: u8| b.is_ascii_lowercase() || b.is_ascii_digit() || b == b'-';
     if name.is_empty() || name.len() > MAX_NAME || !name.bytes().all(fits) {

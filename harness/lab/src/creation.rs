@@ -38,7 +38,7 @@ pub(crate) struct Created {
     pub(crate) dir: RunDir,
     pub(crate) charter: Charter,
     pub(crate) supervisor: Identity,
-    /// The pipe that keeps an owned lab alive.
+    /// The pipe to the supervisor, if the lab is to end with its owner. Closing the pipe ends the lab.
     pub(crate) lifeline: Option<ChildStdin>,
 }
 
@@ -51,7 +51,7 @@ pub(crate) fn create(config: &LabConfig) -> Result<Created, LabError> {
     }
     let charter = charter(config)?;
     let dir = RunDir::new(&config.dir);
-    // The lock is held until the end: other callers that want this lab wait until it is up.
+    // Hold the lock until this function returns, so that other callers wait until the lab is up.
     let _lock = match dir.claim(&config.store)? {
         Claim::Ours(lock) => lock,
         Claim::Taken(supervisor) => {
@@ -84,8 +84,8 @@ fn begin(dir: &RunDir, charter: Charter) -> Result<Created, LabError> {
         .stderr(log)
         .spawn()
         .map_err(LabError::io("starting", &config.exe))?;
-    let mut lifeline = launcher.stdin.take().expect("it is a pipe");
-    let mut reports = Lines::new(launcher.stdout.take().expect("it is a pipe"));
+    let mut lifeline = launcher.stdin.take().expect("stdin is a pipe");
+    let mut reports = Lines::new(launcher.stdout.take().expect("stdout is a pipe"));
     let mut hear = |expected: &Report, within: Duration| {
         let reason = match reports.next(Instant::now() + within) {
             Ok(Some(said)) => match parse::<Report>(&said) {
@@ -104,7 +104,7 @@ fn begin(dir: &RunDir, charter: Charter) -> Result<Created, LabError> {
     };
     let begun = hear(&Report::Started, BEGIN);
     if begun.is_err() {
-        // The launcher should have started the supervisor. It may hang, so kill it.
+        // The launcher is the process that starts the supervisor. After a failed start the launcher may hang, so kill it.
         let _ = launcher.kill();
     }
     let _ = launcher.wait();

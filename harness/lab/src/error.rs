@@ -1,5 +1,5 @@
-//! The errors of labs, which are clusters of namespaces on this machine. Their cause is always schism or the machine, and never
-//! the database under test.
+//! The errors of labs. A lab is a cluster whose nodes are namespaces on this machine. These errors are always caused by schism or
+//! the machine, and never by the database under test.
 
 use std::{io, path::PathBuf, time::Duration};
 
@@ -10,7 +10,7 @@ pub struct Missing {
     pub what: String,
     /// The reason why labs need it.
     pub why: &'static str,
-    /// The way to get it: a command if there is one.
+    /// Instructions for meeting the requirement, as a command if possible.
     pub fix: String,
 }
 
@@ -31,7 +31,7 @@ pub enum LabError {
     AlreadyUp {
         /// The name of the lab.
         name: String,
-        /// The PID of its supervisor.
+        /// The PID of the lab's supervisor, which is the init process of the lab.
         pid: u32,
     },
     /// No lab with this name is up.
@@ -77,10 +77,10 @@ pub enum LabError {
     /// The supervisor could not fulfil a request.
     #[error("{reason}")]
     Refused {
-        /// The supervisor's error text. It names the node and quotes its log.
+        /// The supervisor's error text. It names the node and quotes the node's log.
         reason: String,
     },
-    /// This process could not enter the lab's network: it has several threads, or the kernel refused.
+    /// This process could not enter the lab's network, either because the process has several threads or because the kernel refused.
     #[error("cannot enter the network of lab {name}: {reason}")]
     Enter {
         /// The name of the lab.

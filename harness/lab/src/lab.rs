@@ -91,7 +91,7 @@ impl Lab {
         Self::open(&Path::new(LABS).join(name))
     }
 
-    /// Returns the lab with this run directory. If the lab is dead, removes its remains.
+    /// Returns the lab that keeps its runtime files in `dir`. If the lab is dead, removes what it left behind.
     pub fn open(dir: &Path) -> Result<Self, LabError> {
         let name = dir
             .file_name()
@@ -127,7 +127,7 @@ impl Lab {
         };
         let mut paths: Vec<PathBuf> = entries.flatten().map(|entry| entry.path()).collect();
         paths.sort();
-        // Other files in the directory do not belong to labs, and `open` does not touch them.
+        // The directory may contain entries that are not labs. `open` returns `NotUp` for them and leaves them alone.
         let labs = paths.iter().map(|path| Self::open(path));
         labs.filter(|lab| !matches!(lab, Err(LabError::NotUp { .. })))
             .collect()
@@ -159,12 +159,12 @@ impl Lab {
         self.dir.remove()
     }
 
-    /// Returns the configuration of the lab. Settings that were impossible on this machine are replaced (see [`Lab::notes`]).
+    /// Returns the configuration of the lab. Settings that this machine does not support are replaced (see [`Lab::notes`]).
     pub fn config(&self) -> &LabConfig {
         &self.charter.config
     }
 
-    /// Returns notes for the user: which settings were impossible on this machine, and what replaced them.
+    /// Returns notes for the user: which settings this machine does not support, and what replaced them.
     pub fn notes(&self) -> &[String] {
         &self.charter.notes
     }
@@ -179,7 +179,7 @@ impl Lab {
         self.config().members()
     }
 
-    /// Returns the address from which the lab is controlled. Faults must never cut it off from the nodes.
+    /// Returns the address from which the lab is controlled. Faults must never cut this address off from the nodes.
     pub fn control_address(&self) -> Ipv4Addr {
         CONTROL
     }
@@ -197,8 +197,8 @@ impl Lab {
         Ok(self.nodes().into_iter().map(access).collect())
     }
 
-    /// Returns a command with which people can log in to a node. It runs the system's ssh client. If arguments are added to the
-    /// command, they are run as a command on the node. The command must run in the control network.
+    /// Returns a command that logs in to a node with the system's ssh client. If the caller adds arguments, ssh runs them on the
+    /// node. The ssh client must run in the control network.
     pub fn ssh_command(&self, node: &str) -> Result<Command, LabError> {
         let number = self.config().number(node)?;
         let mut command = Command::new("ssh");
@@ -247,8 +247,8 @@ impl Lab {
             .collect())
     }
 
-    /// Simulates a power loss: kills every process of the node at once. Data that the node has written to its disk stays, even
-    /// if it was not synced: it is in the disk cache of the host, which keeps running. Does nothing if the node is already down.
+    /// Simulates a power loss: kills every process of the node at once. Written data survives even if it was not synced, because
+    /// the host keeps running and has the data in its disk cache. Does nothing if the node is already down.
     pub fn crash(&self, node: &str) -> Result<(), LabError> {
         self.order(node, Request::Crash)
     }
@@ -258,9 +258,9 @@ impl Lab {
         self.order(node, Request::Boot)
     }
 
-    /// Moves this process into the lab's control network, which reaches the nodes and nothing else. Call it while the process
-    /// has only one thread, since each thread has its own network namespace. If other threads are just ending, waits for them up
-    /// to a second. Existing connections stay in the old network.
+    /// Moves this process into the lab's control network, which reaches the nodes and nothing else. The process must have only
+    /// one thread, since Linux sets the network namespace per thread. Waits up to a second for other threads to end. Existing
+    /// connections stay in the old network.
     pub fn enter_network(&self) -> Result<(), LabError> {
         let refuse = |reason: String| LabError::Enter {
             name: self.config().name.clone(),
@@ -274,8 +274,8 @@ impl Lab {
         }
         let path = format!("/proc/{}/ns/net", self.supervisor.pid);
         let namespace = File::open(&path).map_err(LabError::io("opening", path))?;
-        // Check that the supervisor is alive only after opening its namespace. If it had ended earlier, its PID could have been
-        // reused, and the namespace could belong to another process.
+        // Check that the supervisor is alive only after opening its namespace. If the supervisor had ended before the open, its
+        // PID could have been reused, and the namespace could belong to another process.
         if !self.supervisor.is_alive() {
             return Err(LabError::NotUp {
                 name: self.config().name.clone(),

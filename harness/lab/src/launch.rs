@@ -2,8 +2,8 @@
 //!
 //! A process cannot enter a new PID namespace itself: only its children start there. So every first process is started by
 //! another process, the launcher. Both processes run this program in the same hidden mode, which is a subcommand that users
-//! never call. The launcher leaves its namespaces, starts the program again, and exits. It does not just fork, because a fork
-//! without exec is not safe in Rust.
+//! never call. The launcher creates the new namespaces, starts the program again inside them, and exits. It does not just fork,
+//! because a fork without exec is not safe in Rust.
 #![expect(
     unsafe_code,
     reason = "unshare(2) is unsafe in rustix, and inherited descriptors have no owner; see the two blocks below"
@@ -25,7 +25,7 @@ use rustix::{
     thread::UnshareFlags,
 };
 
-/// The path of the running program. It leads to the same program even if its file was replaced since.
+/// The path of the running program. It leads to the same program even if the executable has been replaced on disk.
 pub(crate) const SELF: &str = "/proc/self/exe";
 
 /// One of the two processes of a hidden mode.
@@ -67,12 +67,12 @@ pub(crate) fn parse(args: &[OsString]) -> Option<(Step, PathBuf, &[OsString])> {
     Some((step, PathBuf::from(dir), rest))
 }
 
-/// Leaves the current namespaces for new ones. The calling process enters the new namespaces itself, except a new PID namespace,
-/// which only its next child enters. Only launchers call this function; they have a single thread.
+/// Creates new namespaces and moves the calling process into them. A new PID namespace is the exception: the caller stays outside,
+/// and its next child enters it. Only launchers call this function; they have a single thread.
 pub(crate) fn leave(flags: UnshareFlags) -> io::Result<()> {
     assert!(
         !flags.contains(UnshareFlags::FILES),
-        "the table of open files stays shared"
+        "the table of open files must stay shared"
     );
     // SAFETY: only `FILES` makes unshare unsafe, since a descriptor could then mean different files in different threads. The
     // assertion above excludes it.

@@ -1,5 +1,5 @@
-//! A local cluster whose nodes are Linux namespaces with sshd. It is created in well under a second and destroyed without a
-//! trace.
+//! A *lab* is a local cluster whose nodes are Linux namespaces with sshd. It is created in well under a second and destroyed
+//! without a trace.
 //!
 //! A node has its own processes, files, network, host name and IPC. Like a real machine, it is reached by SSH, as root, with a
 //! key. So the same code tests databases in a lab and on rented machines.
@@ -16,9 +16,12 @@
 //! in this namespace and in those below it. Mounts, links and bridges disappear with the last process of their namespaces. So
 //! nothing is left to clean up, not even after `kill -9`.
 //!
-//! The supervisor of an *owned* lab ends when a pipe from its owner closes. (The parent-death signal would not work: it is tied
-//! to the *thread* that forked, and thread pools end idle threads.) The host's network namespace never gets a link, a route or a
-//! firewall rule. A process that wants to reach the nodes calls [`Lab::enter_network`] first.
+//! An *owned* lab lives only as long as its owner, the process that created it: the supervisor ends when a pipe from the owner
+//! closes. (The parent-death signal would not work. It is sent when the *thread* that forked ends, and thread pools end idle
+//! threads.)
+//!
+//! The host's network namespace never gets a link, a route or a firewall rule. A process that wants to reach the nodes calls
+//! [`Lab::enter_network`] first.
 //!
 //! A lab isolates tests from each other and from the host, but it does not protect against malicious programs: root in a node
 //! shares the kernel with the host.

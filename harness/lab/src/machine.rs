@@ -1,5 +1,5 @@
-//! Boots, watches and crashes one node of a lab, one operation at a time. A lab is a cluster of namespaces on this machine, and
-//! this code runs in its supervisor.
+//! Boots, watches and crashes one node of a lab, one operation at a time. A lab is a cluster of namespaces on this machine.
+//! This code runs in the supervisor, the process that is PID 1 of the lab.
 
 use std::{
     fs::File,
@@ -37,7 +37,7 @@ pub(crate) const CRASH: Duration = Duration::from_secs(10);
 /// The timeout for an sshd to send its banner. After that, the state of the node is [`NodeState::Mute`].
 const GREETING: Duration = Duration::from_secs(1);
 
-/// A node that may or may not run.
+/// A node, either running or down.
 pub(crate) struct Machine {
     dir: RunDir,
     number: u8,
@@ -93,8 +93,8 @@ impl Machine {
             });
         }
         self.restarting.store(false, Ordering::Relaxed);
-        // The kernel removes the network link of the previous boot only after a while, so remove it now. This fails at the first
-        // boot, when there is no such link.
+        // The kernel removes the network link of the previous boot only after a while, so remove it now. The command fails at the
+        // first boot, when there is no link yet.
         let _ = ip(&network::unplug(self.number));
         let deadline = Instant::now() + BOOT;
         let (mut launcher, mut said) = self.launch()?;
@@ -119,12 +119,12 @@ impl Machine {
             Err(_) => false,
         };
         if restarting {
-            // If this fails, the node's log has the error, and the state of the node is `Down`.
+            // If the boot fails, the node's log has the error, and the state of the node is `Down`.
             let _ = self.boot();
         }
     }
 
-    /// Returns whether the first process runs. If not, clears its PID in `slot`.
+    /// Returns whether the node's first process is running. If not, clears its PID in `slot`.
     fn is_running(&self, slot: &mut Option<Pid>) -> bool {
         let Some(first) = *slot else {
             return false;
@@ -162,7 +162,7 @@ impl Machine {
             .stderr(log)
             .spawn()
             .map_err(LabError::io("starting", SELF))?;
-        let stdout = child.stdout.take().expect("it is a pipe");
+        let stdout = child.stdout.take().expect("stdout is piped");
         Ok((child, Lines::new(stdout)))
     }
 
@@ -207,8 +207,8 @@ impl Machine {
     }
 }
 
-/// Kills the first process of a node, and with it all others. The kernel reports the end of the first process only after all
-/// others have ended.
+/// Kills the first process of a node, which also kills the node's other processes. The kernel reports the end of the first
+/// process only after the others have ended.
 fn kill_and_reap(first: Pid) -> io::Result<()> {
     let fd = pidfd_open(first, PidfdFlags::empty())?;
     kill_process(first, Signal::KILL)?;

@@ -1,6 +1,6 @@
-//! The network of a lab, which is a cluster of namespaces on this machine. It consists of one bridge in the namespace of the
-//! lab's supervisor, and one veth pair for each node. Pure functions here write the commands, and a single `ip -batch` runs them.
-//! Every system with a network has `ip`.
+//! Sets up the network of a lab (a cluster of namespaces on this machine). The network consists of one veth pair for each node,
+//! and one bridge. The bridge is in the namespace of the supervisor, the lab's first process. Pure functions here generate the
+//! commands, and a single `ip -batch` runs them. The program `ip` is available on every system that has a network.
 
 use std::{
     io::Write,
@@ -15,8 +15,8 @@ use crate::{
 };
 
 /// Returns the commands that create the bridge, in the supervisor's namespace. The bridge forwards packets immediately: it has no
-/// spanning tree and no listening phase. Its MAC address is fixed. Otherwise it would be the lowest address of its ports, and
-/// change when nodes start and stop.
+/// spanning tree and no listening phase. Its MAC address is fixed. Otherwise the bridge would take the lowest address of its
+/// ports, and that address changes when nodes start and stop.
 pub(crate) fn bridge() -> String {
     format!(
         "link set lo up\n\
@@ -43,11 +43,11 @@ pub(crate) fn interface(number: u8) -> String {
     )
 }
 
-/// Returns the commands that connect the other end of a node's link to the bridge, in the supervisor's namespace.
+/// Returns the commands that connect the supervisor's end of a node's link to the bridge. They run in the supervisor's namespace.
 ///
-/// These commands also tell the bridge the MAC address of the node, and those of [`interface`] tell the node the address of the
-/// bridge. Otherwise, each side would ask for the other's address by ARP. The request would be lost during the few milliseconds
-/// in which a port starts, and ARP retries only after a whole second.
+/// These commands also give the bridge the node's MAC address, just as the commands of [`interface`] give the node the bridge's
+/// address. Otherwise, each side would ask for the other's address by ARP. The request would be lost during the few milliseconds
+/// that a port needs to come up, and ARP retries only after a whole second.
 pub(crate) fn plug(number: u8) -> String {
     let address = address(number);
     format!(
@@ -64,8 +64,8 @@ fn hardware(address: Ipv4Addr) -> String {
     format!("02:00:{a:02x}:{b:02x}:{c:02x}:{d:02x}")
 }
 
-/// Returns the commands that remove the other end of a node's link. The kernel also removes it with the node's namespace, but too
-/// late for a node that is started again immediately.
+/// Returns the commands that remove the supervisor's end of a node's link. The kernel would remove the link together with the
+/// node's namespace, but too late if the node is restarted immediately.
 pub(crate) fn unplug(number: u8) -> String {
     format!("link del v{number}\n")
 }

@@ -1,6 +1,8 @@
-//! The processes of one node of a lab, which is a cluster of namespaces on this machine. A launcher creates the namespaces and
-//! the network interface, and starts the first process in them. This first process creates the node's files, and drops the
-//! capabilities that could affect the host. After that, it keeps an sshd running and reaps orphans, as every process 1 must.
+//! Starts and runs one node of a lab. A lab is a cluster on this machine whose nodes are isolated by Linux namespaces.
+//!
+//! A launcher creates the node's namespaces and network interface, and starts the node's first process (PID 1). The first process
+//! creates the node's files, and drops the capabilities that could affect the host. After that, it keeps an sshd running and, like
+//! any init process, reaps orphans.
 
 use std::{
     ffi::OsString,
@@ -33,10 +35,11 @@ use crate::{
 
 /// The name of the hidden mode, which is a subcommand of `schism node` that users never call.
 pub(crate) const MODE: &str = "lab-init";
-/// The shortest normal lifetime of an sshd. If an sshd ends earlier, the next one is not started immediately.
+/// The shortest normal lifetime of an sshd. If an sshd exits sooner, its restart is delayed for the rest of this time.
 const SHORT_LIFE: Duration = Duration::from_millis(100);
 
-/// The messages to the supervisor from a node's launcher and from its first process. They may arrive in either order.
+/// The messages that a node's launcher and its first process send to the supervisor, the process that manages the lab. The two
+/// messages may arrive in either order.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub(crate) enum Said {

@@ -1,5 +1,5 @@
-//! Checks whether this machine can run a lab, which is a cluster of namespaces on this machine. The check runs before anything is
-//! created, and says how to meet each missing requirement.
+//! Checks whether this machine can run a lab, which is a local cluster whose nodes are Linux namespaces. The check runs before
+//! anything is created, and says how to meet each missing requirement.
 
 use std::{
     fs,
@@ -84,7 +84,7 @@ impl Missing {
     }
 }
 
-/// Returns the path of a program of the system.
+/// Returns the path of a program in one of the directories in `BINARIES`.
 pub(crate) fn find_program(name: &str) -> Option<PathBuf> {
     BINARIES
         .iter()

@@ -1,7 +1,7 @@
-//! Drops the Linux capabilities with which root in a lab node could affect the host, and raises the limit on open files. A lab
-//! node is only a set of namespaces, and namespaces do not isolate the clock, modules, devices, the kernel's log or audit. With
-//! these capabilities, a program in a node could, for example, set the clock of the host. Root keeps everything that database
-//! tests need: network rules, mounts, tracing, niceness.
+//! Drops the Linux capabilities that would let root in a lab node affect the host. Also raises the limit on open files. A lab node
+//! is only a set of namespaces on this machine, and namespaces do not isolate the clock, kernel modules, devices, the kernel's log
+//! or auditing. With the dropped capabilities, a program in a node could, for example, set the clock of the host. Root keeps the
+//! capabilities that database tests need: those for network rules, mounts, tracing and niceness.
 
 use rustix::{
     io,
@@ -20,10 +20,10 @@ const FORBIDDEN: CapabilitySet = CapabilitySet::SYS_TIME
     .union(CapabilitySet::SYSLOG)
     .union(CapabilitySet::AUDIT_CONTROL)
     .union(CapabilitySet::WAKE_ALARM);
-/// The smallest limit of open files for a process of a node.
+/// The desired minimum for the open-file limit of a node's processes.
 const OPEN_FILES: u64 = 65_536;
 
-/// Raises the limit of open files to what servers expect, or as far as this machine allows.
+/// Raises the limit on open files to what servers expect, or as far as this machine allows.
 pub(crate) fn raise_limits() -> io::Result<()> {
     let now = getrlimit(Resource::Nofile);
     let raise = |maximum: Option<u64>| {

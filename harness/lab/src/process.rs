@@ -14,7 +14,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::protocol::wait_readable;
 
-/// A process, identified by its PID and its start time, in the kernel's ticks since boot.
+/// A process, identified by its PID and its start time. The start time is in clock ticks since boot.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Identity {
     pub(crate) pid: u32,
@@ -22,8 +22,8 @@ pub(crate) struct Identity {
 }
 
 impl Identity {
-    /// Returns the identity of this process, with the PID that it has in the mounted `/proc`. For the first process of a new PID
-    /// namespace, this is its PID on the host, until the process mounts its own `/proc`.
+    /// Returns the identity of the calling process, with the PID that the mounted `/proc` shows. So the first process of a new PID
+    /// namespace gets its PID on the host, as long as it has not mounted its own `/proc`.
     pub(crate) fn of_this_process() -> io::Result<Self> {
         let pid = fs::read_link("/proc/self")?;
         let pid = pid
@@ -42,7 +42,7 @@ impl Identity {
     }
 
     /// Kills the process and waits for its end. Does nothing if it has already ended. Fails with [`io::ErrorKind::TimedOut`] if
-    /// the end takes longer than `within`.
+    /// the process is still alive after `within`.
     pub(crate) fn kill(&self, within: Duration) -> io::Result<()> {
         let Some(fd) = self.open()? else {
             return Ok(());

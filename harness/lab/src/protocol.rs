@@ -14,7 +14,7 @@ use rustix::{
 };
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
 
-/// A message from the supervisor to its creator during the start.
+/// A message that the supervisor sends during startup to the process that created it.
 #[derive(Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub(crate) enum Report {
@@ -29,7 +29,7 @@ pub(crate) enum Report {
 /// The message with which the creator of a lab tells the supervisor to keep running after the creator has exited.
 pub(crate) const KEEP: &[u8] = b"keep\n";
 
-/// A request to the supervisor, at any time.
+/// A request to the supervisor. It may be sent at any time.
 #[derive(Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub(crate) enum Request {
@@ -94,7 +94,8 @@ impl<R: Read + AsFd> Lines<R> {
         }
     }
 
-    /// Returns the next line without its newline; `None` at the end of the stream. Fails with [`io::ErrorKind::TimedOut`].
+    /// Returns the next line without its newline; `None` at the end of the stream. Fails with [`io::ErrorKind::TimedOut`] if the
+    /// deadline passes first.
     pub(crate) fn next(&mut self, deadline: Instant) -> io::Result<Option<Vec<u8>>> {
         loop {
             if let Some(end) = self.buffer.iter().position(|&b| b == b'\n') {
@@ -117,7 +118,8 @@ impl<R: Read + AsFd> Lines<R> {
     }
 }
 
-/// Waits until there is something to read, or until the other side closes. Fails with [`io::ErrorKind::TimedOut`].
+/// Waits until there is something to read, or until the other side closes. Fails with [`io::ErrorKind::TimedOut`] if the deadline
+/// passes first.
 pub(crate) fn wait_readable(fd: &impl AsFd, deadline: Instant) -> io::Result<()> {
     loop {
         let left = deadline.saturating_duration_since(Instant::now());

@@ -1,5 +1,5 @@
 //! Reserves the run directories of labs, and removes the remains of dead labs. A lab is a cluster of namespaces on this machine.
-//! Any process that finds such remains removes them, while it holds a lock. Only files that belong to a lab are removed.
+//! Any process that finds a dead lab locks its directory and cleans it up. Only files that belong to a lab are removed.
 
 use std::{
     ffi::OsString,
@@ -34,8 +34,8 @@ pub(crate) enum Claim {
 }
 
 impl RunDir {
-    /// Creates the run directory for a new lab, and reserves it. If a dead lab has left remains there or in `store`, the
-    /// directory for the data of nodes, removes them first.
+    /// Creates the run directory for a new lab, and reserves it. `store` is the directory for the nodes' data. Any
+    /// remains of a dead lab in either directory are removed first.
     pub(crate) fn claim(&self, store: &Path) -> Result<Claim, LabError> {
         let parent = self.path().parent().unwrap_or(Path::new("/"));
         fs::create_dir_all(parent).map_err(LabError::io("creating", parent))?;
@@ -61,8 +61,8 @@ impl RunDir {
         }
     }
 
-    /// Locks the directory; `None` if it does not exist. Labs are created and removed under this lock. The lock is on the
-    /// directory itself, so no lock file stays behind.
+    /// Locks the directory, or returns `None` if it does not exist. Labs are created and removed under this lock. The lock is on
+    /// the directory itself, so no lock file stays behind.
     pub(crate) fn lock(&self) -> Result<Option<File>, LabError> {
         let deadline = Instant::now() + LOCK;
         loop {
@@ -152,7 +152,7 @@ fn is_empty(path: &Path) -> Result<bool, LabError> {
     Ok(entries.next().is_none())
 }
 
-/// Fails if something is mounted at or below this path: removing it could delete a user's data.
+/// Fails if something is mounted at or below this path, because removing the path could then delete a user's data.
 fn refuse_mounts(path: &Path) -> Result<(), LabError> {
     let info = "/proc/self/mountinfo";
     let mounts = fs::read(info).map_err(LabError::io("reading", info))?;

@@ -1,7 +1,7 @@
 //! Creates the root filesystem of a node in a lab. A lab is a cluster of namespaces on this machine. The node's root is an
-//! overlay over the root of the host. So all installed programs are there, and only the node sees its own changes. The node also
-//! gets its own `/proc`, `/sys` and `/dev`, empty directories that hide the users' files, and the few files that tell
-//! the node its identity.
+//! overlay over the root of the host. So the node has all programs of the host, but its changes stay private. The node also gets
+//! its own `/proc`, `/sys` and `/dev`. Empty directories hide the files of the host's users, and a few files such as
+//! `/etc/hostname` give the node its identity.
 
 use std::{
     ffi::CString,
@@ -35,7 +35,7 @@ const PRIVATE: [(&str, u32); 8] = [
     ("media", 0o755),
     ("work", 0o755),
 ];
-/// The devices that nodes can safely share with the host. The last two may be missing.
+/// The devices that nodes can safely share with the host. The host may lack the last two.
 const DEVICES: [&str; 8] = [
     "null", "zero", "full", "random", "urandom", "tty", "fuse", "net/tun",
 ];
@@ -127,7 +127,7 @@ fn overlay(disk: &Path) -> Result<(PathBuf, bool), LabError> {
     Ok((root, first_boot))
 }
 
-/// Mounts `/proc` and `/sys` for the namespaces of this node. The settings in them that belong to the host are read-only.
+/// Mounts `/proc` and `/sys` for the namespaces of this node. Kernel settings that would affect the host are read-only.
 fn kernel_filesystems(root: &Path) -> Result<(), LabError> {
     let plain = MountFlags::NOSUID | MountFlags::NODEV | MountFlags::NOEXEC;
     let (proc, sys) = (root.join("proc"), root.join("sys"));
@@ -186,8 +186,8 @@ fn devices(root: &Path) -> Result<(), LabError> {
     Ok(())
 }
 
-/// Mounts this program into the node, read-only, at the path [`PROGRAM`]. Its path on the host does not matter. If the program's
-/// file was replaced or removed after the program started, there is nothing to mount, and the node does not get the program.
+/// Mounts this program into the node, read-only, at the path [`PROGRAM`]. The program may be anywhere on the host. If its file
+/// was replaced or removed after the program started, there is nothing to mount, and the node does not get the program.
 fn program(root: &Path) -> Result<(), LabError> {
     let own = Path::new("/proc/self/exe");
     let Ok(file) = fs::read_link(own) else {
@@ -198,7 +198,7 @@ fn program(root: &Path) -> Result<(), LabError> {
         return Ok(());
     }
     let here = root.join(PROGRAM);
-    // A symbolic link of the host could lead out of the overlay.
+    // Skip the mount if a parent directory is a symbolic link, because the link could lead out of the overlay.
     let above = Path::new(PROGRAM).ancestors().map(|path| root.join(path));
     if above.skip(1).any(|path| path.is_symlink()) {
         return Ok(());

@@ -1,5 +1,5 @@
-//! The run directory of a lab, which is a cluster of namespaces on this machine. The directory has the lab's files, and tells
-//! later callers how the lab is configured and whether it is alive.
+//! Manages the run directory of a lab. A lab is a cluster of namespaces on this machine. Its run directory holds the lab's files,
+//! and tells later callers how the lab is configured and whether it is alive.
 
 use std::{
     fs::{self, DirBuilder},
@@ -18,9 +18,9 @@ use crate::{LabConfig, LabError, Storage, process::Identity};
 /// The name of the marker file in each store. A store is the directory on disk with the data of a lab's nodes. The file contains
 /// the path of the lab's run directory. A store without this file is never removed.
 pub(crate) const MARKER: &str = ".schism-lab";
-/// The name of the file with the [`Charter`]. A directory with such a file is the run directory of a lab.
+/// The name of the file with the [`Charter`]. A directory that contains this file is the run directory of a lab.
 pub(crate) const CHARTER: &str = "charter.json";
-/// The number of log lines in an error.
+/// The number of log lines that an error message quotes.
 const TAIL: usize = 5;
 
 /// The configuration of a lab, and the changes that were made to it.
@@ -60,7 +60,7 @@ impl RunDir {
     pub(crate) fn sshd_config(&self) -> PathBuf {
         self.0.join("sshd_config")
     }
-    /// Returns the file with the host key for OpenSSH's client. It is valid for every node.
+    /// Returns the `known_hosts` file for OpenSSH's client. The file has one host key, which is valid for every node.
     pub(crate) fn known_hosts(&self) -> PathBuf {
         self.0.join("known_hosts")
     }
@@ -105,8 +105,8 @@ impl RunDir {
         self.read(CHARTER)
     }
 
-    /// Records the identity of the supervisor, the process that runs the lab. Other processes can then find out whether it is
-    /// alive.
+    /// Records the identity of the supervisor, the process that runs the lab. Other processes use this record to check whether
+    /// the supervisor is alive.
     pub(crate) fn sign(&self, identity: &Identity) -> Result<(), LabError> {
         let (draft, path) = (
             self.0.join("supervisor.new"),
@@ -158,7 +158,7 @@ pub(crate) fn make_private(path: &Path) -> Result<(), LabError> {
     made.map_err(LabError::io("creating", path))
 }
 
-/// Returns the last lines of a text, without control characters: a log may quote data from outside.
+/// Returns the last lines of a text. Removes control characters, because a log may quote untrusted data.
 fn tail(text: &str) -> String {
     let lines: Vec<&str> = text
         .lines()

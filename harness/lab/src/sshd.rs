@@ -1,7 +1,9 @@
-//! The sshd on the nodes of a lab, which is a cluster of namespaces on this machine. Every lab has new keys. The configuration
-//! is the same on every node and independent of the host's. Logins must be quick, and sshd must not refuse any when many arrive
-//! at once. A new login takes about 0.15 s with curve25519 and 0.4 s with OpenSSH's default key exchange, whose post-quantum half
-//! is not needed here.
+//! Configures sshd for the nodes of a lab. A lab is a cluster of namespaces on this machine. Every lab gets new keys. The
+//! configuration is the same on every node, and does not depend on the host's own sshd.
+//!
+//! Logins must be quick, and sshd must accept many logins at once. For speed, the key exchange is plain curve25519, with which a
+//! login takes about 0.15 s. With OpenSSH's default key exchange it takes 0.4 s, and a lab does not need the post-quantum
+//! protection that the default adds.
 
 use std::{
     fs,
@@ -62,8 +64,8 @@ pub(crate) fn public_key(private: &Path) -> Result<String, LabError> {
         .join(" "))
 }
 
-/// The files that a node needs for its sshd. They are read before the node gets its own root, in which the run directory is
-/// hidden.
+/// The files that a node needs for its sshd. They are read before the node switches to its own root filesystem, because the node
+/// cannot see the run directory afterwards.
 pub(crate) struct Kit {
     pub(crate) program: PathBuf,
     /// The names, contents and modes of the files in [`DIR`].
@@ -115,7 +117,7 @@ fn parse_version(said: &str) -> Option<(u32, u32)> {
 }
 
 fn config(version: (u32, u32)) -> String {
-    // From this version on, sshd locks out clients after a few broken connections. Tests break connections on purpose, so disable
+    // Since OpenSSH 9.8, sshd locks out clients after a few broken connections. Tests break connections on purpose, so disable
     // these penalties.
     let patience = if version >= (9, 8) {
         "PerSourcePenalties no\n"
@@ -145,8 +147,8 @@ fn config(version: (u32, u32)) -> String {
     )
 }
 
-/// Returns `/etc/shadow` with root's account unlocked, or `None` if it is not locked. Root still has no valid password. Without
-/// PAM, sshd refuses accounts whose password begins with `!`, as root's does on Ubuntu.
+/// Returns `/etc/shadow` with root's account unlocked, or `None` if the account is not locked. Root still has no valid password.
+/// Unlocking is needed because sshd without PAM refuses an account whose password field begins with `!`, as root's does on Ubuntu.
 pub(crate) fn unlock_root(shadow: &str) -> Option<String> {
     let (before, behind) = shadow.split_once("root:!")?;
     if !(before.is_empty() || before.ends_with('\n')) {

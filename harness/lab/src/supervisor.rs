@@ -1,7 +1,8 @@
 //! The supervisor of a lab, which is a cluster of namespaces on this machine. The supervisor is the first process in the lab's
-//! PID namespace, and the parent of its nodes. It also creates the bridge between the nodes. The lab lives as long as the
-//! supervisor. It starts all nodes at the same time and reports when all of them answer. Then it waits for requests on a socket
-//! in the run directory, and for the exit of the process that created the lab.
+//! PID namespace, and the parent of the nodes. The lab lives as long as the supervisor.
+//!
+//! The supervisor creates the bridge between the nodes, starts all nodes at the same time, and reports when all of them answer. It
+//! then serves requests on a socket in the run directory, and watches for the exit of the process that created the lab.
 
 use std::{
     ffi::OsString,
@@ -35,13 +36,12 @@ use crate::{
 
 /// The name of the hidden mode, which is a subcommand of `schism node` that users never call.
 pub(crate) const MODE: &str = "lab-supervisor";
-/// The longest time for a client of the socket to send its request.
+/// The time that a client of the socket has to send its request.
 const REQUEST: Duration = Duration::from_secs(5);
 /// The interval at which the supervisor checks whether a node has restarted itself.
 const ATTENTION: Duration = Duration::from_millis(100);
 
-/// Runs the hidden mode `node lab-supervisor`; `args` are the arguments after these words. Only the program itself starts this
-/// mode.
+/// Runs the hidden mode `node lab-supervisor`; `args` are the arguments after these words. Only schism itself starts this mode.
 pub fn supervisor_main(args: &[OsString]) -> ExitCode {
     let done = match launch::parse(args) {
         Some((Step::Launch, dir, [])) => start(&dir),
@@ -62,8 +62,8 @@ pub fn supervisor_main(args: &[OsString]) -> ExitCode {
 /// Runs the launcher, which starts the supervisor in new namespaces. The launcher also leaves the caller's terminal, so that
 /// Ctrl-C there does not end the lab.
 fn start(dir: &Path) -> Result<(), LabError> {
-    // This only fails if this process already leads a process group. Such a group is separate from the caller's, so Ctrl-C does
-    // not reach it either.
+    // `setsid` fails only if this process already leads a process group. That group is separate from the caller's, so even then
+    // Ctrl-C does not reach this process.
     let _ = setsid();
     let namespaces =
         UnshareFlags::NEWPID | UnshareFlags::NEWNS | UnshareFlags::NEWNET | UnshareFlags::NEWIPC;
@@ -122,7 +122,7 @@ fn supervise(dir: RunDir) -> Result<(), LabError> {
     })
 }
 
-/// Sends a message to the creator. If the creator has already ended, nobody needs the message.
+/// Sends a message to the process that created the lab. Ignores errors: if that process has ended, nobody needs the message.
 fn report(report: &Report) {
     let _ = io::stdout()
         .write_all(&line(report))
@@ -144,7 +144,7 @@ struct Supervisor {
 }
 
 impl Supervisor {
-    /// Prepares what nodes need: mounts that do not spread to the host, a filesystem in memory if the lab uses one, and the
+    /// Prepares what nodes need: mounts that do not spread to the host, a tmpfs if the lab keeps its data in memory, and the
     /// bridge. Returns the socket for requests.
     fn prepare(&self) -> Result<UnixListener, LabError> {
         mount_change(
@@ -185,7 +185,7 @@ impl Supervisor {
             Err(error) => Answer::Failed(format!("not a request: {error}")),
         };
         let mut client = client;
-        // If this fails, the client no longer waits for the answer.
+        // A failed write means that the client has stopped waiting for the answer.
         let _ = client.write_all(&line(&answer));
     }
 
@@ -196,7 +196,7 @@ impl Supervisor {
             let start = |machine| scope.spawn(move || act(machine));
             let acts: Vec<_> = self.machines.iter().map(start).collect();
             let ends = acts.into_iter().map(|act| act.join());
-            ends.map(|end| end.expect("what is done with nodes does not panic"))
+            ends.map(|end| end.expect("an action on a node must not panic"))
                 .collect()
         })
     }
@@ -218,7 +218,7 @@ impl Supervisor {
         if self.config.storage == Storage::Tmpfs {
             let _ = unmount(self.dir.memory(), UnmountFlags::DETACH);
         }
-        // If this fails, the next `up`, `down` or `list` removes the remains.
+        // If this fails, the next `up`, `down` or `list` removes the leftover files.
         if let Ok(Some(_lock)) = self.dir.lock() {
             let _ = self.dir.remove();
         }

@@ -1,14 +1,14 @@
 //! Finds the lab that an address belongs to. A lab is a cluster of namespaces on this machine, and its addresses exist only in
-//! its own network. Outside of this network, the machine would send packets for these addresses to the default gateway. So if a
-//! user names such an address as a host, schism refuses it and names the lab.
+//! its own network. From outside this network, packets for these addresses would go to the default gateway and miss the lab. So
+//! if a user gives a lab's address as a host, schism refuses the address and says which lab it belongs to.
 
 use std::fs;
 
 use crate::Lab;
 
 impl Lab {
-    /// Returns the names of the lab and the node that have this address; `None` if no lab has it, or if this process is in that
-    /// lab's network.
+    /// Returns the names of the lab and the node that have this address. Returns `None` if no lab has the address, or if this
+    /// process is already inside the lab's network.
     pub fn whose(address: &str) -> Option<(String, String)> {
         let network = |pid: &str| fs::read_link(format!("/proc/{pid}/ns/net")).ok();
         let own = network("self");

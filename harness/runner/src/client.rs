@@ -6,8 +6,8 @@ use std::{fmt, future::Future, pin::Pin, sync::Arc};
 use control::Node;
 use history::{Operation, Outcome};
 
-/// A client that makes the calls of one process at one node. A process here is a logical caller, which makes one call after
-/// another, and not a process of the operating system.
+/// A client that sends the calls of one process to one node. A process here is not an operating system process, but a logical
+/// caller that makes one call after another.
 pub trait Client<O: Operation>: Send + 'static {
     /// Performs one call and returns its outcome. If the call takes longer than its deadline, the runner records it as `info`
     /// (outcome unknown), and drops the client.
@@ -68,7 +68,7 @@ type Open<O> =
 pub struct Clients<O: Operation>(Arc<Open<O>>);
 
 impl<O: Operation> Clients<O> {
-    /// Returns a target that opens each client by a call of `open` with the node to connect to.
+    /// Returns a target that opens each client by calling `open` with the node to connect to.
     pub fn new<C, F>(open: impl Fn(Node) -> F + Send + Sync + 'static) -> Self
     where
         C: Client<O>,

@@ -1,6 +1,6 @@
-//! Records which nodes are cut off, which means that most other nodes cannot reach them. A client that calls such a node may wait
-//! for an answer that never comes, and makes no other call in the meantime. Calls to these nodes therefore have a shorter
-//! deadline, so that the nodes still receive many calls.
+//! Records which nodes are cut off, and shortens the deadline of calls to them. A node is cut off if most other nodes cannot
+//! reach it. A client that calls this node may wait for an answer that never comes, and makes no other call in the meantime.
+//! With a shorter deadline, the client gives up sooner, so the node still receives many calls.
 
 use std::{sync::Arc, time::Duration};
 
@@ -24,7 +24,7 @@ pub struct CutOff {
 struct Cut {
     /// The number of faults that cut off the node now.
     faults: u32,
-    /// The time at which the first of these faults began.
+    /// The time since which the node has been cut off without interruption.
     since: Option<Instant>,
 }
 
@@ -46,7 +46,7 @@ impl CutOff {
         }
     }
 
-    /// Records that a fault that cut off this node has been healed.
+    /// Records the healing of one of the faults that cut off a node.
     pub fn healed(&self, node: NodeId) {
         if let Some(state) = self.nodes.get(usize::from(node.0)) {
             state.send_modify(|cut| {
@@ -106,7 +106,7 @@ mod tests {
         cut_off.cut(NodeId(0));
         assert_eq!(waited(&mut one).await, 1000);
         assert_eq!(waited(&mut other).await, 5000);
-        // Cut off the node by two faults, and heal one of them.
+        // Add a second fault, and heal one of the two. The node stays cut off.
         cut_off.cut(NodeId(0));
         cut_off.healed(NodeId(0));
         assert_eq!(waited(&mut one).await, 1000);

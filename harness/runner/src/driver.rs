@@ -31,10 +31,10 @@ use crate::{
     worker::{Backoff, CLIENT_STUCK, Done, Job, LONGEST_BACKOFF, Worker},
 };
 
-/// The interval at which the driver polls for conditions that do not wake it: whether the phase has lasted too long, whether
-/// calls no longer end, and whether a sink has failed.
+/// The interval at which the driver checks whether the phase has lasted too long, calls are stuck, or a sink has failed. The
+/// driver must poll, because none of these conditions wakes it.
 const BEAT: Duration = Duration::from_millis(200);
-/// If the sinks are too slow, the driver waits. After this time, it checks again whether they have caught up.
+/// The time for which the driver pauses when the sinks fall behind. Afterwards, it checks whether they have caught up.
 const HOLD: Duration = Duration::from_millis(1);
 /// The time between the deadline of a call and the moment at which the driver gives up the call.
 const GRACE: Duration = Duration::from_secs(1);
@@ -56,9 +56,9 @@ pub struct Driver<O: Operation, T: Target<O>> {
     done_sender: mpsc::UnboundedSender<Done<O>>,
     tasks: JoinSet<()>,
     scheduler: Scheduler<O, Boxed<O>>,
-    /// The number of open calls: a worker has sent them, and they have not ended.
+    /// The number of open calls, which were handed to a worker and have not ended.
     outstanding: usize,
-    /// The time at which a call last ended, or at which the first open call started.
+    /// The time of the last progress. Progress means that a call ended, or that a call started while no other call was open.
     progress: Nanos,
     /// The number of calls in this phase that were given up.
     abandoned: usize,
@@ -189,7 +189,7 @@ impl<O: Operation, T: Target<O>> Driver<O, T> {
         beat.set_missed_tick_behavior(MissedTickBehavior::Delay);
         let mut alarm = pin!(sleep_until(Instant::now()));
         loop {
-            // A failed sink ends the phase like a stop. `run` then reports the reason.
+            // A failed sink ends the phase just as a stop request does. `run` then returns the sink's error.
             if stop.is_stopped() || self.log.has_failed() {
                 return Ending::Stopped;
             }

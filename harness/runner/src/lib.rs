@@ -1,4 +1,4 @@
-//! Makes the calls of a test against a real system, and records them. The crate also manages the directory that holds the
+//! Runs a test: makes client calls against a real system, and records them. The crate also manages the directory that holds the
 //! records of all runs.
 //!
 //! A [`Driver`] gets the calls from a generator, and makes them against a [`Target`], the system under test. All times come

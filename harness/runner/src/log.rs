@@ -3,28 +3,30 @@
 //!
 //! # Why every prefix of the journal is a legal history
 //!
-//! The journal is the file to which the events of the log are written. A checker may trust the order of its events only if an
-//! observer of the run could have seen this order. This needs three conditions, which must also hold for the part of the
-//! journal that survives a crash:
+//! The journal is the file to which the events of the log are written. A checker may trust the order of events in the journal
+//! only if an observer of the run could have seen this order. The journal must therefore meet three conditions, and so must
+//! any part of it that survives a crash:
 //!
-//! 1. The invocation of a call stands before all effects of the call. So the invocation must be recorded before the call is
-//!    sent, at a time that is not later than the sending.
-//! 2. The completion of a call stands after its effects. So the completion must be recorded at a time that is not earlier than
-//!    the answer.
-//! 3. If the completion of one call stands before the invocation of another call, the first call had truly ended before the
+//! 1. The invocation of a call comes before all effects of the call. So the invocation must be recorded before the call is
+//!    sent, with a timestamp no later than the moment of sending.
+//! 2. The completion of a call comes after its effects. So the completion must be recorded with a timestamp no earlier than
+//!    the arrival of the answer.
+//! 3. If the completion of one call comes before the invocation of another call, the first call had truly ended before the
 //!    second was sent.
 //!
-//! One way to meet these conditions is to collect events with their times from many threads, and to sort them. This needs a
-//! buffer for reordering, and a rule for events that have a time but have not arrived. None of this is needed if one step
+//! One way to meet these conditions is to collect events with their times from many threads, and to sort them. Sorting needs a
+//! buffer for reordering, and a rule for events that have a time but have not arrived yet. Neither is needed if one step
 //! determines both the time and the position of an event. Here, an event therefore gets its time *inside* the critical section
 //! that appends it to the log. So the order of the positions is the order of the times, and the events that were taken from the
 //! log are always a prefix of what happened.
 //!
 //! Condition 1 holds because a worker calls its client only after [`Log::invoke`] has returned. Condition 2 holds because
-//! the worker calls [`Log::complete`] only after its client has returned. Condition 3 follows from both, since the lock puts the
-//! critical sections in an order. The sinks, which are the receivers of the events, get them in the order of the log. The sink
-//! that writes the journal appends them in this order. So a prefix of the file is a prefix of the log: if a completion is on
-//! disk, every invocation before it is on disk, too, however long other calls take.
+//! the worker calls [`Log::complete`] only after its client has returned. Condition 3 follows from the first two, since the
+//! lock makes the critical sections run one at a time.
+//!
+//! The consumers of the events are called sinks. Each sink gets the events in the order of the log, and the sink that writes
+//! the journal appends them in this order. So a prefix of the file is a prefix of the log: if a completion is on disk, every
+//! invocation before it is on disk, too, however long other calls take.
 //!
 //! No two events have the same time. If the clock has not moved since the last event, the next event gets a time that is one
 //! nanosecond later. So the order of two calls can be read from their times alone. The time of an invocation is still not later
@@ -39,9 +41,9 @@
 //!
 //! # Memory
 //!
-//! The recorder, a thread that passes the events to the sinks, takes the whole buffer every 20 ms, or earlier if the buffer is
-//! large. If the sinks are too slow, for example because of a slow disk, the buffer grows. If it has more than [`FULL`] entries,
-//! the driver starts no new calls until the recorder has taken them. Open calls are never delayed, and no event is dropped.
+//! A thread called the recorder passes the events to the sinks. It takes the log's whole buffer every 20 ms, or earlier if the
+//! buffer is large. If the sinks are too slow, for example because of a slow disk, the buffer grows. While the buffer has more
+//! than [`FULL`] entries, the driver gives the workers no new calls. Open calls are never delayed, and no event is dropped.
 
 use std::{
     mem,
@@ -59,12 +61,12 @@ use crate::{RunClock, sink::Notice};
 
 /// The time after which the recorder takes new entries, even if there are few.
 const PERIOD: Duration = Duration::from_millis(20);
-/// The number of new entries that wakes the recorder earlier.
+/// The number of new entries at which the recorder is woken before its period is over.
 const BATCH: usize = 16 * 1024;
 /// The number of new entries above which the driver starts no new calls.
 const FULL: usize = 128 * 1024;
 
-/// The log that workers and driver write, and that the recorder reads.
+/// The log that the workers and the driver write, and that the recorder reads.
 pub(crate) struct Log<O: Operation> {
     clock: RunClock,
     tail: Mutex<Tail<O>>,
@@ -93,7 +95,7 @@ enum Seat {
     Idle,
     /// The worker has sent a call.
     Open(Process),
-    /// The driver has abandoned the worker. Its later reports are not recorded.
+    /// The driver has abandoned the worker. Any later events of the worker are not recorded.
     Closed,
 }
 
@@ -188,7 +190,7 @@ impl<O: Operation> Log<O> {
         }
     }
 
-    /// Records a message that is not an event of a call.
+    /// Records a notice, which is a message for the sinks that is neither an invocation nor a completion.
     pub(crate) fn notice(&self, notice: Notice) {
         let now = self.clock.now();
         self.append(&mut self.lock(), Entry::Notice(now, notice));
@@ -217,7 +219,7 @@ impl<O: Operation> Log<O> {
         self.failed.store(true, Ordering::Relaxed);
     }
 
-    /// Records that the recorder has ended. Drops all entries, so that callers stop waiting for an answer.
+    /// Records that the recorder has ended. Drops all entries, which releases any caller that waits at a barrier.
     pub(crate) fn end(&self) {
         let mut tail = self.lock();
         tail.ended = true;
@@ -278,7 +280,7 @@ impl<O: Operation> Log<O> {
     }
 
     fn lock(&self) -> MutexGuard<'_, Tail<O>> {
-        // A poisoned lock is safe: no critical section can panic between two changes that belong together.
+        // It is safe to ignore poisoning: no critical section can panic between two changes that belong together.
         self.tail.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }

@@ -12,7 +12,7 @@ pub enum Ending {
     Finished,
     /// A stop was requested.
     Stopped,
-    /// The phase reached its longest duration.
+    /// The phase reached its time limit.
     Capped,
 }
 
@@ -31,7 +31,7 @@ pub struct PhaseSummary {
     pub abandoned: usize,
 }
 
-/// The reason why a phase could not start or continue. It is never the outcome of a call.
+/// The reason why a phase could not start or continue. A call that fails is not a `RunError`.
 #[derive(Debug, thiserror::Error)]
 pub enum RunError {
     /// There are no nodes.

@@ -53,8 +53,8 @@ impl<O: Operation> Drop for Recorder<O> {
     }
 }
 
-/// A guard that tells the log when the recorder ends, even if a sink panicked. So no caller waits for a recorder that no longer
-/// exists.
+/// A guard that tells the log when the recorder ends, even if a sink panicked. Without the guard, callers could wait forever for
+/// a recorder that no longer exists.
 struct Farewell<'a, O: Operation>(&'a Log<O>);
 
 impl<O: Operation> Drop for Farewell<'_, O> {

@@ -1,5 +1,5 @@
 //! Sinks: receivers of the events of a run. Examples are the history file, the counters for the progress line, and the checker
-//! that works during the run. The program chooses which sinks a run has.
+//! that works during the run. The user of this crate chooses which sinks a run has.
 
 mod collector;
 mod counters;
@@ -17,17 +17,17 @@ pub use journal::JournalSink;
 pub trait Sink<O: Operation>: Send + 'static {
     /// Receives an event: a call began or ended.
     fn event(&mut self, event: &Event<O>);
-    /// Receives a message that is not an event of a call.
+    /// Receives a notice, such as the warning that no call has ended for a while.
     fn notice(&mut self, _at: Nanos, _notice: &Notice) {}
     /// Receives the position that the system itself gives to an answer, such as a revision number. `completed` is the event
     /// that ended the call.
     fn revision(&mut self, _completed: Index, _revision: i64) {}
-    /// Does regular work, such as writing to the disk. The recorder calls this method after every batch of events, and about
-    /// every 20 ms if there are none. An error stops the phase: the run must not continue if it cannot be recorded.
+    /// Does periodic work, such as writing to the disk. The sinks' thread calls this method after every batch of events, and about
+    /// every 20 ms while no events arrive. An error stops the current phase of the run: a run must not continue unrecorded.
     fn tick(&mut self, _now: Nanos) -> Result<(), SinkError> {
         Ok(())
     }
-    /// Completes the work of the sink. The recorder calls it once, at the end.
+    /// Completes the work of the sink. The sinks' thread calls this method once, at the end.
     fn close(&mut self, _now: Nanos) -> Result<(), SinkError> {
         Ok(())
     }
@@ -37,7 +37,7 @@ pub trait Sink<O: Operation>: Send + 'static {
 #[derive(Debug, thiserror::Error)]
 #[error("{what}: {source}")]
 pub struct SinkError {
-    /// The action that failed, with its object.
+    /// The action that failed, including what it acted on, such as the path of a file.
     pub what: String,
     /// The cause.
     pub source: Box<dyn Error + Send + Sync>,
@@ -53,7 +53,7 @@ impl SinkError {
     }
 }
 
-/// A message of the driver that is not an event of a call.
+/// A message about the run, other than the beginning or the end of a call.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Notice {
     /// A message from the generator.
@@ -81,7 +81,7 @@ pub enum Notice {
         /// The reason.
         reason: String,
     },
-    /// A call was given up because its client did not return even after the deadline: the client blocks its thread.
+    /// A call was abandoned because its client is blocking its thread, and did not return even after the deadline.
     Abandoned {
         /// The node that the client talks to.
         node: NodeId,
@@ -91,8 +91,8 @@ pub enum Notice {
 }
 
 impl Notice {
-    /// Returns the notice as a text for users. The text can contain words of the system under test that are not escaped. The
-    /// caller must escape them if necessary.
+    /// Returns the notice as a text for users. The text can contain unescaped output of the system under test, so the caller
+    /// must escape the text if necessary.
     pub fn describe(&self, nodes: &Nodes) -> String {
         match self {
             Self::Log(text) => text.clone(),

@@ -3,12 +3,17 @@
 //! # Shutdown
 //!
 //! A phase of a run ends because its generator is done, because a stop was requested, because the phase has lasted too long, or
-//! because a sink could not write. The shutdown is the same in each case. The driver starts no new calls. Calls that wait for a
-//! connection end immediately, since nothing was sent. The driver waits for calls that were sent, because their answers are
-//! evidence, but not much longer than their deadline. If a call does not return by then, its client blocks its thread and
-//! cannot be interrupted. The call is recorded as `info` (outcome unknown), and its worker is replaced. Finally, all recorded
-//! events are delivered to the sinks, and only then does [`Driver::run`](crate::Driver::run) return. So every wait has a limit,
-//! and no recorded event is lost.
+//! because a sink could not write. (A sink receives the run's events; the history file is an example.) The shutdown is the same
+//! in each case:
+//!
+//! 1. The driver starts no new calls. Calls that are waiting for a connection end immediately, since nothing was sent.
+//! 2. The driver waits for the calls that were sent, because their answers are evidence. It waits until shortly after each
+//!    call's deadline.
+//! 3. If a call has still not returned, the client must be blocking the worker's thread, and cannot be interrupted. The call is
+//!    recorded as `info` (outcome unknown), and the worker is replaced.
+//! 4. All recorded events are delivered to the sinks. Only then does [`Driver::run`](crate::Driver::run) return.
+//!
+//! So every wait has a limit, and no recorded event is lost.
 
 use std::sync::{
     Arc,
@@ -28,7 +33,7 @@ struct Inner {
 }
 
 impl StopToken {
-    /// Returns a token without a request to stop.
+    /// Returns a token on which no stop has been requested yet.
     pub fn new() -> Self {
         Self::default()
     }

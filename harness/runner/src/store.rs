@@ -13,13 +13,13 @@
 //! ```
 //!
 //! A run is *sealed* when its verdict is written. The directories of the runs are the authoritative data, and the index only
-//! helps to compare many runs. [`Store::list`] reads the directories, so it is right even if a run was killed, copied into the
-//! store or deleted by hand. A run without a verdict is *running* if the process named in its `state.json` is alive, and
+//! helps to compare many runs. [`Store::list`] reads the directories, so its result is correct even if a run was killed, copied
+//! in or deleted by hand. A run without a verdict is *running* if the process named in its `state.json` is alive, and
 //! *interrupted* otherwise. `state.json` also has the start time of the process, because a later process may get the same
 //! process id.
 //!
 //! The store does not depend on the crates for reports and checkers. It writes any value that is `impl Serialize`. A verdict
-//! must be a JSON object with a string called `verdict`.
+//! must be a JSON object with a string field named `verdict`.
 
 mod atomic;
 mod entry;
@@ -92,7 +92,7 @@ pub enum Error {
         /// The existing directory.
         path: PathBuf,
     },
-    /// A verdict is not an object with a string called `verdict`, or a value cannot be written as JSON.
+    /// A verdict is not an object with a string field named `verdict`, or a value cannot be written as JSON.
     #[error("cannot write {name}: {why}")]
     Json {
         /// The name of the file.
@@ -173,7 +173,7 @@ impl Store {
         fs::create_dir_all(&parent).map_err(Error::io("create", &parent))?;
         let path = parent.join(&id);
         // Create the directory under a temporary name and then rename it, so that no reader ever sees a run without its state.
-        // `rename` can replace an empty directory, but no run directory is empty.
+        // `rename` cannot overwrite an existing run: it only replaces empty directories, and a run directory is never empty.
         let nascent = parent.join(format!(".{id}.{}", std::process::id()));
         fs::create_dir(&nascent).map_err(Error::io("create", &nascent))?;
         let made = RunDir::at(nascent.clone(), self.root.clone())
@@ -191,7 +191,7 @@ impl Store {
                 })
             });
         if let Err(error) = made {
-            // Ignore this error: the first error is the one to report.
+            // Ignore a failure of the cleanup, and report the original error.
             let _ = fs::remove_dir_all(&nascent);
             return Err(error);
         }
@@ -204,7 +204,7 @@ impl Store {
         self.list_only(|_| true)
     }
 
-    /// Returns the runs whose directories `wanted` accepts, the newest first. Does not read the other directories.
+    /// Returns the runs whose directory passes the filter `wanted`, the newest first. Does not read the other directories.
     pub fn list_only(&self, wanted: impl Fn(&Path) -> bool) -> Result<Vec<RunEntry>, Error> {
         let mut entries = Vec::new();
         for case in directories(&self.root)? {
@@ -257,8 +257,8 @@ impl Store {
         }
     }
 
-    /// Removes a finished run with all its files. `latest` and `latest-fail` then point to runs that remain. The line in the
-    /// index stays, since the run took place.
+    /// Removes a finished run with all its files. `latest` and `latest-fail` then point to runs that remain. The run's line
+    /// stays in the index, as a record that the run took place.
     pub fn discard(&self, run: &RunDir) -> Result<(), Error> {
         fs::remove_dir_all(run.path()).map_err(Error::io("remove", run.path()))?;
         let entries = self.list()?;
@@ -266,7 +266,7 @@ impl Store {
         let failed = entries.iter().find(|entry| entry.failed());
         for (name, leads_to) in [("latest", newest), ("latest-fail", failed)] {
             let link = self.root.join(name);
-            // Update only broken links: `exists` follows links.
+            // Update only broken links. `exists` follows the link, so it returns false if the link's target is gone.
             if link.is_symlink() && !link.exists() {
                 match leads_to {
                     Some(entry) => atomic::link(&self.root, name, &entry.path)?,
@@ -304,7 +304,7 @@ impl Store {
         Ok(path)
     }
 
-    /// Writes the record of a suite, atomically. Its id has the same form as that of a run: see [`suite_id`].
+    /// Writes the record of a suite, atomically. A suite id has the same form as a run id: see [`suite_id`].
     pub fn write_suite(&self, id: &str, record: &impl Serialize) -> Result<PathBuf, Error> {
         name::check(id)?;
         let dir = self.root.join(SUITES);
@@ -315,7 +315,7 @@ impl Store {
         Ok(path)
     }
 
-    /// Writes a text about a suite, beside its record: `suites/ID.NAME`.
+    /// Writes the text file `suites/ID.NAME`, beside the record of the suite.
     pub fn write_of_suite(&self, id: &str, name: &str, text: &str) -> Result<PathBuf, Error> {
         name::check(id)?;
         name::check(name)?;
@@ -430,9 +430,9 @@ impl Store {
     }
 }
 
-/// Appends a line to a store's index. The lock separates the lines of concurrent runs, even on file systems whose appends are
-/// not atomic. It also prevents the loss of lines while the index is being replaced. If the last line is incomplete because its
-/// writer was killed, a line break is written before the new line.
+/// Appends a line to a store's index. A file lock keeps the lines of concurrent runs from interleaving, even on file systems
+/// whose appends are not atomic. The lock also prevents the loss of lines while the index is being replaced. If the last line is
+/// incomplete because its writer was killed, a line break is written before the new line.
 fn append_index(root: &Path, line: &impl Serialize) -> Result<(), Error> {
     let _lock = lock_index(root)?;
     let path = root.join(INDEX);
@@ -477,7 +477,8 @@ fn directories(path: &Path) -> Result<Vec<PathBuf>, Error> {
     let mut found = Vec::new();
     for entry in fs::read_dir(path).map_err(Error::io("list", path))? {
         let entry = entry.map_err(Error::io("list", path))?;
-        // Do not follow links: `latest` would show its run twice. Skip directories with names that the store never creates.
+        // Do not follow links, or the run behind `latest` would be listed twice. Skip directories with names that the store never
+        // creates.
         let is_dir = entry.file_type().is_ok_and(|t| t.is_dir());
         let name = entry.file_name();
         if is_dir && name.to_str().is_some_and(|name| name::check(name).is_ok()) {

@@ -1,11 +1,11 @@
-//! A worker: a task that makes one call after another at one node.
+//! A worker: a task that sends one call after another to one node of the system under test.
 //!
 //! # Outcome and failure
 //!
 //! A worker reports the outcome of every call. The outcome `fail` needs proof that the call did not happen: either the client
-//! says so, or there was no client, and then nothing was sent. Every other problem after the call was sent (no answer before
-//! the deadline, a client that panics) is `info`: the call may have taken effect, or may still do so. After `info`, the worker
-//! drops the client, because a late answer must not be taken for the answer to a later call. The worker then continues as a new
+//! says so, or no client could be opened to send the call. Every other problem after the call was sent (no answer before the
+//! deadline, a client that panics) is `info`: the call may have taken effect, or may still do so. After `info`, the worker drops
+//! the client, because a late answer must not be mistaken for the answer to a later call. The worker then continues as a new
 //! process. (A process is a logical caller, which makes one call after another. The worker acts for one process at a time.)
 //!
 //! # Connections
@@ -51,7 +51,7 @@ pub(crate) const LONGEST_BACKOFF: Duration = Duration::from_secs(1);
 pub(crate) struct Job<O: Operation> {
     pub(crate) process: Process,
     pub(crate) call: O::Call,
-    /// The request to stop. Once it has been made, the call is not sent any more.
+    /// The stop signal. If it fires while the worker is still connecting, the call is not sent.
     pub(crate) stop: StopToken,
 }
 
@@ -86,7 +86,7 @@ pub(crate) struct Backoff {
 }
 
 impl Backoff {
-    /// Records a failed attempt. Returns whether it is the first failure in a row.
+    /// Records a failed attempt. Returns whether this failure is the first since the last success.
     fn failed(&mut self) -> bool {
         let wait = SHORTEST_BACKOFF.saturating_mul(1 << self.failures.min(16));
         self.until = Some(Instant::now() + wait.min(LONGEST_BACKOFF));
@@ -136,7 +136,7 @@ impl<O: Operation, T: Target<O>> Worker<O, T> {
             Err(detail) => Outcome::Fail(Reason::with_detail(NO_CONNECTION, &detail)),
             Ok(()) => self.invoke(process, &call).await,
         };
-        // Record the end of the call before anything else, so that its time is close to that of the answer.
+        // Record the end of the call before anything else, so that the recorded time is close to when the answer arrived.
         let recorded = self
             .log
             .complete(self.seat, process, self.node_id, outcome.clone());
@@ -161,7 +161,7 @@ impl<O: Operation, T: Target<O>> Worker<O, T> {
         recorded.map(|_| outcome)
     }
 
-    /// Opens a client for this process unless there is one already. Returns the reason if it cannot be opened.
+    /// Opens a client for this process unless there is one already. Returns the reason if opening fails.
     async fn connect(&mut self, process: Process, stop: &StopToken) -> Result<(), String> {
         if self.client.as_ref().is_some_and(|(of, _)| *of == process) {
             return Ok(());
@@ -192,7 +192,7 @@ impl<O: Operation, T: Target<O>> Worker<O, T> {
     }
 
     async fn invoke(&mut self, process: Process, call: &O::Call) -> Outcome<O::Return> {
-        let (_, client) = self.client.as_mut().expect("connected before");
+        let (_, client) = self.client.as_mut().expect("`connect` opened a client");
         let answer = caught(async { client.invoke(call).await });
         let answer = tokio::select! {
             biased;

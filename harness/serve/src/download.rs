@@ -2,9 +2,9 @@
 //!
 //! A thread reads the folder and packs it. The packed bytes go into a short queue. The thread waits while the queue is
 //! full, so a huge run needs no more memory than a small one. If the client disconnects, the queue closes and the thread
-//! ends. Links are neither followed nor packed: only files and folders are packed, and `O_NOFOLLOW` refuses a link that
-//! has just replaced one of them. If a file grows while it is packed, the archive contains only the bytes that the file
-//! had at first.
+//! ends. Only files and folders are packed, and symbolic links are never followed. If a link replaces a file or folder
+//! just before it is opened, `O_NOFOLLOW` makes the open fail. If a file grows while it is packed, the archive contains
+//! only the bytes that the file had at first.
 
 use std::{
     fs::File,
@@ -184,8 +184,8 @@ fn entry(kind: tar::EntryType, mode: u32, size: u64, of: &OwnedFd) -> io::Result
     Ok(header)
 }
 
-/// Reads exactly as many bytes as the file's header in the archive promises. Fails if the file has become shorter,
-/// because the archive would be invalid.
+/// A reader that returns exactly as many bytes as the file's tar header declares. It fails if the file has become
+/// shorter, because the archive would be invalid.
 struct Exactly {
     file: File,
     left: u64,

@@ -3,10 +3,10 @@
 /// The reason why the server cannot start, or had to stop.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum Error {
-    /// An option for the address or the token is not valid, or not safe.
+    /// A command-line option for the server's address or access token is invalid or unsafe.
     #[error("{0}")]
     Asked(String),
-    /// The operating system refused something, for example to listen on a port.
+    /// The operating system refused a request, such as listening on a port.
     #[error("{0}")]
     Broken(String),
 }

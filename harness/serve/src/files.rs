@@ -1,9 +1,9 @@
-//! Sends the files of a run. The report is sent as an HTML page. All other text is sent as `text/plain`, whatever the
-//! name of the file says. All other data is sent as a download, which browsers save and do not show.
+//! Serves the files of a run for `schism serve`. The report is sent as an HTML page. Any other text file is sent as
+//! `text/plain`, whatever its name. A binary file is sent as a download, which browsers save and do not show.
 //!
 //! A report is sent with this program's own content security policy, not with the one in the file, because a forged
-//! report could contain a forged policy. The policy allows only the script of this version of schism. If another
-//! version wrote the report, its timeline explorer therefore does not work until `schism check RUN` writes the report
+//! report could contain a forged policy. The policy allows only the script of this version of schism. So if another
+//! version wrote the report, the report's interactive timeline does not work until `schism check RUN` writes the report
 //! again.
 
 use std::{
@@ -24,7 +24,7 @@ use crate::{Server, jail, not_found};
 
 /// The number of bytes to read at a time.
 const CHUNK: usize = 64 * 1024;
-/// How many bytes at the beginning of a file are examined to find out whether it is text.
+/// The number of bytes at the beginning of a file that are examined to decide whether the file is text.
 const LOOK: usize = 8 * 1024;
 /// The content type of text.
 pub(crate) const TEXT: &str = "text/plain; charset=utf-8";

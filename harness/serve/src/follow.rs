@@ -12,7 +12,7 @@ pub(crate) const PIECE: usize = 64 * 1024;
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Tail {
     at: u64,
-    /// True if the next bytes belong to a line that is too long, or whose beginning was not read.
+    /// Whether the current line is being skipped, because it is too long or because its beginning was not read.
     skipping: bool,
 }
 

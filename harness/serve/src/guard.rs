@@ -1,13 +1,13 @@
 //! Decides which HTTP requests `schism serve` answers, and adds security headers to every response.
 //!
-//! The server must be safe from pages of other sites that are open in the same browser, because they can send requests
-//! to it:
+//! A page from another site can send requests to this server while the page is open in the user's browser. The server guards
+//! against three attacks by such a page:
 //!
-//! - Such a page cannot read the answers, because this server allows no other origins. But the owner of the other site
+//! - The page normally cannot read the answers, because this server allows no other origins. But the owner of the other site
 //!   could make a name of that site resolve to this machine (DNS rebinding). Browsers would then treat this server as part of the
-//!   other site. So a server that only this machine can reach accepts a request only if its `Host` is a name of this machine.
-//! - The page could request hundreds of archives or streams. So other sites may only link to pages of this server
-//!   (`Sec-Fetch-Site`; W3C, "Fetch Metadata Request Headers").
+//!   other site. So when the server listens on a loopback address, the `Host` header of each request must name this machine.
+//! - The page could request hundreds of archives or streams. So the server refuses all requests from other sites, except when the
+//!   user follows a link to a page (`Sec-Fetch-Site`; W3C, "Fetch Metadata Request Headers").
 //! - The page could show a page of this server in a frame, and trick the user into clicking there. So no page of this
 //!   server can be shown in a frame.
 //!
@@ -181,7 +181,8 @@ fn is_link_to_page(uri: &Uri, headers: &HeaderMap) -> bool {
         && !costs
 }
 
-/// Splits a URL into the token and the rest. The rest always leads to this server, whatever the path looks like.
+/// Returns the token in a URL, and the URL without the token. The returned URL always leads to this server, whatever the path
+/// looks like.
 fn take_token(uri: &Uri) -> Option<(&str, String)> {
     let query = uri.query()?;
     let given = query.split('&').find_map(|p| p.strip_prefix("token="))?;
@@ -204,7 +205,7 @@ fn cookie_name(address: &Address) -> String {
 }
 
 fn welcome(address: &Address, to: &str) -> Response {
-    let token = address.token.as_ref().expect("it was compared");
+    let token = address.token.as_ref().expect("the server has a token");
     let cookie = format!(
         "{}={}; Path=/; HttpOnly; SameSite=Lax",
         cookie_name(address),
@@ -273,7 +274,7 @@ mod tests {
                 "{host}"
             );
         }
-        assert_eq!(status(&asked(&local(), "/", &[])), 421, "no name at all");
+        assert_eq!(status(&asked(&local(), "/", &[])), 421, "no Host header");
         let twice = [("host", "localhost"), ("host", "evil.example")];
         assert_eq!(status(&asked(&local(), "/", &twice)), 421);
         let absolute = asked(&local(), "http://evil.example/", &[("host", "localhost")]);

@@ -1,4 +1,4 @@
-//! Opens the file that an HTTP request names, and guarantees that it lies in the folder of runs.
+//! Opens the file that an HTTP request names, and guarantees that the file lies in the folder where schism stores its runs.
 //!
 //! There are three safeguards:
 //!
@@ -46,7 +46,7 @@ impl Jail {
     /// Opens a regular file of a run, `CASE/FAULTS/RUN/…`, or one of the files next to the runs. Returns `None` for
     /// everything else, whether or not it exists.
     pub(crate) fn file(&self, names: &[String]) -> Option<File> {
-        // The file is opened without blocking, because opening a pipe would wait for its other end.
+        // The file is opened without blocking, because opening a named pipe would otherwise wait for a writer.
         let flags = OFlags::RDONLY | OFlags::NONBLOCK | OFlags::NOCTTY | OFlags::CLOEXEC;
         let file = match names {
             [name] if BESIDE.contains(&name.as_str()) => step_by_step(&self.root, names, flags),
@@ -104,7 +104,7 @@ fn name(part: &str) -> Option<String> {
     }
     let name = String::from_utf8(bytes).ok()?;
     let plain = |c: char| !c.is_control() && !matches!(c, '/' | '\\');
-    // Hidden files are locks and incomplete files.
+    // Hidden names are refused, because schism uses them for locks and incomplete files.
     (!name.is_empty() && !name.starts_with('.') && name.chars().all(plain)).then_some(name)
 }
 

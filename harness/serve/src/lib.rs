@@ -9,15 +9,17 @@
 //! /download/RUN.tar.gz           a whole run
 //! ```
 //!
-//! The server defends against two attackers. The first is *a page of another site in the same browser* (`guard.rs`). So
-//! no request changes anything, other sites may only link to pages here, and no page can be shown in a frame. To
-//! prevent DNS rebinding, a server that only this machine can reach also refuses requests for any other host. The
-//! second attacker is *a hostile system under test*, whose output occurs in every file. So files are sent as
-//! `text/plain`, or as pages whose content security policy allows only the script with a known hash. In addition, the
-//! kernel ensures that no request opens a file outside the folder (`jail.rs`).
+//! The server defends against two attackers:
 //!
-//! The use of memory, threads and sockets is limited, so that slow clients do not delay others, even if there are a
-//! thousand of them. Test runs are separate processes, so slow clients do not affect them either.
+//! - *A page of another site in the same browser* (`guard.rs`). No request changes anything, other sites may only link to
+//!   pages here, and no page can be shown in a frame. To prevent DNS rebinding, a server that listens on loopback also refuses
+//!   any request whose `Host` is not a name of this machine.
+//! - *A hostile system under test*, whose output may appear in any file. Files are sent as `text/plain`, or as pages whose
+//!   content security policy allows only the script with a known hash. In addition, the kernel ensures that no request opens a
+//!   file outside the folder (`jail.rs`).
+//!
+//! The server limits its use of memory, threads and sockets, so that even a thousand slow clients do not delay other clients.
+//! Slow clients do not affect test runs either, because those are separate processes.
 
 mod address;
 mod download;

@@ -13,12 +13,12 @@ use crate::{
 /// How long open requests may continue after the shutdown has begun.
 const LAST_WORDS: Duration = Duration::from_secs(3);
 
-/// A server that listens. It answers requests once [`serve`](Self::serve) is called.
+/// A server that is bound to its address. It answers requests once [`serve`](Self::serve) is called.
 pub struct Listener {
     wire: Wire,
     socket: SocketAddr,
     server: Server,
-    /// Tells the streams that the server stops.
+    /// The signal that tells open streams that the server is shutting down.
     end: watch::Sender<bool>,
 }
 
@@ -44,14 +44,13 @@ impl Listener {
         })
     }
 
-    /// Returns the address of the server. If port 0 was requested, which means any free port, the address has the port
-    /// that the system chose.
+    /// Returns the address of the server. If port 0 was requested, the address has the free port that the system chose.
     pub fn socket(&self) -> SocketAddr {
         self.socket
     }
 
-    /// Answers requests until `interrupted` completes. Then ends all streams, and cuts off downloads that need more
-    /// than three more seconds.
+    /// Answers requests until `interrupted` completes. Then ends all streams, and cuts off downloads that are still
+    /// running three seconds later.
     pub async fn serve(self, interrupted: impl Future<Output = ()>) -> Result<(), Error> {
         let mut ending = self.end.subscribe();
         let serving =

@@ -48,13 +48,13 @@ const LOOK: Duration = Duration::from_millis(500);
 const BEAT: Duration = Duration::from_secs(10);
 /// How long a client may read nothing before it is disconnected.
 const PATIENCE: Duration = Duration::from_secs(30);
-/// How many earlier bytes of the log a new client gets.
+/// How many bytes from the end of the existing log a new client gets.
 const LATELY: u64 = 16 * 1024;
 /// The greatest length of a log line, in characters.
 const LINE: usize = 500;
 /// The greatest number of bytes to read from a small file.
 const SMALL: u64 = 4 << 20;
-/// Tells the browser to reconnect after two seconds.
+/// The start of every stream. It tells the browser to wait two seconds before reconnecting if the connection is lost.
 const GREETING: &str = "retry: 2000\n\n";
 
 /// Sends the page of a run in progress.
@@ -233,14 +233,14 @@ impl Watch {
 
     /// Reads the files once.
     fn step(&mut self) -> Step {
-        // Check first whether the run has ended. Then everything that the run wrote before its end is sent before the
+        // Check first whether the run has ended. This order ensures that everything the run wrote is sent before the
         // event `end`.
         let ended = self.ended();
         let mut step = Step::default();
         self.read_events(&mut step);
         self.read_log(&mut step);
         if step.more {
-            // Send no picture before all events are read: it would be out of date, and the page would only flicker.
+            // Send the picture only after all events are read. An earlier picture would be out of date and make the page flicker.
             return step;
         }
         if let Some(state) = self
@@ -252,7 +252,7 @@ impl Watch {
         if let Some((_, Some(ops))) = &ended {
             self.picture.judged(*ops);
         }
-        let picture = serde_json::to_string(&self.picture).expect("plain data");
+        let picture = serde_json::to_string(&self.picture).expect("serializable");
         if picture != self.sent {
             self.frame(&mut step, "picture", &self.picture);
             self.sent = picture;
@@ -317,7 +317,7 @@ impl Watch {
 
     fn frame(&self, step: &mut Step, event: &str, data: &impl Serialize) {
         // This JSON is a single line, so no text in it can end the event early.
-        let data = serde_json::to_string(data).expect("plain data");
+        let data = serde_json::to_string(data).expect("serializable");
         let (events, log) = (self.events_from, self.log.at());
         step.frames.push_str(&format!(
             "id: {events}.{log}\nevent: {event}\ndata: {data}\n\n"

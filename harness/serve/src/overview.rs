@@ -1,5 +1,5 @@
 //! The home page of the web server: an overview of all runs. The program that starts the server supplies this page, because
-//! the page also shows data from outside the folder of runs. It is created on request, at most twice a second.
+//! the page also shows data from outside the folder of runs. The page is built on request, at most twice a second.
 
 use std::{
     sync::{Arc, Mutex, PoisonError},
@@ -12,10 +12,10 @@ use runner::blocking;
 
 use crate::{Server, broken, files};
 
-/// How long a page stays valid.
+/// How long the cached page is reused.
 const FRESH: Duration = Duration::from_millis(500);
 
-/// Creates the overview page of all runs.
+/// The source of the overview page of all runs.
 pub trait Overview: Send + 'static {
     /// Returns the current page, or `None` if the runs cannot be read. May block. The page is sent with the content policy
     /// [`across::POLICY`].
@@ -30,7 +30,7 @@ pub(crate) async fn overview(State(server): State<Arc<Server>>) -> Response {
     }
 }
 
-/// The page as it was last created.
+/// The cache for the most recent version of the page.
 pub(crate) struct Page(Mutex<Made>);
 
 struct Made {

@@ -1,8 +1,8 @@
 //! The current state of a run, as its page in the browser shows it. It is computed from the events in `events.jsonl`
 //! and the numbers in `state.json`.
 //!
-//! The whole state is sent whenever it changes, so that new and reconnected clients see the same as all others. Its
-//! size is limited: all faults and violations are counted, but only the first ones are shown.
+//! The whole state is sent whenever it changes, so that a browser that has just connected or reconnected is up to date. The
+//! size of the state is limited: all faults and violations are counted, but only the first ones are shown.
 
 use std::collections::BTreeMap;
 
@@ -12,7 +12,7 @@ use runner::store::{Progress, State};
 use serde::Serialize;
 use serde_json::Value;
 
-/// At most this many faults are shown, and at most this many violations.
+/// The greatest number of faults to show. The same limit applies to violations.
 const SHOWN: usize = 20;
 /// The greatest length of a text, in characters.
 const TEXT: usize = 500;
@@ -104,7 +104,7 @@ impl Picture {
         self.faults_in_force = self.in_force.len();
     }
 
-    /// Updates the picture with the latest `state.json`. If the file has no numbers, the earlier numbers stay.
+    /// Updates the picture with the latest `state.json`. If the file has no progress counts, keeps the earlier counts.
     pub(crate) fn state(&mut self, state: State) {
         self.phase = inert(&state.phase, TEXT);
         if let Some(progress) = state.progress {

@@ -2,10 +2,10 @@
 //! can be very large.
 //!
 //! The journal is sorted by time, and no two events have the same time (`runner::log`). So the beginning of a part is
-//! found by binary search. From there, the lines are read one by one, up to the requested end or [`MOST_BYTES`]. If
+//! found by binary search. From there, lines are read until the requested end time or the limit [`MOST_BYTES`]. If
 //! more events remain, the answer contains the position of the next line. The client sends this position as `after` to
-//! get the next part. The server keeps nothing of the file, so the cost of a request hardly depends on the size of the
-//! file.
+//! get the next part. The server never loads or caches the whole file, so the cost of a request hardly depends on the
+//! file's size.
 
 use std::{
     fs::File,
@@ -32,11 +32,11 @@ use crate::{Server, broken, files, not_found, refusal};
 const LIMIT: usize = 1_000;
 /// The greatest number of events in a part.
 const MOST: usize = 10_000;
-/// The greatest number of bytes in a part. Every single event fits, because longer lines are not read.
+/// The greatest number of bytes in a part. Any one event fits, because `LONGEST` is no larger than this.
 const MOST_BYTES: u64 = 1 << 20;
-/// The greatest length of a line. Longer lines are only counted.
+/// The greatest length of a line. Longer lines are skipped, and counted as unreadable.
 const LONGEST: u64 = 1 << 20;
-/// How many bytes are read at most for one part. Then the answer is sent, even if it has no events yet.
+/// The greatest number of bytes that are scanned for one part. At this limit, the answer is sent even if it has no events.
 const FARTHEST: u64 = 64 << 20;
 /// The binary search ends when at most this many bytes are left to search. From there, the lines are read one by one.
 const NEAR: u64 = 64 * 1024;
@@ -61,7 +61,7 @@ struct Window {
     to: Option<u64>,
     /// The lines of the journal, unchanged.
     events: Vec<Box<RawValue>>,
-    /// The value of `after` for the remaining events, if there are any.
+    /// The position that the client sends as `after` to get the remaining events. `None` if no events remain.
     next: Option<u64>,
     /// The number of lines that are too long or not events.
     unreadable: u64,
@@ -84,7 +84,7 @@ pub(crate) async fn window(
     };
     let place = Arc::clone(&server.windows).acquire_owned().await;
     let read = blocking(move || {
-        let _place = place.expect("it is never closed");
+        let _place = place.expect("the semaphore is never closed");
         let run = server.run(&id)?;
         let names = [run.case, run.faults, run.id, HISTORY.to_owned()];
         let window = read(server.jail.file(&names)?, asked);
@@ -242,7 +242,7 @@ impl Lines {
     }
 
     /// Finds where to begin reading to get all events at or after the time `from`. Returns the beginning of a line
-    /// shortly before the first of them, and never after it.
+    /// at or shortly before the first of these events.
     fn first_from(&mut self, from: u64, size: u64) -> io::Result<u64> {
         let (mut before, mut beyond) = (0, size);
         while beyond.saturating_sub(before) > NEAR {
@@ -360,7 +360,7 @@ mod tests {
             }
         }
         assert_eq!(all, (100..=800).collect::<Vec<_>>());
-        // A position within a line stands for the line after it.
+        // If `after` points into the middle of a line, reading begins at the next line.
         let one = ask(&file, 0, None, Some(1), Some(5));
         assert_eq!(indices(&one), [1]);
         assert_eq!(ask(&file, 0, None, None, Some(u64::MAX)).events.len(), 0);

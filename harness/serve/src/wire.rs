@@ -1,8 +1,8 @@
 //! The TCP listener of the web server. It limits the number of connections, and closes idle ones.
 //!
 //! A connection is closed if nothing could be sent on it for a minute. This happens if the client is asleep, sends its request
-//! very slowly, or sends no request. A stream of a run in progress sends a keep-alive every few seconds, so it is closed only if
-//! the client stops reading.
+//! very slowly, or sends no request. While the server streams a run in progress, it sends a keep-alive every few seconds. So
+//! a streaming connection is closed only if the client stops reading.
 
 use std::{
     io,
@@ -22,7 +22,7 @@ use tokio::{
 
 use crate::{Address, Error};
 
-/// The greatest number of connections. Further ones wait in the kernel's listen backlog.
+/// The maximum number of connections. Further connections wait in the kernel's listen backlog.
 const CONNECTIONS: usize = 256;
 /// How long a connection may stay open while nothing is sent to the client.
 const PATIENCE: Duration = Duration::from_secs(60);
@@ -79,7 +79,7 @@ impl axum::serve::Listener for Wire {
     async fn accept(&mut self) -> (Line, SocketAddr) {
         loop {
             let place = Arc::clone(&self.places).acquire_owned().await;
-            let place = place.expect("it is never closed");
+            let place = place.expect("the semaphore is never closed");
             match self.listener.accept().await {
                 Ok((stream, peer)) => return (Line::new(stream, place, PATIENCE), peer),
                 // The process may have no free file descriptors. Retry, because descriptors become free when other

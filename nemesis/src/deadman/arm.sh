@@ -7,7 +7,7 @@
 # a marker file when the lease runs out, and then looks for undos. This script first stores the undo, and then looks for the marker.
 # So either the loop finds the undo, or this script finds the marker.
 umask 077
-# Try twice, because another timer may be exiting right now, and remove the parent directory that all timers share.
+# Try twice, because another timer that is exiting right now may remove the parent directory that all timers share.
 for try in 1 2; do
     case $dir in /run/schism/*) mkdir -p -m 711 /run/schism || exit 1 ;; esac
     mkdir -m 700 "$dir" 2>/dev/null

@@ -1,7 +1,7 @@
 # The loop of the dead-man's timer, which undoes the faults on a node if schism dies. The loop runs on the node as
 # `sh -c THIS schism-deadman DIR LEASE`, detached from any session. While schism is alive, schism regularly writes the time to
-# DIR/beat. If this time is more than LEASE seconds ago, the loop runs the scripts in DIR/undo, newest first. It tries each script
-# up to 100 times, until the script succeeds. When all scripts have succeeded, the loop removes DIR.
+# DIR/beat. Once LEASE seconds pass without an update, the loop runs the scripts in DIR/undo, newest first. It tries each script
+# until the script succeeds, at most 100 times. When all scripts have succeeded, the loop removes DIR.
 #
 # The loop ends without undoing anything if DIR/stop appears or if DIR is gone. All times are uptimes of the node, because a
 # fault may have changed the wall clock.
@@ -25,7 +25,7 @@ while :; do
     [ $((now - beat)) -ge "$lease" ] && break
     sleep 1
 done
-# From now on, arm.sh must report that it is too late for a new undo.
+# This file tells arm.sh, which registers undo scripts, that it is too late to register another one.
 : >"$dir/expired"
 limit=
 command -v timeout >/dev/null 2>&1 && limit='timeout 60'
@@ -33,7 +33,7 @@ tries=0
 while [ $tries -lt 100 ]; do
     left=
     for undo in $(LC_ALL=C ls -r "$dir/undo" 2>/dev/null); do
-        # The undo 00000000 runs last, because it may remove something that the other undo scripts need.
+        # The script 00000000 runs only after all other undo scripts have succeeded, because it may remove something that they need.
         [ -n "$left" ] && [ "$undo" = 00000000 ] && continue
         if $limit /bin/sh "$dir/undo/$undo" </dev/null >>"$dir/log" 2>&1; then
             rm -f "$dir/undo/$undo"

@@ -1,13 +1,13 @@
 //! The dead-man's timer: a shell loop on each node that undoes all faults there if schism dies.
 //!
-//! Before a fault is applied, the loop receives the command that removes the fault, called its undo. From then on, a thread of
+//! Before a fault is applied, the loop receives the fault's *undo*: the command that removes the fault. From then on, a thread of
 //! schism renews the node's lease, four times in each lease period, whatever else happens. The renewals stop if schism was
 //! killed, its machine lost power, or the network failed. Then the lease expires, and the loop runs the undos, newest first, and
 //! removes itself. The loop consists of a few dozen lines of POSIX shell, so it works on every node. It belongs to no login
 //! session, so it continues when schism's SSH session ends.
 //!
-//! Some undos need root, and others must not run as root, such as the start of a database by its own user. So a node can have
-//! two loops. The loop of root has its files in `/run/schism/RUN-NODE`, and the loop of another user in
+//! Some undos need root. Others must not run as root, for example an undo that restarts a database under its own user. So a node
+//! can have two loops. Root's loop keeps its files in `/run/schism/RUN-NODE`, and another user's loop keeps them in
 //! `/tmp/schism-UID-RUN-NODE`. The paths contain the node's name because several nodes may share a machine.
 
 use std::{
@@ -28,7 +28,7 @@ const ARM: &str = include_str!("arm.sh");
 /// The longest time to wait until an expired loop has finished and a new one can start.
 const LATE: Duration = Duration::from_secs(10);
 const TOO_LATE: i32 = 75;
-/// The prefix of the names of undos that belong to the whole run, and not to one fault. It sorts before the names of all faults.
+/// The name prefix for undos that belong to the whole run rather than to one fault. It sorts before the undo names of all faults.
 /// The timer runs the undos in reverse order, so these undos run after those of the faults.
 const OF_RUN: &str = "000000000-";
 /// The name of the undo that runs last. It may remove something that all other undos need: see loop.sh.
@@ -91,8 +91,8 @@ impl DeadMan {
         UnusedTimers(self.0.clone())
     }
 
-    /// Returns the command that ends the timer that would run this undo. A node can have two timers: one for the undos of root,
-    /// and one for those of another user. The caller records the command in the ledger, the run's journal of undos. Returns
+    /// Returns the command that stops one of the node's timers. A node can have a timer for root and a timer for another user,
+    /// and `undo.root` selects between them. The caller records the command in the ledger, the run's journal of undos. Returns
     /// `None` if there are no timers.
     pub(crate) fn stop_command(&self, node: &str, undo: &Command) -> Option<Command> {
         self.0
@@ -109,7 +109,7 @@ impl DeadMan {
     }
 
     /// Gives the node's timer an undo for something that exists during the whole run. This undo runs after the undos of all
-    /// faults. Before the timer gets the undo, it is written to the ledger.
+    /// faults. The undo is written to the ledger before the timer gets it.
     pub(crate) fn arm_for_run(
         &self,
         node: &str,
@@ -175,8 +175,8 @@ impl DeadMan {
         }
     }
 
-    /// Ends the timers, except on the nodes in `owing`, which have pending undos. The timers there must expire, and then run
-    /// these undos.
+    /// Ends the timers, except on the nodes in `owing`, which have pending undos. The timers on those nodes are left to
+    /// expire, so that they run the pending undos.
     pub(crate) fn stop(&self, owing: &BTreeSet<String>) {
         if let Some(timers) = &self.0 {
             timers.stop(owing);

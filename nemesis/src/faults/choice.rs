@@ -1,4 +1,4 @@
-//! Chooses the nodes that the target of a fault stands for, such as `minority` or `leader`. The choice depends only on the seed,
+//! Resolves the target of a fault, such as `minority` or `leader`, to actual nodes. The choice of nodes depends only on the seed,
 //! the leader, and the other faults in force.
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -26,18 +26,18 @@ macro_rules! aims {
 }
 pub(super) use aims;
 
-/// Returns the possible targets as text for people.
+/// Returns the possible targets as human-readable text.
 pub(super) fn places<P: Place>(at: &[P]) -> String {
     at.iter().map(Place::write).collect::<Vec<_>>().join(" or ")
 }
 
-/// Chooses one of the possible targets, or one of the defaults if there are none. This is the first random choice in the planning
-/// of every fault. So a caller with the same seed can make it in advance, to find out whether the plan will need the leader.
+/// Chooses one of the targets in `at`, or one of `defaults` if `at` is empty. This is the first random choice in the planning of
+/// every fault. So a caller with the same seed can predict the choice, and find out whether the plan will need the leader.
 pub(super) fn draw<P: Place>(at: &[P], defaults: &[P], rng: &mut Pcg64) -> P {
     let at = if at.is_empty() { defaults } else { at };
     at.choose(rng)
         .cloned()
-        .expect("every fault has a default place")
+        .expect("every fault has a default target")
 }
 
 /// Returns the leader. If several nodes claim to lead, chooses one of them and adds a note.
@@ -52,7 +52,7 @@ pub(super) fn leader(
             [] => Err(Skip(format!("no node claims to be the leader{why}"))),
             [one] => Ok(one.clone()),
             several => {
-                let one = several.choose(rng).expect("there are several").clone();
+                let one = several.choose(rng).expect("leaders is not empty").clone();
                 notes.push(format!(
                     "{} all claim to be the leader; {one} was chosen at random",
                     several.join(", ")
@@ -63,8 +63,8 @@ pub(super) fn leader(
     }
 }
 
-/// Returns the nodes whose processes are affected, in the cluster's order. Two faults never affect the same process at once. So
-/// nodes whose process is already affected are left out, and if too few nodes remain, the fault is skipped.
+/// Chooses the nodes for a fault that affects processes, and returns them in the cluster's order. Two faults never affect the same
+/// process at once, so nodes whose process is already affected are left out. If too few nodes remain, the fault is skipped.
 pub(super) fn processes<'a>(
     view: &View<'a>,
     aim: &Aim,
@@ -138,8 +138,7 @@ pub(super) fn processes<'a>(
         .collect())
 }
 
-/// Returns the nodes for a fault that does not stop their processes. For such a fault, it does not matter which other faults are
-/// in force on these nodes.
+/// Chooses the nodes for a fault that does not stop processes. The choice ignores all other faults in force.
 pub(super) fn nodes<'a>(
     view: &View<'a>,
     aim: &Aim,

@@ -1,10 +1,10 @@
 //! Damages data on disk while the system runs (`schism node spoil`). Bits are flipped, the end of a file is cut off, or chunks
-//! of files are overwritten with an old version or with data from another place. The chunks are divided among the nodes, and a
-//! node only damages the chunks of its own share. So no chunk is ever damaged on all nodes, and a system that notices the damage
-//! can repair itself.
+//! of files are overwritten with an old version or with data from another place. Each node is assigned a different share of the
+//! chunks, and only that share is damaged on the node. So no chunk is ever damaged on all nodes, and a system that notices the
+//! damage can repair itself.
 //!
-//! Undoing the fault repairs damaged data that has not changed since, and starts the process if it has crashed because of the
-//! damage. Data that the system has written since then stays, including copies of the damaged data in other places.
+//! Undoing the fault restores the damaged bytes, unless the system has overwritten them. It also restarts the process if the
+//! damage made it crash. Everything that the system wrote after the damage stays, including any copies of the damaged data.
 
 use std::time::Duration;
 
@@ -25,8 +25,8 @@ use crate::{
     plan::{About, Action, Expect, Fault, Plan, Skip, View},
 };
 
-/// The directory where the damage is recorded for the undo. It is on disk, because the damage also survives a restart of the
-/// node.
+/// The directory where the damage is recorded for the undo. The directory is on disk, because the record must survive a restart of
+/// the node, just as the damage does.
 const RECORDS: &str = "/var/lib/schism-spoil";
 /// The default size of a chunk in bytes. It is small, so that even files of moderate size have chunks for every node.
 const CHUNK: u64 = 16 << 10;
@@ -64,8 +64,8 @@ pub struct Corrupt {
     /// The age of the old version that overwrites a chunk ([`Damage::Stale`]). The default is three seconds.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub age: Option<Time>,
-    /// Whether the process is killed before the damage and started after it. Then the process also notices damage to data that
-    /// it only reads when it starts.
+    /// Whether the process is killed before the damage and restarted afterwards. A restart also exposes damage to data that the
+    /// process reads only at startup.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub restart: bool,
 }
@@ -164,7 +164,7 @@ impl Corrupt {
             .iter()
             .position(|n| n == node)
             .unwrap_or_default();
-        // Truncation ignores the nodes' shares of the chunks. Instead, `plan` makes sure that it does not affect all nodes.
+        // Truncation ignores the nodes' shares of the chunks. Instead, `plan` refuses to truncate files on all nodes at once.
         let (index, of) = match how {
             Damage::Truncate => (0, 1),
             _ => (index, view.nodes.len()),

@@ -15,8 +15,8 @@ use crate::{
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Cpu {
-    /// The possible targets. Each injection chooses one of them. By default, these are a random node and the leader (if the
-    /// system has one).
+    /// The possible targets. Each injection chooses one of them. The default targets are a random node and the leader (if
+    /// the system has one).
     #[serde(
         default,
         deserialize_with = "one_or_many",
@@ -26,7 +26,7 @@ pub struct Cpu {
     /// The number of threads. The default is the number of processors of the node.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub threads: Option<u32>,
-    /// The priority of the threads, from -20, which leaves the system almost no time, to 19. The default is 0.
+    /// The nice value of the threads, from -20 to 19. The default is 0. At -20, the system under test gets almost no CPU time.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub nice: Option<i8>,
 }

@@ -44,10 +44,10 @@ pub struct CrashLoop {
         skip_serializing_if = "Vec::is_empty"
     )]
     pub at: Vec<Aim>,
-    /// The time that the process runs before it is killed again. The default is two seconds.
+    /// The time for which the process runs before it is killed again. The default is two seconds.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub up: Option<Time>,
-    /// The time that the process is down before it is started again. The default is half a second.
+    /// The time for which the process is down before it is started again. The default is half a second.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub down: Option<Time>,
 }

@@ -12,15 +12,15 @@ use crate::{
     plan::{Action, Ask, CLIENTS, Expect, Probe, Role, View},
 };
 
-/// The largest number of probes across the cut, and also the largest number of probes of working links. In a large cluster,
-/// probing all links could take longer than the fault.
+/// The limit on the number of probes. It applies separately to cut links and to working links. In a large cluster, probing all
+/// links could take longer than the fault lasts.
 const MOST_PROBES: usize = 30;
 
 /// The port of the discard protocol (RFC 863). No program should read the packets that a probe sends there.
 const DISCARD: u16 = 9;
 
-/// Returns those of the given nodes whose processes must run so that a probe can be answered. If the system cuts its links
-/// itself, or if any node of the cluster is a container, the function returns all given nodes. Otherwise, it returns none.
+/// Returns the nodes whose processes must be running for a probe between `nodes` to get an answer. The result is all of `nodes`
+/// if the system cuts its links itself, or if any node of the cluster is a container. Otherwise, the result is empty.
 pub(super) fn needs(view: &View<'_>, nodes: &[&Node]) -> Vec<String> {
     if view.own_links || view.net.is_some_and(|net| net.ends_with_processes()) {
         nodes.iter().map(|n| n.name.clone()).collect()
@@ -29,18 +29,18 @@ pub(super) fn needs(view: &View<'_>, nodes: &[&Node]) -> Vec<String> {
     }
 }
 
-/// Returns the probes of a partition. For each link, its sender tries to reach its receiver. This must fail across a two-way cut,
-/// and succeed if the link is not cut.
+/// Returns the probes of a partition. For each link, the sender tries to reach the receiver. The attempt must fail across a
+/// two-way cut, and succeed if the link is not cut.
 ///
 /// In three cases, such an attempt does not prove a cut:
-/// - Across a one-way cut, it fails in both directions, since either the packets or the answers are lost.
+/// - Across a one-way cut, the attempt fails in both directions, since either the packets or the answers are lost.
 /// - If the cut rejects packets instead of dropping them, the refusal counts as an answer.
 /// - For protocols other than TCP, the receiver need not answer.
 ///
 /// In these cases, the attempt only serves to send packets, and the proof is the number of packets that the receiver has dropped.
 ///
-/// If only some ports or one protocol are cut, the attempt uses the first of these ports, or this protocol. Another probe then
-/// checks that the link still works for TCP at [`PROBE_PORT`], unless that is cut too.
+/// A cut may be limited to some ports or to one protocol. The attempt then uses the first of those ports, or that protocol. If
+/// the cut spares TCP at [`PROBE_PORT`], another probe checks that the link still works at that port.
 #[expect(
     clippy::too_many_arguments,
     reason = "the probes depend on all parts of the plan"
@@ -73,8 +73,8 @@ pub(super) fn probes(
         }
         let at_port = match port {
             Some(port) => net.reaches_port(from, to, *port),
-            // Also try the port for clients. Its packets may take another route, such as into a container, and must be stopped
-            // too.
+            // Also try the port that serves clients. Packets to that port may take another route, such as into a container, and
+            // the cut must stop them too.
             None => match (view.client_port)(to) {
                 0 | PROBE_PORT => None,
                 port => net.crosses(from, to, port),
@@ -152,8 +152,8 @@ pub(super) fn probes(
         }
     }
     if !view.own_links {
-        // If the cut rejects packets, a refused connection proves nothing: it may be refused by the packet filter, or by a node
-        // that can still be reached. The proof is then the number of packets that the node has dropped.
+        // If the cut rejects packets, a refused connection proves nothing: the refusal may come from the packet filter, or from a
+        // node that is still reachable. The proof is then the number of packets that the node has dropped.
         let during = if manner.reject {
             Expect::Anything
         } else {

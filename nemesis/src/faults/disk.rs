@@ -1,10 +1,10 @@
-//! The fault that makes a disk full, read-only or slow, or makes it return errors. The filesystem of `schism node fuse` is
-//! mounted over the data directories, and makes the reads, writes and syncs of the system under test fail or wait. Users can
-//! choose the affected files and the probability. Many programs handle a failed fsync incorrectly (Rebello et al., "Can
+//! The fault that makes a disk full, read-only or slow, or makes it return errors. A FUSE filesystem (`schism node fuse`) is
+//! mounted over the data directories of the system under test, and fails or delays reads, writes and syncs. Users can choose
+//! the affected files and the probability of failure. Many programs handle a failed fsync incorrectly (Rebello et al., "Can
 //! Applications Recover from fsync Failures?", ATC 2020).
 //!
-//! To verify the fault, the same operation is tried on a test file beside the data. Undoing the fault restarts the process if it
-//! has crashed because of the fault.
+//! To verify the fault, a probe tries one of the affected operations on a test file next to the data. Undoing the fault also
+//! restarts the node's process if the fault has made it crash.
 
 use control::{Command, Node};
 use rand::{RngExt, SeedableRng, seq::IndexedRandom};
@@ -57,9 +57,9 @@ pub struct Disk {
     /// The delay of a slow disk. The default is 100 ms.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub delay: Option<Time>,
-    /// Whether changes are kept after their fsync has failed, so that the next fsync writes them. By default, later fsyncs
-    /// succeed without writing these changes. But if `how` is not set, the changes are always written, because an etcd that has
-    /// lost acknowledged data does not start again.
+    /// Whether changes are kept after their fsync has failed, so that the next fsync writes them. If false, later fsyncs succeed
+    /// without writing these changes. This option matters only if `how` is set. Without `how`, the changes are always kept,
+    /// because etcd cannot restart after losing acknowledged data.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub keep_unsynced: bool,
 }
@@ -154,7 +154,7 @@ impl Fault for Disk {
             [] => &Trouble::DEFAULTS,
             asked => asked,
         };
-        let how = *how.choose(&mut rng).expect("there are some");
+        let how = *how.choose(&mut rng).expect("the list is not empty");
         let mut probes = Vec::new();
         let act = |node: &Node| {
             let (action, probe) = self.trouble(view, node, how, seed, rng.random())?;
@@ -204,8 +204,8 @@ impl Disk {
             Some(error) => rule.push(option("error", error)),
             None => rule.push(option("delay", &delay.to_string())),
         }
-        // A system may not survive the loss of changes whose sync failed. So such changes are only dropped if the user has set
-        // `how`, and has not set `keep_unsynced`.
+        // Dropping changes after a failed sync can break a system for good. So the changes are kept unless the user asks to drop
+        // them, by setting `how` without `keep_unsynced`.
         if self.keep_unsynced || self.how.is_empty() {
             rule.push(option("failed-sync", "keep"));
         }

@@ -1,5 +1,5 @@
-//! Fills a disk: one file takes all the space that is left in the filesystem of the data. This is never done to the root
-//! filesystem, nor to one with much free space, so that no other program runs out of space.
+//! The disk-full fault: one file takes all the free space of the filesystem that holds a node's data. To protect other programs,
+//! the fault refuses to fill the root filesystem, or any filesystem with more than `most` MiB free.
 
 use std::time::Duration;
 
@@ -52,7 +52,7 @@ pub struct Fill {
         skip_serializing_if = "Vec::is_empty"
     )]
     pub at: Vec<Aim>,
-    /// The most space to fill, in MiB. If more is free, the disk is not filled. The default is 512.
+    /// The maximum space to fill, in MiB. A disk with more free space than this is not filled at all. The default is 512.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub most: Option<u64>,
 }

@@ -1,5 +1,5 @@
-//! Freezes processes with the kernel's control groups, like a suspended container or virtual machine. Unlike SIGSTOP, this stops
-//! all descendants at the same moment, and neither they nor their parents are notified.
+//! Freezes processes with the kernel's control groups, as if their container or virtual machine were suspended. Unlike SIGSTOP,
+//! freezing stops a process and all its descendants at the same moment, and notifies neither these processes nor their parents.
 
 use control::{Command, Node};
 use serde::{Deserialize, Serialize};
@@ -27,15 +27,15 @@ const LOOK: &str = concat!(
     include_str!("freeze/group.sh"),
     include_str!("freeze/look.sh")
 );
-/// Checks whether processes can be frozen, and prints the reason if not.
+/// A script that checks whether processes can be frozen, and prints the reason if they cannot.
 const POSSIBLE: &str = concat!(include_str!("freeze/group.sh"), "exit 0");
 
 /// A fault that freezes and thaws processes.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Freeze {
-    /// The possible targets. Each injection chooses one of them. By default, these are a random node and the leader (if the
-    /// system has one).
+    /// The possible targets. Each injection chooses one of them. The default targets are a random node and the leader (if
+    /// the system has one).
     #[serde(
         default,
         deserialize_with = "one_or_many",

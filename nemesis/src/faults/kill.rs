@@ -1,5 +1,5 @@
-//! Kills processes with SIGKILL, and starts them again with their data. A kill loses data that was not yet written to the
-//! operating system. Unlike a power failure, it does not lose data that was written but is not yet on disk.
+//! Kills processes with SIGKILL, and starts them again with their data. A kill loses only the data that is still in the
+//! memory of the process. Data in the operating system's page cache survives a kill, although a power failure would lose it.
 
 use serde::{Deserialize, Serialize};
 
@@ -17,8 +17,8 @@ use crate::{
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Kill {
-    /// The possible targets. Each injection chooses one of them. By default, these are a random node and the leader (if the
-    /// system has one).
+    /// The possible targets. Each injection chooses one of them. By default, the targets are a random node and the leader (if
+    /// the system has one).
     #[serde(
         default,
         deserialize_with = "one_or_many",

@@ -1,8 +1,8 @@
-//! The links that a partition cuts, as a directed graph over the positions of nodes in a list.
+//! The links that a network partition cuts, as a directed graph. Each node is identified by its index in a list of nodes.
 //!
 //! The shapes are those of Jepsen's `nemesis.clj`. For the ring of majorities, the nodes are placed on a circle. Each node keeps
-//! the links to its nearest neighbours, as many as make a majority together with the node itself. (Such a graph is called
-//! circulant, and exists for every number of nodes.)
+//! its links to just enough of its nearest neighbours to form a majority with them. (The result is a circulant graph, which
+//! exists for every number of nodes.)
 
 use std::collections::BTreeSet;
 
@@ -39,7 +39,7 @@ impl Links {
         Self::keeping(size, |a, b| (a < left) == (b < left))
     }
 
-    /// Keeps the links of the middle node. The nodes before it and those after it do not see each other.
+    /// Cuts the links between the nodes before the middle node and the nodes after it. The middle node keeps all its links.
     pub(super) fn bridge(size: usize) -> Self {
         let middle = size / 2;
         Self::keeping(size, |a, b| {
@@ -63,9 +63,9 @@ impl Links {
             return None;
         }
         let neighbours = size / 2;
-        // A node keeps half of its neighbours on each side. If the count of neighbours is odd, the last neighbour is the node
-        // exactly opposite on the circle. If the count of all nodes is odd, too, no node is exactly opposite, so each node keeps
-        // one more neighbour.
+        // A node needs `neighbours` links for a majority, and keeps half of them on each side. If `neighbours` is odd, the
+        // remaining link goes to the node exactly opposite on the circle. If `size` is odd too, there is no opposite node, so
+        // the number of links on each side is rounded up instead.
         let (each_side, opposite) = match (neighbours % 2, size % 2) {
             (0, _) => (neighbours / 2, false),
             (_, 0) => (neighbours / 2, true),
@@ -99,8 +99,8 @@ impl Links {
         self.cut.contains(&(a, b)) && self.cut.contains(&(b, a))
     }
 
-    /// Returns the largest groups in which all nodes hear each other, ordered by their first members. This is the algorithm of
-    /// Bron and Kerbosch, 1973. It is fast for the graphs above, which are unions and circles of cliques.
+    /// Returns the maximal cliques of nodes that all hear each other, ordered by their first members. Uses the algorithm of Bron
+    /// and Kerbosch (1973), which is fast for the graphs above because they are unions or rings of cliques.
     pub(super) fn groups(&self) -> Vec<Vec<usize>> {
         fn grow(
             links: &Links,
@@ -123,7 +123,7 @@ impl Links {
                         .filter(|o| *o != *p && links.whole(**o, **p))
                         .count()
                 })
-                .expect("one of them is not empty");
+                .expect("`open` or `done` has a node");
             let next: Vec<usize> = open
                 .iter()
                 .copied()
@@ -185,7 +185,7 @@ mod tests {
         for size in 4..=25 {
             let links = Links::ring(size).unwrap();
             let views: BTreeSet<_> = (0..size).map(|n| sees(&links, n)).collect();
-            assert_eq!(views.len(), size, "{size} nodes: two see the same");
+            assert_eq!(views.len(), size, "{size} nodes: two see the same majority");
             for view in &views {
                 assert!(view.len() > size / 2, "{size} nodes: {view:?}");
                 assert!(view.len() < size, "{size} nodes: {view:?}");

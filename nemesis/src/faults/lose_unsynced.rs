@@ -1,8 +1,8 @@
-//! Simulates what a power failure does to disks: the process is killed, and only the data that it had synced remains. For this,
-//! the filesystem of `schism node fuse` is mounted over the data directories, and holds unsynced data back from the disk. LazyFS
-//! (Ramos et al., VLDB 2024) showed which bugs such a fault finds.
+//! Simulates what a power failure does to disks: the process is killed, and only the data that it had synced remains. A FUSE
+//! filesystem (`schism node fuse`) is mounted over the data directories, and keeps unsynced data from reaching the disk. LazyFS
+//! (Ramos et al., VLDB 2024) showed which bugs this kind of fault finds.
 //!
-//! To verify the fault, two test files are written just before it, and only one of them is synced.
+//! To verify the fault, schism writes two test files just before the kill, and syncs only one of them.
 
 use std::time::Duration;
 
@@ -23,7 +23,7 @@ use crate::{
 };
 
 /// Writes two test files in each data directory, and syncs only one of them. Then kills the process with the command `$3`, and
-/// loses the unsynced data of each directory with the command `$4`. The remaining arguments are the directories.
+/// drops the unsynced data of each directory with the command `$4`. The remaining arguments are the directories.
 const APPLY: &str = r#"
 mark=$1 survive=$2 kill=$3 lose=$4
 shift 4
@@ -34,8 +34,8 @@ done
 for dir in "$@"; do /bin/sh -c "$lose \"\$1\"" sh "$dir" || exit 1; done
 "#;
 
-/// Prints the number of directories in which the test files show the power failure. The synced file must be complete. The other
-/// file must be empty, unless unsynced data may survive (`$2`).
+/// Prints the number of directories in which the test files show the power failure. The synced file must be complete. If `$2`
+/// is `none` (no unsynced data survives), the unsynced file must also be empty or missing.
 const SEEN: &str = r#"
 mark=$1 survive=$2 seen=0
 shift 2
@@ -66,8 +66,8 @@ pub struct LoseUnsynced {
         skip_serializing_if = "Vec::is_empty"
     )]
     pub at: Vec<Aim>,
-    /// The possible rules that decide which unsynced changes survive. Each injection chooses one of them. Empty means that no
-    /// unsynced changes survive.
+    /// The possible survival rules for unsynced changes. Each injection chooses one rule. If the list is empty, all unsynced
+    /// changes are lost.
     #[serde(
         default,
         deserialize_with = "one_or_many",

@@ -42,15 +42,15 @@ exit 0
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Maintenance {
-    /// The possible targets. Each injection chooses one of them. By default, these are a random node and the leader (if the
-    /// system has one).
+    /// The possible targets; each injection chooses one. The default targets are a random node and the leader (if the system
+    /// has one).
     #[serde(
         default,
         deserialize_with = "one_or_many",
         skip_serializing_if = "Vec::is_empty"
     )]
     pub at: Vec<Aim>,
-    /// The possible maintenance tasks; each injection chooses one. Empty means any that the system supports.
+    /// The possible maintenance tasks; each injection chooses one. An empty list allows every task that the system supports.
     #[serde(
         default,
         deserialize_with = "one_or_many",

@@ -1,10 +1,10 @@
-//! A fault that removes members from the cluster. They later join it again without their data, as when a machine is replaced, and
-//! copy all data from the other members.
+//! A fault that removes members from the cluster. A removed member later rejoins without its data, as if its machine had been
+//! replaced, and copies all data from the other members.
 //!
 //! A change of membership may take effect although its request timed out. (Jepsen's `nemesis/membership.clj` remembers such
-//! changes until their result is visible.) So the node first records that it will be removed, and only then requests the
-//! removal. Healing first completes the removal, whatever the answer to this request was, and then adds the node again as a new
-//! member. If the node returned as the old member, but without its data, it could break promises that the old member had made.
+//! changes until their result is visible.) So the fault first records the planned removal in a file on the node, and only then
+//! requests the removal. If the file exists, healing completes the removal, even if the request seemed to fail. Healing then adds
+//! the node as a new member. If the node kept its old identity but lost its data, it could break promises that it had made.
 
 use std::time::Duration;
 
@@ -23,8 +23,8 @@ use crate::{
 };
 
 /// Records in a file that the member will be removed, and then requests the removal. Arguments: `MARK REMOVE`. `MARK` is the name
-/// of the fault on the node. The file is on disk, because the script `UNDO` needs it even if the node has lost power in the
-/// meantime.
+/// of the file, which is unique to this fault and node. The file is synced to disk, because the script `UNDO` needs it even if the
+/// node has lost power in the meantime.
 const APPLY: &str = r#"
 dir=/var/lib/schism-membership
 mkdir -p "$dir" && : >"$dir/$1" && sync -f "$dir/$1" || exit 1
@@ -39,7 +39,7 @@ rm -f "$dir/$1"
 rmdir "$dir" 2>/dev/null
 exit 0
 "#;
-/// The longest time to complete the removal, add the member and start it again.
+/// The time limit to complete the removal, add the member and start it again.
 const REJOIN: Duration = Duration::from_secs(90);
 
 /// A fault that removes a member and adds it again.

@@ -23,7 +23,7 @@ pub struct Memory {
         skip_serializing_if = "Vec::is_empty"
     )]
     pub at: Vec<Aim>,
-    /// The amount in MiB, at most the free memory. The default is 1024.
+    /// The amount of memory to take, in MiB. The fault takes less if less is free. The default is 1024.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub megabytes: Option<u64>,
 }

@@ -1,5 +1,5 @@
-//! The faults, one in each file. To add a fault, write its file, declare the file here, and add the fault to the list in
-//! `kinds.rs`.
+//! The faults that schism can inject, each in its own file, and their helper modules. To add a fault, write its file, declare the
+//! module here, and add the fault to the list in `../kinds.rs`.
 
 mod choice;
 mod clock;

@@ -18,7 +18,7 @@ use crate::{
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct MoveLeader {
-    /// The possible new leaders; each injection chooses one. Empty means any other node.
+    /// The candidates for the new leader; each injection chooses one. If the list is empty, any other node may be chosen.
     #[serde(
         default,
         deserialize_with = "one_or_many",

@@ -1,11 +1,11 @@
-//! Helpers for faults on single nodes. They name the files and processes that a fault creates there, join commands into one, and
-//! measure the effect of the fault.
+//! Helpers for faults on single nodes. The helpers name the files and processes that a fault creates on a node, join several
+//! commands into one, and measure the effect of the fault.
 
 use control::{Command, Node, quote};
 
 use crate::plan::{Ask, Expect, Probe, Role, Skip, View};
 
-/// Returns a name for the files and processes that a fault creates on a node. No other fault, run or node has the same name,
+/// Returns a name for the files and processes that a fault creates on a node. The name is unique across faults, runs and nodes,
 /// even if several nodes share a machine.
 pub(super) fn mark(view: &View<'_>, node: &Node, seed: u64) -> String {
     let place = view
@@ -26,7 +26,7 @@ pub(crate) fn line(command: &Command) -> Result<String, Skip> {
     quote(&command.argv).map_err(|error| Skip(error.to_string()))
 }
 
-/// Joins commands into one, which runs them one after the other and stops at the first failure.
+/// Joins commands into a single script that runs them in order and stops at the first failure.
 pub(crate) fn chain(commands: &[&Command]) -> Result<Command, Skip> {
     let lines: Vec<String> = commands.iter().map(|c| line(c)).collect::<Result<_, _>>()?;
     let chained = Command::script::<&str>(&lines.join(" &&\n"), [])

@@ -1,6 +1,6 @@
-//! Delays or loses messages inside a system that controls the links between its nodes itself, for example because its network is
-//! simulated. A command sets the delay or loss at the receiver of each link, and the system itself measures the round trips. Such
-//! a system only supports delay, jitter and loss.
+//! Delays or drops messages in a system that manages its own links between nodes, such as a system with a simulated network. A
+//! command sets the delay or loss at the receiver of each link, and the system itself measures the round trips. The only supported
+//! effects are delay, jitter and loss.
 
 use control::{Measure, Node, Slow};
 

@@ -1,8 +1,8 @@
 //! Delays, loses, duplicates, reorders, corrupts or slows down packets on the links between some nodes and the others.
 //!
-//! If no effect is set, each injection chooses one at random. Several effects are combined: `delay: 50ms` with `loss: 5` delays
-//! the packets that it does not lose. A delay applies to each direction separately. So if both directions are affected, a round
-//! trip gets twice the delay.
+//! If no effect is set, each injection chooses one at random. Several effects are combined: `delay: 50ms` with `loss: 5` drops
+//! 5% of the packets and delays the rest. A delay applies to each direction separately. So if both directions are affected, a
+//! round trip gets twice the delay.
 
 use std::time::Duration;
 
@@ -24,12 +24,12 @@ use crate::{
     plan::{About, Fault, Plan, Skip, View},
 };
 
-/// A fault that changes the treatment of packets. Shares are in percent.
+/// A fault that delays, drops or otherwise disturbs packets. Shares are in percent.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default, rename_all = "kebab-case")]
 pub struct Packets {
-    /// The possible targets; each injection chooses one. Empty means one node, a minority, all nodes or, if there is one, the
-    /// leader.
+    /// The possible targets; each injection chooses one. If the list is empty, the choices are one node, a minority, all nodes,
+    /// and the leader (if the system has a leader).
     #[serde(
         deserialize_with = "one_or_many",
         skip_serializing_if = "Vec::is_empty"
@@ -56,7 +56,7 @@ pub struct Packets {
     /// The share of packets with a flipped bit.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub corrupt: Option<f64>,
-    /// Whether the checksums of corrupted packets are corrected, so that only the system under test can notice the damage.
+    /// Whether the checksums of corrupted packets are recomputed, so that only the system under test can notice the damage.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub undetected: bool,
     /// The highest rate, such as `1mbit`.
@@ -69,7 +69,7 @@ pub struct Packets {
 
 /// The default delay for reordering. Packets can only overtake others that are delayed.
 const REORDER_DELAY: Duration = Duration::from_millis(10);
-/// The longest delay. A longer one would exceed most timeouts, and the time limit of a probe.
+/// The longest allowed delay. A longer one would exceed most timeouts, including that of the probe that verifies the fault.
 const LONGEST: Duration = Duration::from_secs(1);
 
 impl Packets {
@@ -82,7 +82,7 @@ impl Packets {
         ]
     }
 
-    /// Returns the effects that the user has set. They are empty if none is set.
+    /// Returns the effects that the user has set, if any.
     fn said(&self) -> Effect {
         let time = |time: Option<Time>| time.map_or(Duration::ZERO, |Time(duration)| duration);
         let mut effect = Effect {
@@ -317,7 +317,11 @@ fn aimed(
             }
             names.clone()
         }
-        Aim::One => vec![all.choose(rng).expect("there are two").clone()],
+        Aim::One => vec![
+            all.choose(rng)
+                .expect("there are at least two nodes")
+                .clone(),
+        ],
         Aim::Minority if all.len() < 3 => {
             return Err(Skip(format!("{} nodes have no minority", all.len())));
         }

@@ -2,9 +2,9 @@
 //! open and time out. With `how: reject`, connections are reset instead. With `ports`, only packets from or to these ports are
 //! affected. With `flap`, the links go down and up repeatedly.
 //!
-//! Every node drops the packets from the nodes that it is cut off from. So a two-way cut consists of two one-way cuts, each at
-//! its receiver. With `clients`, the isolated nodes also drop the packets of schism's clients. A partition in the shape of a ring
-//! or a bridge isolates no node. With these shapes, clients still reach every node, and the fault's plan has a note that says so.
+//! Packets are always dropped by their receiver. So a two-way cut consists of two one-way cuts, one at each end of the link.
+//! With `clients`, the isolated nodes also drop the packets of schism's clients. A partition in the shape of a ring or a bridge
+//! isolates no node. With these shapes, clients still reach every node, and the fault's plan has a note that says so.
 
 use std::time::Duration;
 
@@ -60,7 +60,7 @@ pub enum How {
     /// Packets are dropped, and the sender waits.
     #[default]
     Drop,
-    /// Packets are refused: those of TCP with a reset, and all others by ICMP.
+    /// Packets are refused: TCP packets with a reset, and all others with an ICMP error.
     Reject,
 }
 
@@ -70,8 +70,8 @@ impl How {
     }
 }
 
-/// The allowed times for `flap`. With a shorter time, the cut would hardly affect connections. With a longer time, the fault
-/// would be like a normal partition.
+/// The allowed intervals for `flap`. With a shorter interval, the cut would hardly affect connections. With a longer interval,
+/// the fault would be like a normal partition.
 const FLAPS: std::ops::RangeInclusive<Duration> =
     Duration::from_millis(50)..=Duration::from_secs(60);
 
@@ -183,7 +183,7 @@ impl Fault for Partition {
         };
         let mut actions = Vec::new();
         for node in view.nodes {
-            let at = place(node).expect("every node is in the order");
+            let at = place(node).expect("`drawn.order` lists every node");
             let mut from: Vec<Peer> = drawn
                 .links
                 .unheard(at)

@@ -13,11 +13,11 @@ use crate::{
     plan::{About, Fault, Plan, Skip, View},
 };
 
-/// A fault that pauses processes and continues them.
+/// A fault that pauses processes and later resumes them.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Pause {
-    /// The possible targets. Each injection chooses one of them. By default, these are a random node and the leader (if the
+    /// The possible targets. Each injection chooses one of them. The default targets are a random node and the leader (if the
     /// system has one).
     #[serde(
         default,

@@ -1,10 +1,10 @@
 //! The fault that cuts the power of a node: all its processes end at once, the contents of memory are lost, and the node boots
 //! again with its old disk. The system stays down until the fault is healed.
 //!
-//! A node of a lab (a cluster of namespaces on this machine) restarts itself (`schism node power`), and the lab's supervisor
-//! boots it again. Data that the node has written but not synced survives, because it is in the disk cache of the host, which
-//! keeps running. The fault `lose-unsynced` also loses this data. For nodes outside a lab, the user must set the command that
-//! cuts the power, such as `echo b >/proc/sysrq-trigger`. The node runs it as root.
+//! A lab is a cluster of namespaces on this machine. A lab node cuts its own power with `schism node power`, and the lab's
+//! supervisor boots it again. The node's unsynced data survives, because it is in the page cache of the host, which keeps running.
+//! To lose that data too, use the fault `lose-unsynced`. For nodes outside a lab, the user must set the command that cuts the
+//! power, such as `echo b >/proc/sysrq-trigger`. The node runs this command as root.
 //!
 //! A timer on each node heals faults if schism dies, but this timer ends when the node loses its power. So if schism also dies,
 //! the system on this node stays down until somebody runs `schism heal`.
@@ -45,7 +45,7 @@ elif [ "$state" = gone ]; then echo "booted again"
 else echo "$state, booted again"
 fi
 "#;
-/// Starts the process if it is down, and removes the record. Arguments: `MARK START`.
+/// Starts the process if it is down, and removes the boot ID that `APPLY` wrote. Arguments: `MARK START`.
 const UNDO: &str = r#"
 dir=/var/lib/schism-power
 sh -c "$2" || exit 1
@@ -55,7 +55,7 @@ exit 0
 "#;
 /// The file with an ID that changes at every boot of a kernel.
 const BOOT_ID: &str = "/proc/sys/kernel/random/boot_id";
-/// The longest time until a node has booted.
+/// The longest time that a node may take to boot.
 const BOOT: Duration = Duration::from_secs(120);
 
 /// A fault that cuts the power of nodes.
@@ -70,8 +70,7 @@ pub struct Power {
         skip_serializing_if = "Vec::is_empty"
     )]
     pub at: Vec<Aim>,
-    /// The shell command that ends a node immediately and boots it again. The node runs it as root. Nodes of a lab do not need
-    /// it.
+    /// The shell command that reboots a node immediately, without a clean shutdown. It runs as root. Lab nodes need no command.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub command: Option<String>,
 }

@@ -1,5 +1,5 @@
-//! Common parts of the faults that make a node short of a resource. A daemon on the node, `schism node pressure`, uses up the
-//! resource. The daemon releases the resource when it is stopped or when its time is over.
+//! Common parts of the faults that starve a node of a resource. The daemon `schism node pressure` runs on the node and uses up
+//! the resource. The daemon releases the resource when it is stopped or when its time limit expires.
 
 use control::{Command, Node};
 use rand::SeedableRng;
@@ -21,15 +21,16 @@ const DIRECTORY: &str = "/run/schism/pressure";
 /// The time after which the fault ends in any case, in seconds.
 const SECONDS: u64 = 900;
 
-/// Checks what all these faults need: existing targets, root, and the schism executable on the nodes.
+/// Checks the requirements of all these faults: the nodes in `at` must exist, schism must have root access, and the schism
+/// executable must be on the nodes.
 pub(super) fn check(case: &mut Case<'_>, at: &[Aim]) {
     case.aims(at);
     case.root();
     case.helper();
 }
 
-/// Returns a plan with a load on each of the chosen nodes. A node that is short of a resource still works, so other faults in
-/// force do not matter.
+/// Returns a plan that puts a load on each of the chosen nodes. A node that is short of a resource still works, so the plan need
+/// not take other active faults into account.
 pub(super) fn plan(
     kind: Kind,
     words: &str,

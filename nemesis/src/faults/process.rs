@@ -23,8 +23,8 @@ pub(super) struct Deed {
     pub(super) state: &'static str,
 }
 
-/// Returns the default targets. They are single nodes, so that several faults at the same time rarely impair a majority. Users
-/// can explicitly ask for a majority.
+/// Returns the default targets of a fault. Each target is a single node, so that concurrent faults rarely impair a majority.
+/// Users can explicitly ask for a majority.
 pub(super) fn defaults(has_leader: bool) -> &'static [Aim] {
     if has_leader {
         &[Aim::One, Aim::Leader]
@@ -51,8 +51,8 @@ pub(super) fn plan(deed: &Deed, at: &[Aim], view: &View<'_>, seed: u64) -> Resul
     silent(plan, view)
 }
 
-/// Adds probes to a plan. They check that no process accepts connections at the ports where the nodes serve clients. This is
-/// necessary because the end of one process does not prove that the system's other processes have ended.
+/// Adds probes that check that no process accepts connections on the client ports of the plan's nodes. Checking the state of a
+/// node's main process is not enough, because the system's other processes may still be serving clients.
 pub(super) fn silent(mut plan: Plan, view: &View<'_>) -> Result<Plan, Skip> {
     let processes = controlled(view)?;
     for name in &plan.nodes {
@@ -84,8 +84,8 @@ pub(super) fn controlled<'a>(view: &View<'a>) -> Result<&'a dyn Processes, Skip>
         .ok_or_else(|| Skip("this target's processes cannot be controlled".into()))
 }
 
-/// Returns a probe of the state of a process. While the fault is in force, the answer must be `during`, and afterwards, the
-/// process must run.
+/// Returns a probe of the state of a process. While the fault is in force, the answer must match `during`. Afterwards, the
+/// process must be running.
 pub(super) fn state(processes: &dyn Processes, node: &Node, during: Expect) -> Probe {
     Probe {
         role: Role::State,

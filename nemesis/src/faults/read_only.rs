@@ -1,6 +1,6 @@
 //! Makes data directories read-only, as after a disk error. Each directory is mounted over itself, read-only. Only the processes
-//! of its node see this mount. New files and files opened for writing fail with EROFS. Files that a process already has open for
-//! writing stay writable, since the mount only affects paths.
+//! of its node see this mount. Creating a file or opening one for writing fails with EROFS. Files that a process already has open
+//! for writing stay writable, since the mount only affects paths.
 
 use control::{Command, Node};
 use serde::{Deserialize, Serialize};
@@ -82,7 +82,7 @@ impl Fault for ReadOnly {
             Ok(Action {
                 node: node.name.clone(),
                 apply: script(APPLY, words),
-                // The process may have crashed because of the read-only data.
+                // Also start the process, because the read-only data may have made it crash.
                 undo: chain(&[&undo, &processes.start(node)])?,
                 probe: process::state(processes, node, Expect::Anything),
             })

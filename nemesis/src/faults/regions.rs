@@ -1,15 +1,15 @@
 //! The round-trip times between regions of the world, for simulating a wide-area network.
 //!
 //! The preset `cloud` has typical times between the data centres of a large provider, rounded to five milliseconds. Real times
-//! vary by a tenth from month to month. The preset `fibre` is computed from the length of cables, in which signals travel at two
-//! thirds of the speed of light. A cable is taken to be 1.5 times as long as the great circle, because cables follow coasts and
-//! rights of way (Bozkurt et al., *Why Is the Internet So Slow?!*, PAM 2017).
+//! vary by about 10% from month to month. The preset `fibre` is computed from the length of cables, in which signals travel at
+//! two thirds of the speed of light. The length of a cable is estimated as 1.5 times the great-circle distance, because cables
+//! follow coasts and rights of way (Bozkurt et al., *Why Is the Internet So Slow?!*, PAM 2017).
 
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
-/// The source of the distances.
+/// The source of the round-trip times.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Preset {
@@ -20,7 +20,8 @@ pub enum Preset {
     Fibre,
 }
 
-/// A region: its name, its latitude and longitude in degrees, and the round-trip times to the regions before it, in milliseconds.
+/// A region: its name, its latitude and longitude in degrees, and its round-trip times in milliseconds to each region that is
+/// listed before it in `REGIONS`.
 struct Region(&'static str, f64, f64, &'static [u64]);
 
 const REGIONS: [Region; 10] = [
@@ -72,7 +73,7 @@ pub(super) fn round_trip(preset: Preset, a: &str, b: &str) -> Option<Duration> {
     })
 }
 
-/// Returns the length of the great circle between two regions, by the haversine formula.
+/// Returns the great-circle distance between two regions, by the haversine formula.
 fn kilometres(a: &Region, b: &Region) -> f64 {
     let (south, north) = (a.1.to_radians(), b.1.to_radians());
     let (up, across) = (north - south, (b.2 - a.2).to_radians());
@@ -101,7 +102,7 @@ mod tests {
                 assert_eq!(round_trip(Preset::Cloud, b.0, a.0), Some(cloud));
                 let light = Duration::from_secs_f64(2.0 * kilometres(a, b) / 200_000.0);
                 assert!(cloud >= light, "{} to {}: {cloud:?} < {light:?}", a.0, b.0);
-                // Cables between southern continents lead through the north, so they are much longer.
+                // The upper limit is generous, because traffic between southern continents takes a long detour through the north.
                 assert!(
                     cloud < light * 6,
                     "{} to {}: {cloud:?}, {light:?}",

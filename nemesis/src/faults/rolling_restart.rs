@@ -18,7 +18,7 @@ use crate::{
 };
 
 /// Waits for the node's turn, restarts the process there, and records its old process ID. Arguments:
-/// `MARK WAIT DOWN PID_FILE STOP START`. `MARK` is the name of the fault on the node.
+/// `MARK WAIT DOWN PID_FILE STOP START`. `MARK` identifies the fault, and names the file that records the ID.
 const RESTART: &str = r#"
 dir=/run/schism/restarts
 sleep "$2"
@@ -28,8 +28,8 @@ sleep "$3"
 sh -c "$6" || exit 1
 mkdir -p "$dir" && echo "$before" >"$dir/$1"
 "#;
-/// Prints `restarted` if the process runs with another process ID than the recorded one. If no ID is recorded, prints the state
-/// of the process. Arguments: `MARK PID_FILE STATE`.
+/// Prints `restarted` if the process is running and its process ID differs from the recorded one. If no ID is recorded, prints
+/// the state of the process. Arguments: `MARK PID_FILE STATE`.
 const LOOK: &str = r#"
 dir=/run/schism/restarts
 state=$(sh -c "$3") || exit 1
@@ -37,7 +37,7 @@ state=$(sh -c "$3") || exit 1
 now=$(cat "$2" 2>/dev/null)
 if [ "$state" = running ] && [ "$now" != "$(cat "$dir/$1")" ]; then echo restarted; else echo "$state, not restarted"; fi
 "#;
-/// Starts the process if it is down, and removes the record. Arguments: `MARK START`.
+/// Starts the process if it is down, and removes the recorded process ID. Arguments: `MARK START`.
 const UNDO: &str = r#"
 dir=/run/schism/restarts
 sh -c "$2" || exit 1

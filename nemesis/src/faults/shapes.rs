@@ -1,5 +1,5 @@
 //! Decides which node gets which position in a network partition of a given shape. For example, the shape `bridge` needs one node
-//! that connects the two sides. Unless the user asks for something else, a working majority remains.
+//! that connects the two sides. Unless the user asks otherwise, the partition leaves a majority of the nodes working.
 
 use control::Node;
 use rand::{RngExt, seq::SliceRandom};
@@ -53,7 +53,8 @@ pub(super) fn drawn<'a>(
     order.shuffle(rng);
     let minority = (size - 1) / 2;
     let (impaired, spare) = (view.impaired(), view.spare());
-    // Cut off healthy nodes only if a majority remains. Otherwise, only cut off nodes that are already impaired.
+    // Cut off healthy nodes only if a working majority would remain. Otherwise, choose among the nodes that another fault has
+    // already impaired.
     let crowded = (view.tight || !impaired.is_empty()) && spare == 0;
     if crowded && impaired.is_empty() {
         return Err(Skip(format!(

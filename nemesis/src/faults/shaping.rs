@@ -1,6 +1,6 @@
 //! Plans delays, losses and other effects on packets, for the faults `packets` and `wan`. The input is the effect on each
 //! directed link. The plan has the commands that cause these effects, and the measurements that verify them. A measurement sends
-//! echo requests from one end of a link to the other, where the kernel answers them. The result is compared with the round-trip
+//! echo requests across a link, and the kernel at the far end answers them. The result is compared with the round-trip
 //! time before the fault.
 
 use std::{collections::BTreeMap, time::Duration};
@@ -14,7 +14,7 @@ use crate::{
     plan::{Action, Ask, Expect, Plan, Probe, Role, Skip, View},
 };
 
-/// The effect on each affected link. A link is written `(from, to)`, with the positions of both nodes in the cluster's list.
+/// The effect on each affected link. A link is a pair `(from, to)` of indexes into the cluster's list of nodes.
 pub(super) type Effects = BTreeMap<(usize, usize), Effect>;
 
 /// The largest number of affected links to measure.
@@ -130,7 +130,7 @@ impl RoundTrip {
         self.before + self.added * 2 + self.jitter * 4 + Duration::from_millis(300)
     }
 
-    /// Returns the measurements, with the values that show that the effect is there, or gone.
+    /// Returns the measurements to take. Each has one range of expected values during the fault, and another after healing.
     fn measures(&self) -> Vec<Measure> {
         let mut all = Vec::new();
         let micros = |d: Duration| d.as_micros() as i64;
@@ -159,7 +159,7 @@ impl RoundTrip {
             // Send enough packets that about thirty are affected, and send them all within one second.
             let count = (30.0 / share).clamp(60.0, 1000.0) as u16;
             let percent = share * 100.0;
-            // Expect fewer reordered packets: a packet can only overtake if there is another one before it.
+            // Use a lower threshold for reordering, because a packet can overtake only if an earlier packet is still queued.
             let part = if what == "reorder" { 0.2 } else { 0.4 };
             all.push(Measure {
                 what,
@@ -172,7 +172,7 @@ impl RoundTrip {
             });
         }
         if let Some(rate) = self.rate {
-            // Send as much as the link carries in a quarter of a second. This fits into any buffer.
+            // Send as much as the link carries in a quarter of a second. That amount fits into any buffer.
             let count = (rate / 4 / 8 / 1020).clamp(10, 300) as u16;
             let kilobits = (rate / 1000).max(1) as i64;
             let sending = Duration::from_secs_f64(f64::from(count) * 8160.0 / rate as f64);
@@ -234,7 +234,7 @@ fn probes(
             all.push(probe(view, shaper, (a, b), Role::Effect, &measure)?);
         }
     }
-    // Unaffected links are measured in the same way, and must not change during the fault.
+    // Unaffected links are measured in the same way, and must show no effect even during the fault.
     if let Some((a, b)) = struck.first().copied() {
         for (c, d) in spared.into_iter().take(MOST_INSIDE) {
             for mut measure in trip(c, d, [of(a, b), of(b, a)]).measures() {

@@ -1,5 +1,5 @@
-//! Asks processes to end with SIGTERM, and starts them again with their data. A system can use the signal to clean up, to hand
-//! over its leadership, or to inform its peers.
+//! The fault `terminate`: stops processes with SIGTERM, and restarts them with their existing data. On this signal, a process
+//! can clean up, hand over its leadership, or inform its peers.
 
 use control::Node;
 use serde::{Deserialize, Serialize};
@@ -15,8 +15,8 @@ use crate::{
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Terminate {
-    /// The possible targets. Each injection chooses one of them. By default, these are a random node and the leader (if the
-    /// system has one).
+    /// The possible targets. Each injection chooses one of them. The default targets are a random node and, if the system
+    /// has a leader, the leader.
     #[serde(
         default,
         deserialize_with = "one_or_many",

@@ -1,5 +1,5 @@
-//! Turns an order to inject a fault into a plan, which has the commands for each node. Planning finds the leader if the fault
-//! needs it, and leaves out nodes whose process is already affected by another fault.
+//! Plans the injection of a fault. A plan lists the commands to run on each node. Planning looks up the leader if the fault needs
+//! to know it, and leaves out nodes whose process is already affected by another fault.
 
 use std::{
     sync::Arc,
@@ -16,10 +16,10 @@ use crate::{
 
 impl Injector {
     /// Plans a fault, and adds it to the list of faults in force. Both steps happen under one lock, so the plan of the next fault
-    /// always takes this fault into account. Returns the plan, and the other faults that the plan takes into account.
+    /// always takes this fault into account. Returns the plan, and the effects of other faults that the plan assumes.
     ///
-    /// When a run is repeated, `before` can give the other faults that were in force in the original run. The fault is then
-    /// planned as if those faults were in force now.
+    /// When a run is repeated, `before` can give the effects of the other faults that were in force in the original run. The
+    /// fault is then planned as if those faults were in force now.
     pub(super) fn decide(
         &self,
         fault: FaultId,

@@ -19,13 +19,13 @@ const LEAST: Duration = Duration::from_millis(500);
 pub(super) enum Answer {
     /// The command has ended.
     Output(Output),
-    /// Whether a connection was answered. A refusal also counts as an answer.
+    /// Whether an attempt to connect got an answer. A refusal also counts as an answer.
     Connected(bool),
-    /// There was no answer, for this reason.
+    /// There was no answer. The string gives the reason.
     Nothing(String),
 }
 
-/// Applies all actions at the same time. Returns the errors, each beginning with its node.
+/// Applies all actions at the same time. Returns the error messages. Each message begins with the name of a node.
 pub(super) fn apply(cluster: &Cluster, actions: &[Action]) -> Vec<String> {
     at_once(actions, |action| {
         cluster
@@ -74,7 +74,7 @@ pub(super) fn ask(cluster: &Cluster, probe: &Probe, within: Duration) -> Answer 
     }
 }
 
-/// Returns the command with at most this time limit.
+/// Returns a copy of the command whose time limit is at most `within`.
 fn bounded(command: &Command, within: Duration) -> Command {
     let deadline = command.deadline.min(within);
     command.clone().deadline(deadline)

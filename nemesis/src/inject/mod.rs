@@ -1,16 +1,16 @@
 //! Carries out the orders to inject and heal faults. Only this module changes nodes for a fault, and it uses the same steps for
 //! every fault:
 //!
-//! 1. *plan*: choose the commands; write those that undo the fault to the ledger (a journal on disk), and give them to a timer
-//!    on each node, which runs them if schism dies;
+//! 1. *plan*: choose the commands that apply and undo the fault. Write the undo commands to the ledger (a journal on disk).
+//!    Also give them to a timer on each node, which runs them if schism dies;
 //! 2. *inject*: apply the fault on all nodes at once; if that fails anywhere, undo everything;
-//! 3. *verify*: probe until the fault is seen to take effect, or report that it was not;
+//! 3. *verify*: probe until the fault is seen to take effect, or report that no effect was seen;
 //! 4. *heal*: undo on all nodes at once, and repeat this if necessary; failed undos stay in the ledger;
 //! 5. *heal-verify*: probe until the effect is seen to be gone.
 //!
-//! Each order runs on the thread of its caller, so several run at the same time. No lock is held while a command runs on a node,
-//! so a slow injection does not delay the healing of another fault. Two faults never affect the same process, but any number of
-//! faults may cut the same link.
+//! Each order runs on the thread of its caller, so several orders can run at the same time. No lock is held while a command runs
+//! on a node, so a slow injection does not delay the healing of another fault. Two faults never affect the same process at once,
+//! but any number of faults may cut the same link.
 
 mod decide;
 mod hands;
@@ -92,7 +92,7 @@ pub struct Unhealed {
     pub what: String,
     /// The nodes with pending undos.
     pub nodes: Vec<String>,
-    /// The reason.
+    /// The reason why the fault was not undone.
     pub why: String,
 }
 
@@ -133,8 +133,8 @@ impl Injector {
         self
     }
 
-    /// Records in the ledger which files were copied to the nodes, so that `heal` can remove them if schism dies. Call this
-    /// before the first order.
+    /// Records in the ledger which files were copied to the nodes, so that `schism heal` can remove them if the run dies. Call
+    /// this before the first order.
     pub fn note_uploads(&self) -> Result<(), crate::LedgerError> {
         self.capabilities.uploads.note(&self.ledger)
     }
@@ -154,9 +154,9 @@ impl Injector {
         }
     }
 
-    /// Refuses new faults from now on, heals all faults in force, and ends the nodes' own timers. Returns the faults that could
-    /// not be healed in time. Their undo commands stay in the ledger and with the timers of the affected nodes. Checking that the
-    /// effects are gone can add up to [`Limits::heal_verify`] to the time limit `within`.
+    /// Refuses new faults from now on, heals all faults in force, and stops the undo timers on the nodes. Returns the faults that
+    /// could not be healed in time. Their undo commands stay in the ledger, and the timers of the affected nodes keep running. The
+    /// call may exceed the time limit `within` by at most [`Limits::heal_verify`], while it checks that the effects are gone.
     pub fn heal_all(&self, within: Duration) -> Vec<Unhealed> {
         self.registry.close();
         let until = Instant::now() + within;
@@ -243,7 +243,7 @@ impl Injector {
                 return self.not_injected(fault, &none, began, "skipped", &why);
             }
         };
-        // Record an order in the ledger with which this fault can be repeated exactly.
+        // The ledger records this order, so that the fault can be repeated exactly.
         let order = Order::Repeat {
             fault,
             spec: spec.clone(),
@@ -320,7 +320,7 @@ impl Injector {
     /// Records that a node has no pending undo for a fault.
     fn settled(&self, fault: FaultId, action: &Action) {
         self.deadman.disarm(&action.node, fault, &action.undo);
-        // If this cannot be written, `heal` will run the undo again, which does no harm.
+        // If the ledger cannot be written, `schism heal` will run the undo again, which does no harm.
         let _ = self.ledger.undone(fault, &action.node);
     }
 
@@ -340,8 +340,8 @@ impl Injector {
         }
     }
 
-    /// Undoes a fault that no other thread is working on. `said` has observations from just before the undo, which are recorded
-    /// together with it.
+    /// Undoes a fault that no other thread is working on. `said` holds observations from just before the undo. They are recorded
+    /// with the heal step.
     fn undo(
         &self,
         fault: FaultId,
@@ -404,8 +404,8 @@ impl Injector {
         seen
     }
 
-    /// Records that nothing was done: an empty plan, and a heal at the same moment, so that the fault does not seem to be still
-    /// in force.
+    /// Records that a fault was not injected. The failed plan step is followed at once by a heal step, so that the fault does not
+    /// appear to be in force.
     fn not_injected(
         &self,
         fault: FaultId,

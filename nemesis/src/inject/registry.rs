@@ -1,5 +1,5 @@
-//! The list of faults in force. New faults and probes must take into account which processes these faults affect, and which
-//! links they cut.
+//! Tracks the faults that are currently in force, including which processes they affect and which links they cut. The nemesis
+//! needs this information to plan new faults, and to interpret probes, which check whether a fault has taken effect.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -34,7 +34,7 @@ struct Active {
 }
 
 impl State {
-    /// Returns the nodes whose process is affected by a fault (killed or paused, for example), each with this fault.
+    /// Returns a map from each node whose process is affected (killed or paused, for example) to the responsible fault.
     pub(super) fn busy(&self) -> BTreeMap<String, FaultId> {
         self.active
             .iter()
@@ -115,7 +115,7 @@ impl Registry {
         self.lock().active.keys().copied().collect()
     }
 
-    /// Waits until no thread is working on a fault, and reserves the fault for the caller. Returns `Ok(None)` if the fault is
+    /// Waits until no thread is working on `fault`, and reserves the fault for the caller. Returns `Ok(None)` if the fault is
     /// not in force, and `Err` if the time is up.
     pub(super) fn take(&self, fault: FaultId, until: Instant) -> Result<Option<Arc<Plan>>, ()> {
         let mut state = self.lock();

@@ -1,6 +1,7 @@
-//! Heals all faults that a run has left behind because schism died. First, the undos in the run's ledger (its journal of undo
-//! commands) are run, newest first. Then the timers on the nodes are ended. These timers also run the undos if schism dies, so
-//! the faults may already be healed. Running an undo twice does no harm, so all this can be repeated.
+//! Heals all faults that a run has left behind because schism died. Each run keeps a ledger, which is a journal of the commands
+//! that undo its faults. This module runs the pending undos, newest first, and then stops the timers on the nodes. These timers
+//! run the same undos if schism dies, so the faults may already be healed. Running an undo twice does no harm, so healing can
+//! safely be repeated.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -54,7 +55,7 @@ pub struct Left {
     pub what: String,
     /// The name of the node.
     pub node: String,
-    /// The reason.
+    /// The reason why the undo failed.
     pub why: String,
 }
 
@@ -121,8 +122,8 @@ pub fn heal_ledger(
         report.left.extend(part.left);
     }
     let owing: BTreeSet<&str> = report.left.iter().map(|l| l.node.as_str()).collect();
-    // Run each node's commands in the recorded order: unmounting needs the copy of this program on the node, and the removal of
-    // the copy was recorded last.
+    // Run each node's cleanup commands in the recorded order. Unmounting needs the node's copy of schism, so the command that
+    // deletes this copy was recorded last.
     let mut timers: BTreeMap<String, Vec<control::Command>> = BTreeMap::new();
     for (node, stop) in ledger.timers() {
         if known(&node) && !owing.contains(node.as_str()) {
@@ -139,7 +140,7 @@ pub fn heal_ledger(
     Ok(report)
 }
 
-/// Runs one undo. Returns whether the node was already healed, and whether it is verified now.
+/// Runs one undo. Returns whether the node was already healed, and whether a probe now confirms that the fault is gone.
 fn settle(cluster: &Cluster, owed: &Owed, until: Instant) -> Result<(bool, bool), String> {
     let plan = Plan {
         nodes: vec![owed.action.node.clone()],

@@ -1,9 +1,9 @@
 //! Checks that a fault is in force after its injection, and that it is gone after healing. Each check is called a probe. Every
 //! probe is repeated until it gives the expected answer or the time is up.
 //!
-//! A probe only proves something if no other fault can explain its answer. So links that another fault also cuts are left out. If
-//! the system under test itself must answer the probe, links are also left out if another fault has killed or paused a process at
-//! one end. If no probe remains, the fault counts as not verified.
+//! A probe only proves something if no other fault can explain its answer. So a link is left out if another fault also cuts it.
+//! Some probes need an answer from the system under test itself. For those probes, a link is also left out if another fault has
+//! killed or paused a process at one end. If no probe remains, the fault counts as not verified.
 
 use std::{
     collections::BTreeMap,
@@ -15,7 +15,7 @@ use control::Cluster;
 use super::hands::{self, Answer};
 use crate::plan::{Ask, Expect, Plan, Probe, Role};
 
-/// The time at which a fault is verified: while it should be in force, or after its undo. It determines the expected answers.
+/// The time at which a fault is verified: while it should be in force, or after healing. The phase decides the expected answers.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Phase {
     During,
@@ -37,7 +37,7 @@ enum Judged {
     Unmet(String),
     /// The probe got no answer, for this reason.
     Unknown(String),
-    /// The answer proves nothing now.
+    /// The answer proves nothing, because another active fault could explain it.
     Moot,
 }
 
@@ -108,8 +108,8 @@ pub(super) fn verify(
     }
 }
 
-/// Checks once more whether the fault is still in force, before it is undone. Returns a description of each node where it is not.
-/// Probes only once, so that the undo is not delayed.
+/// Checks whether the fault is still in force just before it is undone. Returns a message for each node where the fault has ended
+/// early. Probes only once, so that the undo is not delayed.
 pub(super) fn last_look(cluster: &Cluster, plan: &Plan) -> Vec<String> {
     hands::at_once(&plan.actions, |action| {
         let answer = hands::ask(cluster, &action.probe, Duration::from_secs(2));
@@ -249,7 +249,7 @@ fn sum_up(probes: &[&Probe], judged: &[Judged], said: &[String], phase: Phase) -
             Judged::Unknown(why) => wrong.push(format!("{place}: could not be probed: {why}")),
             Judged::Open => wrong.push(format!("{place}: not probed")),
         }
-        // A probe without an answer neither crossed a cut nor was stopped by it.
+        // Count only the probes that got an answer. For the others, it is unknown whether they crossed the cut.
         *asked += usize::from(matches!(judged, Judged::Met | Judged::Unmet(_)));
     }
     for (state, nodes) in states {
@@ -297,7 +297,7 @@ fn sum_up(probes: &[&Probe], judged: &[Judged], said: &[String], phase: Phase) -
     }
 }
 
-/// Returns whether this answer proves that a fault takes effect. Installed rules and working links do not prove this.
+/// Returns whether this answer proves that a fault takes effect. Probes of firewall rules or of uncut links never prove that.
 fn bites(probe: &Probe, phase: Phase, judged: &Judged) -> bool {
     *judged == Judged::Met
         && *expected(probe, phase) != Expect::Anything

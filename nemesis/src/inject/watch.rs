@@ -1,5 +1,5 @@
-//! Watches for an event that triggers a fault, such as a change of the leader. Each watch is short, and the schedule repeats it
-//! until the event has happened.
+//! Watches for an event, such as a change of the leader, that triggers a fault. A single watch polls for only half a second, so
+//! the fault schedule starts one watch after another until the event has happened.
 
 use std::{
     sync::Arc,
@@ -14,13 +14,13 @@ use crate::{Awaited, Carried};
 /// A function that returns the number of finished client calls, and how many of them succeeded.
 pub type CallsSoFar = Arc<dyn Fn() -> (u64, u64) + Send + Sync>;
 
-/// The length of a watch. A run that is ending waits no longer than this.
+/// The duration of one watch. It limits how long a watch can delay the end of a run.
 const LOOK: Duration = Duration::from_millis(500);
 /// The pause between two checks during a watch.
 const ROUND: Duration = Duration::from_millis(20);
 
 impl Injector {
-    /// Watches for the event. Returns what was seen, or `Fail` if it has not happened.
+    /// Watches for the event. Returns what was seen, or `Fail` if the event has not happened yet.
     pub(super) fn watch(&self, event: &Awaited) -> Outcome<Carried> {
         let until = Instant::now() + LOOK;
         loop {

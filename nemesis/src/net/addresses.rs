@@ -1,6 +1,6 @@
-//! Resolves host names to IP addresses. Packet filters need addresses, but users write names, and a name may have another address
-//! on a node than on this machine (a Debian host knows itself as 127.0.1.1). So names are looked up on this machine and on every
-//! node. Loopback addresses are ignored, and all others count.
+//! Resolves host names to IP addresses. Packet filters need addresses, but users write names. A name may resolve differently on
+//! different machines: a Debian host, for example, resolves its own name to 127.0.1.1. So names are looked up on this machine and
+//! on every node. All addresses that are found are used, except loopback addresses.
 
 use std::{
     collections::{BTreeMap, BTreeSet},

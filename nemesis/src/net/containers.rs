@@ -1,5 +1,5 @@
-//! Finds out which nodes of a cluster are containers, because links to them are cut in another way. Each container has a network
-//! of its own on the machine, and its addresses may change when it starts.
+//! Finds out which nodes of a cluster are containers, because a partition must treat containers differently from other nodes.
+//! Each container has its own network on the host, and its addresses may change when it starts.
 
 use std::{collections::BTreeMap, fmt, sync::Arc};
 
@@ -68,7 +68,7 @@ mod tests {
             port: 12379,
         };
         let cut = filter.cut("f3", &node, &[clients]);
-        // The cut is recorded on the machine, so it is restored when the container starts.
+        // The cut is recorded on the host, so it is restored when the container starts.
         assert_eq!(cut.argv[4..], ["0123", "false", "f3"]);
         let rules = cut.stdin.unwrap();
         assert!(

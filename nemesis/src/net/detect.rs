@@ -1,5 +1,5 @@
 //! Finds out which packet filter each node has. The filter's program must be installed, and must also work for root. For example,
-//! it does not work in a container without `CAP_NET_ADMIN`.
+//! even root cannot use the filter in a container that lacks `CAP_NET_ADMIN`.
 
 use std::{collections::BTreeMap, fmt, time::Duration};
 
@@ -34,7 +34,7 @@ pub struct NoFilter {
     pub node: String,
     /// The reason.
     pub why: String,
-    /// The advice for the user.
+    /// The suggested remedy.
     pub instead: String,
 }
 
@@ -110,9 +110,9 @@ fn none(node: &Node, said: &str) -> NoFilter {
     }
 }
 
-/// Returns the nodes whose links cannot be cut. Packets are dropped by their addresses, so each node needs an address of its
-/// own. A node must also not have the same address as this machine, because schism's SSH connections to the other nodes would be
-/// cut, too.
+/// Returns the nodes whose links cannot be cut. The filter drops packets by address, so each node needs an address of its
+/// own. A node's address must also differ from this machine's. Otherwise, cutting off that node would also cut schism's SSH
+/// connections to the other nodes.
 pub(in crate::net) fn unusable(cluster: &Cluster, addresses: &Addresses) -> Vec<NoFilter> {
     let mut refused = Vec::new();
     for (i, node) in cluster.nodes().iter().enumerate() {

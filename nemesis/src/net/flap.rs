@@ -1,6 +1,6 @@
-//! Makes network links flap: a shell loop on the node cuts and heals them in turn, and they stay down as long as they stay up.
-//! The loop has its own process group, so ending it also ends the commands that it runs. After the end of the loop, the links are
-//! healed.
+//! Makes network links flap: a shell loop on the node cuts and heals the links in turn, with equal times down and up. The loop has
+//! its own process group, so killing the group also ends any command that the loop is running. After the loop has ended, the
+//! links are healed.
 
 use std::time::Duration;
 
@@ -21,7 +21,8 @@ while :; do
     sleep "$1"
 done"#;
 
-/// Sets `pid` if the loop of the pid file `$1` is alive. Ignores another process that has received the same PID.
+/// Defines `alive`, which reads `pid` from the pid file `$1`, and succeeds if that loop is still running. Another process that
+/// has received the same PID does not count.
 const ALIVE: &str = r#"
 alive() {
     read -r pid start 2>/dev/null <"$1" || return 1
@@ -65,7 +66,7 @@ pub(crate) fn flapping(
     let pid_file = format!("{directory}/{fault}-{node}.pid");
     let line = |command: &Command| {
         let words = command.argv.iter().map(String::as_str);
-        shlex::try_join(words).expect("commands of ours have no zero bytes")
+        shlex::try_join(words).expect("our commands contain no NUL bytes")
     };
     let argv = [
         "/bin/sh".to_owned(),

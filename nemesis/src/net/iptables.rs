@@ -1,13 +1,14 @@
-//! Cuts links with iptables, and with ip6tables for IPv6 addresses. Each fault has its own chain. The chain is filled before
-//! `INPUT` and `FORWARD` jump to it, so the whole cut starts at once. The option `-w 5` waits up to five seconds for other
-//! programs that are using the tables.
+//! Cuts network links with iptables, and with ip6tables for IPv6 addresses. Each fault has its own chain of rules. The chain is
+//! filled first, and only then hooked into `INPUT` and `FORWARD`, so all its rules take effect at once. The option `-w 5` waits
+//! up to five seconds for other programs that are using the tables.
 
 use control::{Command, Protocol};
 
 use super::{Drop, Only, PREFIX, TRACKS, Verdict};
 
-/// Removes our chain `$1` for IPv4 and IPv6. The script lists the tables once and searches the text, because iptables returns the
-/// same exit status for "it does not exist" and "not permitted".
+/// A shell function that removes the chain `$1` for IPv4 and IPv6. To learn whether the chain exists, the function lists all
+/// rules and searches the listing. It cannot simply try to delete the chain, because iptables returns the same exit status for
+/// "does not exist" and "not permitted".
 const REMOVE: &str = r#"
 remove() {
     for t in iptables ip6tables; do

@@ -1,10 +1,10 @@
 //! Cuts network links between nodes, with the nodes' own packet filters: nftables if a node has it, and otherwise iptables.
 //!
-//! Each fault has its own table (or chain), `schism_f3`, which is created and removed in one step. So overlapping faults heal
-//! independently and in any order, and the host's own rules are never changed or flushed. Only two kinds of packets are dropped:
-//! those from other nodes, and those from schism's clients to the port of the system under test. The SSH connections of schism
-//! are never affected. The rules apply to packets that the node itself receives, and to those that it forwards, as it does for
-//! the published ports of containers.
+//! Each fault has its own table (or chain), such as `schism_f3`, which is created and removed in one step. So overlapping faults
+//! heal independently and in any order, and the host's own rules are never changed or flushed. Only two kinds of packets are
+//! dropped: those from other nodes, and those from schism's clients to the port of the system under test. The SSH connections of
+//! schism are never affected. The rules apply both to packets for the node itself and to packets that the node forwards, for
+//! example to the published port of a container.
 
 mod addresses;
 mod containers;
@@ -38,9 +38,9 @@ pub struct PacketFilter {
 /// The prefix of the names of schism's tables and chains, such as `schism_f3` for the fault `f3`.
 const PREFIX: &str = "schism_";
 
-/// Defines the shell function `tracks`, which succeeds if the kernel's connection tracking (conntrack) is active. It is always
-/// active if ports of containers are published. If it is inactive, the rules that need it are left out, because they would switch
-/// it on.
+/// Defines the shell function `tracks`, which succeeds if the kernel's connection tracking (conntrack) is active. Conntrack is
+/// always active if a container has published ports. Where conntrack is inactive, the rules that need it are left out, because
+/// adding them would switch it on.
 const TRACKS: &str = r#"
 tracks() { [ "$(cat /proc/sys/net/netfilter/nf_conntrack_count 2>/dev/null || echo 0)" -gt 0 ]; }
 "#;
@@ -60,13 +60,13 @@ enum Only {
     Any,
     All(Protocol),
     To(Protocol, u16),
-    /// Packets to a published port that the node forwards, for example to a container. When the rule sees them, their
-    /// destination has already been changed to the container.
+    /// Packets that arrive at a published port and are forwarded, for example to a container. By the time the rule sees them,
+    /// their destination has already been rewritten to the container's address.
     Published(Protocol, u16),
     From(Protocol, u16),
     /// TCP resets, with which the other end of a cut refuses packets.
     Resets,
-    /// ICMP messages that a destination is unreachable. The other end of a cut also refuses packets with them.
+    /// ICMP "destination unreachable" messages, with which the other end of a cut refuses non-TCP packets.
     Unreachable,
     /// ICMP messages of this type, which IPv6 needs to find neighbours. Without them, no packet of any protocol arrives.
     Neighbours(u8),
@@ -117,7 +117,7 @@ impl Only {
         }
     }
 
-    /// Returns the rules for these packets from one address. Special rules come before general ones.
+    /// Returns the rules for these packets from one address. Specific rules come before general ones.
     fn rules(self, from: IpAddr, reject: bool) -> Vec<Drop> {
         let rule = |only, verdict| Drop {
             from,
@@ -147,8 +147,8 @@ impl Only {
 }
 
 impl PacketFilter {
-    /// Returns the packet filters of the nodes. Probes will try to reach the nodes at the TCP port `probe_port`, where a server
-    /// should listen, such as sshd.
+    /// Returns the packet filters of the nodes. Probes will try to reach the nodes at the TCP port `probe_port`, so a server such
+    /// as sshd should listen there.
     pub fn new(filters: BTreeMap<String, Filter>, addresses: Addresses, probe_port: u16) -> Self {
         let mut kinds: Vec<_> = filters.values().collect();
         kinds.sort();
@@ -176,7 +176,7 @@ impl PacketFilter {
         self
     }
 
-    /// Returns the current addresses of a node. Those of a container may change when it starts.
+    /// Returns the current addresses of a node. A container may get new addresses each time it starts.
     fn addresses(&self, node: &Node) -> Vec<IpAddr> {
         match self.containers.get(node) {
             Some(container) => container.addresses(),
@@ -184,7 +184,7 @@ impl PacketFilter {
         }
     }
 
-    /// Makes a command run in the network of the node. A container has its own network on its machine.
+    /// Makes a command run in the node's network namespace. A container's namespace is separate from that of its host.
     fn at(&self, node: &Node, command: Command) -> Command {
         match self.containers.get(node) {
             Some(container) => container.within(command),
@@ -196,7 +196,7 @@ impl PacketFilter {
         *self
             .filters
             .get(&node.name)
-            .expect("every node of the cluster was looked at")
+            .expect("the packet filter of every node was detected")
     }
 
     fn cut_with(&self, fault: &str, node: &Node, from: &[Peer], manner: &Manner) -> Command {
@@ -228,8 +228,8 @@ impl PacketFilter {
                 }
             };
             for ip in &addresses {
-                // If the other end of the cut refuses a packet of this node, this node must receive the refusal. So let refusals
-                // through, although other packets from there are stopped.
+                // If the peer refuses a packet from this node, this node must receive the refusal. So let the peer's refusals
+                // through, although its other packets are stopped.
                 let answers: &[Only] = match manner.reject {
                     true => &[Only::Resets, Only::Unreachable],
                     false => &[],

@@ -1,5 +1,5 @@
-//! Cuts network links between nodes with nftables. Each fault has its own table. To remove a table that may not exist, the table
-//! is added and then deleted in one transaction. (Version 1.0.6 of `nft` has no `destroy`, which would do the same.)
+//! Cuts network links between nodes with nftables. Each fault has its own table. Deleting a missing table is an error, so this
+//! module first adds a table and then deletes it, in one transaction. (`nft destroy` would do the same, but nft 1.0.6 lacks it.)
 
 use std::{fmt::Write as _, net::IpAddr};
 
@@ -41,14 +41,14 @@ pub(super) fn cut(fault: &str, drops: &[Drop]) -> Command {
             Only::Neighbours(kind) => format!(" icmpv6 type {kind}"),
         };
         let verdict = match verdict {
-            // These packets are not counted, because this table does not drop them. The tables of other faults still can.
+            // These packets are not counted, because this table does not drop them. Another fault's table may still drop them.
             Verdict::Pass => "accept",
             Verdict::Drop => "counter drop",
             Verdict::Reset => "counter reject with tcp reset",
             Verdict::Reject => "counter reject",
         };
         writeln!(rules, "\t\t{family} saddr {from}{only} {verdict}")
-            .expect("strings take everything");
+            .expect("writing to a String cannot fail");
     }
     rules.push_str("\t}\n");
     for hook in ["input", "forward"] {
@@ -56,7 +56,7 @@ pub(super) fn cut(fault: &str, drops: &[Drop]) -> Command {
             rules,
             "\tchain {hook} {{\n\t\ttype filter hook {hook} priority -5; policy accept;\n\t\tjump cut\n\t}}\n"
         )
-        .expect("strings take everything");
+        .expect("writing to a String cannot fail");
     }
     rules.push_str("}\n");
     let load = format!("{TRACKS}if tracks; then cat; else grep -v ' ct original '; fi | nft -f -");

@@ -1,13 +1,13 @@
-//! Checks whether one node reaches another, by trying a TCP connection with a timeout of one second. The script uses what the
-//! node has: bash, nc, python3 or perl, and ping if there is nothing else. A refused connection is also an answer, and proves
-//! that the link works.
+//! Checks whether one node reaches another, by trying a TCP connection with a timeout of one second. The check is a shell script
+//! that uses bash, nc, python3 or perl, whichever the node has, and falls back to ping. A refused connection counts as success,
+//! because the refusal proves that the link works.
 
 use std::{net::IpAddr, time::Duration};
 
 use control::{Command, Protocol};
 
-/// Tries to connect to every address at every port, all at the same time. `$1` has the ports, separated by commas, and the
-/// further arguments are the addresses. One answer is enough.
+/// A script that tries to connect to every address at every port, all at the same time. `$1` has the ports, separated by commas,
+/// and the remaining arguments are the addresses. The script succeeds if at least one attempt gets an answer.
 const SCRIPT: &str = r#"
 export LC_ALL=C
 ports=$1; shift
@@ -58,7 +58,8 @@ pub(super) fn tcp(to: &[IpAddr], ports: &[u16]) -> Command {
         .deadline(Duration::from_secs(5))
 }
 
-/// Sends packets to each address. Arguments: `PROTOCOL PORT ADDRESS…`. Only the other end can tell whether they arrive.
+/// A script that sends packets to each address. Its arguments are `PROTOCOL PORT ADDRESS…`. Only the receiver can tell whether
+/// the packets arrive.
 const SEND: &str = r#"
 by=$1 port=$2; shift 2
 datagrams() {

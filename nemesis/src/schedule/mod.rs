@@ -1,14 +1,15 @@
 //! Decides when faults start and end. The schedule is a normal [`Generator`], so the scheduler of the clients also drives it, in
 //! real or in virtual time.
 //!
-//! A schedule consists of tracks (`track`). By default, each kind of fault has its own track, `every X for Y`. The track injects
-//! a fault and heals it after the time `for`. It injects the next fault when the time `every` has passed since the last injection
-//! began. It never has two faults in force at once. Users can request other arrangements in `schedule:` ([`ScheduleSpec`]): one
-//! fault at a time, mixes, sequences, scripts and triggers. Quiet times apply to all of them (`quiet`).
+//! A schedule consists of tracks (module `track`). A track is a series of faults that never overlap. By default, each kind of
+//! fault has its own track, with the timing `every X for Y`. The track injects a fault and heals it after the time Y. It injects
+//! the next fault when the time X has passed since the last injection began. Users can request other arrangements in `schedule:`
+//! ([`ScheduleSpec`]): one fault at a time, mixes, sequences, scripts and triggers. Every arrangement respects the quiet times,
+//! in which no fault may be in force (module `quiet`).
 //!
-//! If a node is slow, faults come later, but the same faults are chosen. Faults that are in force at the end of the run are
-//! healed then. A fault is not started if it could not be in force for at least its shortest `for`. Only faults with an exact
-//! time in a script are always started.
+//! If a node is slow, faults come later, but the same faults are chosen. At the end of the run, all remaining faults are healed.
+//! A fault starts only if enough time is left for the shortest duration that its `for` allows. This rule does not apply to a
+//! fault for which a script gives an exact time.
 
 mod quiet;
 mod spec;
@@ -40,14 +41,13 @@ const LOOK_AGAIN: Duration = Duration::from_millis(100);
 pub struct Schedule {
     tracks: Vec<Track>,
     calm: Calm,
-    /// Whether only one track may have a fault in force at the same time.
+    /// Whether only one track at a time may have a fault in force.
     alone: bool,
     /// The number of the next fault.
     next: u32,
     /// The messages for the user.
     news: Vec<String>,
-    /// The orders that are being carried out. The key is the scheduler's process for the order, and the value has the fault of
-    /// the order and the time when the order began.
+    /// The orders that are being carried out. Maps the process that runs an order to the order's fault and start time.
     open: BTreeMap<Process, (FaultId, Nanos)>,
 }
 
@@ -100,7 +100,7 @@ impl Schedule {
         })
     }
 
-    /// Returns the next order of a track that was resting, or whose event has happened.
+    /// Returns the next order of a track whose pause is over, or whose trigger event has happened.
     fn begin(&mut self, at: usize) -> Option<Order> {
         let track = &self.tracks[at];
         let Some(draw) = track.source.draw(track.seed, track.begun) else {
@@ -190,7 +190,8 @@ fn tracks(faults: &Faults, until: Nanos, seed: u64) -> Result<Vec<Track>, BadSpe
     tracks.collect()
 }
 
-/// Returns the time of a track's first fault. It is not at the start, and differs between tracks.
+/// Returns the time of a track's first fault: a random point between 20% and 80% of the shortest `every`. So no track begins at
+/// the very start of the run, and the tracks begin at different times.
 fn first_of_many(every: &TimeRange, seed: u64) -> Nanos {
     let fraction = Pcg64::seed_from_u64(seed).random_range(0.2..0.8);
     Nanos(every.min.mul_f64(fraction).as_nanos() as u64)
@@ -268,10 +269,10 @@ impl Generator<Nemesis> for Schedule {
                     began,
                     follow: draw.follow,
                 },
-                // After a skipped fault, wait as long as it would have been in force. If the track has an `every`, limit the wait
+                // The fault was skipped. Wait as long as it would have been in force. If the track has an `every`, clamp the wait
                 // to between `every / 4` and `every`. Without this wait, a track whose faults are all skipped would retry in a
-                // busy loop. If other faults were in the way, the next attempt comes when they are gone, and does not collide
-                // with them every time.
+                // busy loop. The wait also gives conflicting faults time to end, so that the attempts do not collide with them
+                // every time.
                 Outcome::Fail(_) => match draw.follow {
                     Follow::Healed(rest) => State::Resting {
                         until: after(after(began, draw.lasting).max(now), rest),
@@ -281,7 +282,7 @@ impl Generator<Nemesis> for Schedule {
                     },
                     Follow::Never => State::Over,
                 },
-                // The state is unknown, so heal the fault immediately.
+                // The injection may or may not have taken effect, so heal the fault immediately.
                 Outcome::Info(_) => State::InForce {
                     fault,
                     until: now,
@@ -289,7 +290,8 @@ impl Generator<Nemesis> for Schedule {
                     follow: draw.follow,
                 },
             },
-            // The track continues even if healing failed. The pending undo is in the ledger, and is tried again at the end.
+            // The track continues even if healing failed. The fault stays in the ledger of faults that must still be undone, and
+            // healing is tried again at the end of the run.
             State::Healing { began, follow, .. } => follow.state(*began, now),
             State::Resting { .. } | State::Armed { .. } | State::InForce { .. } | State::Over => {
                 return;

@@ -1,6 +1,6 @@
-//! Quiet times, in which no fault may be in force: at the start and the end of a run, and at the end of each period. Faults that
-//! are in force when a quiet time begins are healed then. If too little time is left before a quiet time, a fault starts only
-//! after the quiet time.
+//! Quiet times: the parts of a run in which no fault may be in force. The user can set one at the start of the run, one at the
+//! end, and one that recurs at the end of a fixed period, such as the last 20 s of every minute. When a quiet time begins, all
+//! faults are healed. If too little time is left for a new fault before a quiet time, the fault is postponed until afterwards.
 
 use std::time::Duration;
 
@@ -31,7 +31,7 @@ pub(super) struct Calm {
     first: Nanos,
     /// The start of the last quiet time.
     end: Nanos,
-    /// The length of a period, and of its first part, which is not quiet.
+    /// The length of a period, and the length of the part before its quiet time.
     period: Option<(u64, u64)>,
 }
 
@@ -82,7 +82,7 @@ impl Calm {
     /// Returns when a fault that is in force at `time` must be healed.
     pub(super) fn end(&self, time: Nanos) -> Nanos {
         let next = match self.period {
-            // This may already be in the past, because an injection can take long.
+            // The result may be earlier than `time`, because a slow injection can finish after the quiet time has begun.
             Some((every, loud)) => Nanos((time.0 - time.0 % every).saturating_add(loud)),
             None => self.end,
         };

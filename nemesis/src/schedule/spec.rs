@@ -1,5 +1,5 @@
 //! Reads the schedule of faults from the configuration. `faults:` lists the faults. By default, each fault runs on its own
-//! *track*: it has its own times `every` and `for`, independent of the other faults. `schedule:` changes that:
+//! *track*: it follows its own `every` and `for` settings, independently of the other faults. `schedule:` changes that:
 //!
 //! ```yaml
 //! schedule: overlapping                             # the default: every fault on its own track
@@ -21,7 +21,8 @@
 //!     - { on: 1000 ok, inject: kill, for: 2s }
 //! ```
 //!
-//! All except `script` allow `quiet`, see [`Quiet`]. A fault that is named here without options gets the options from `faults:`.
+//! Every schedule except `script` also accepts `quiet`, which sets times without faults (see [`Quiet`]). If the schedule names a
+//! fault without options, the fault gets its options from `faults:`.
 
 use std::{collections::BTreeMap, time::Duration};
 
@@ -58,7 +59,7 @@ pub enum Arrangement {
         weights: BTreeMap<Kind, u32>,
         /// The time from one injection to the next.
         every: Option<TimeRange>,
-        /// The time in force, for faults that do not set their own.
+        /// The duration of each fault that does not set its own `for`.
         lasting: Option<TimeRange>,
     },
     /// One fault comes after the other, in this order.
@@ -76,7 +77,7 @@ pub enum Arrangement {
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Line {
-    /// The time in the run.
+    /// The time at which the line takes effect, from the start of the run.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub at: Option<Time>,
     /// The event that triggers the line.
@@ -95,7 +96,7 @@ pub struct Line {
         deserialize_with = "read_one"
     )]
     pub inject: Option<FaultSpec>,
-    /// The time in force.
+    /// The duration of the fault.
     #[serde(rename = "for", skip_serializing_if = "Option::is_none")]
     pub lasting: Option<TimeRange>,
     /// The kind of fault to heal, or `all`.
@@ -133,10 +134,10 @@ pub enum BadSchedule {
     /// A key belongs to another arrangement.
     #[error("`{0}` belongs to {1}")]
     Misplaced(&'static str, &'static str),
-    /// Only one of the two settings for a period is there.
+    /// `quiet` has only one of `for` and `every`.
     #[error("quiet: set both `for` and `every`: {{ for: 20s, every: 60s }}")]
     HalfQuiet,
-    /// The whole period is quiet.
+    /// The quiet time fills its whole period, which leaves no time for faults.
     #[error("quiet: {0} of every {1} leaves no time for faults")]
     AlwaysQuiet(Time, Time),
     /// Quiet times are not allowed in a script, which has exact times.
@@ -155,7 +156,7 @@ pub enum BadSchedule {
 }
 
 impl ScheduleSpec {
-    /// Returns an arrangement with this script.
+    /// Returns a schedule that follows this script.
     pub fn script(lines: Vec<Line>) -> Self {
         Self {
             arrangement: Arrangement::Script(lines),
@@ -237,7 +238,7 @@ impl ScheduleSpec {
     }
 }
 
-/// Returns a fault with the options from `faults` if it has none itself.
+/// Returns a copy of `fault`. If `fault` has no options, the copy gets those of the first fault of the same kind in `faults`.
 fn defined(fault: &FaultSpec, faults: &Faults) -> FaultSpec {
     if *fault != FaultSpec::of(fault.kind()) {
         return fault.clone();
@@ -342,7 +343,7 @@ fn sequence(lines: &[Line], repeat: bool) -> Result<(Source, Nanos), BadSchedule
     if repeat {
         last.rest = sum(&last.rest, &first);
     }
-    // The first rest is not chosen at random: it has its shortest length.
+    // The rest before the first fault is not chosen at random: it always lasts the minimum of its range.
     let first = Nanos(first.min.as_nanos() as u64);
     Ok((Source::Sequence { steps, repeat }, first))
 }

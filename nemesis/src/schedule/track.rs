@@ -18,7 +18,7 @@ pub(super) struct Track {
     pub(super) seed: u64,
     /// How many faults have begun.
     pub(super) begun: u64,
-    /// The number of the next fault, if it already has one.
+    /// The ID of the next fault, if one has already been assigned.
     pub(super) number: Option<FaultId>,
     /// The leaders that were last observed, if the track waits for a change of leader.
     pub(super) leaders: Vec<String>,
@@ -43,7 +43,7 @@ pub(super) enum Source {
     Sequence { steps: Vec<Step>, repeat: bool },
     /// One fault at an exact time.
     Once(Shot),
-    /// One fault whenever an event has happened, after a delay.
+    /// One fault each time that the trigger event happens. The fault comes `delay` after the event.
     On {
         trigger: Trigger,
         delay: Duration,
@@ -123,7 +123,7 @@ pub(super) enum State {
 }
 
 impl Source {
-    /// Returns the random values of the `n`th fault, from zero; `None` if there are no more faults.
+    /// Returns the random values of the `n`th fault, counting from zero; `None` if there are no more faults.
     pub(super) fn draw(&self, seed: u64, n: u64) -> Option<Draw> {
         let mut rng = Pcg64::new(u128::from(seed), u128::from(n));
         let mut within = |range: &TimeRange| {
@@ -236,7 +236,8 @@ impl Track {
         }
     }
 
-    /// Returns the time of the next order; `None` while an order is being carried out, or if there are no more orders.
+    /// Returns the time of the next order. An order is a request to inject a fault, heal it, or watch for its trigger. Returns
+    /// `None` while an order is being carried out, or if there are no more orders.
     pub(super) fn due(&self, calm: &Calm) -> Option<Nanos> {
         match &self.state {
             State::Resting { until } | State::Armed { until } => {
@@ -275,7 +276,7 @@ impl Track {
 }
 
 impl Follow {
-    /// Returns the state of the track after a fault that began at `began` is gone.
+    /// Returns the state of the track once its fault is gone. `began` is the time at which that fault began.
     pub(super) fn state(self, began: Nanos, now: Nanos) -> State {
         match self {
             Self::Begun(every) => State::Resting {

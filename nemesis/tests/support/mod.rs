@@ -1,4 +1,4 @@
-//! A cluster on this machine, for tests of faults. The commands for its nodes run locally, perhaps inside a network namespace.
+//! A cluster on this machine, for tests of faults. The commands for its nodes run locally, optionally in a network namespace.
 //! The system under test is a directory of files, so every fault can be carried out for real and examined.
 #![allow(
     dead_code,
@@ -60,7 +60,7 @@ use history::{
 };
 use schism_nemesis::{Capabilities, Clock, DeadMan, Injector, Ledger, Limits, OnStep};
 
-/// A remote that runs commands on this machine, after a prefix such as `nsenter`.
+/// A remote that runs commands on this machine. It puts `prefix`, such as `nsenter`, in front of each command.
 pub struct Local {
     pub node: Node,
     pub prefix: Vec<String>,
@@ -149,9 +149,13 @@ pub fn cluster(count: usize) -> Cluster {
     Cluster::new(remotes, vec!["10.0.0.100".into()])
 }
 
-/// A system that consists of files in a directory. For the node n1, `n1.state` holds the state of its process, and `n1.cut.f3`
-/// lists the nodes whose packets the fault f3 keeps from n1. `log` lists all actions in order. The file `n1.broken` makes every
-/// command on n1 fail, `n1.slow` delays every such command, and `leader` names the leaders.
+/// A system that consists of files in a directory. With the node n1 as an example, the files are:
+/// - `n1.state`: the state of the node's process.
+/// - `n1.cut.f3`: the nodes whose packets to n1 are dropped by the fault f3.
+/// - `n1.broken`: while this file exists, every command on n1 fails.
+/// - `n1.slow`: while this file exists, every command on n1 waits.
+/// - `leader`: the names of the leaders.
+/// - `log`: all actions, in order.
 pub struct Toy {
     pub dir: PathBuf,
     pub with_net: bool,
@@ -286,7 +290,7 @@ impl System for Toy {
     }
 }
 
-/// A recorder of all steps. Its clock advances by one at each call.
+/// A recorder of the steps of all faults. Its clock advances by one nanosecond each time it is read.
 #[derive(Clone, Default)]
 pub struct Steps(Arc<Mutex<(u64, Vec<FaultEvent>)>>);
 

@@ -36,7 +36,7 @@ pub fn shaping(nodes: usize, means: Means) -> Capabilities {
     }
 }
 
-/// Returns the plan of a fault for nodes without a leader and without other faults.
+/// Returns the plan of a fault, for a cluster that has no leader and no other active faults.
 pub fn planned(
     spec: &FaultSpec,
     nodes: &[Node],

@@ -1,5 +1,5 @@
-//! Creates the nodes for one test, as network namespaces on a bridge. The host's own namespace is never entered: even the bridge
-//! is in another namespace.
+//! Creates the nodes for one test, as network namespaces on a bridge. The host's network stays untouched, because even the
+//! bridge has a namespace of its own.
 
 use std::{
     collections::BTreeMap,
@@ -64,7 +64,7 @@ impl Drop for Space {
 pub struct World {
     pub outer: Space,
     pub spaces: Vec<Space>,
-    /// Returns the address of the n-th node.
+    /// The function that returns the address of the n-th node.
     pub address: fn(usize) -> String,
 }
 

@@ -1,4 +1,4 @@
-//! The baseline: a list of findings that are known and accepted for now. A finding that is not in it is new.
+//! The baseline: a list of findings that are known and accepted for now. Any other finding counts as new.
 //!
 //! An accepted finding is still a violation, on every page and in the verdict. Only the exit code is different: it is 0
 //! if all findings of a run are accepted. A finding is no longer accepted once its entry has expired, or if the finding
@@ -38,7 +38,7 @@ impl Default for Baseline {
 pub struct Accepted {
     /// The fingerprint of the finding.
     pub fingerprint: Fingerprint,
-    /// The case that showed the finding.
+    /// The test case that showed the finding, such as `register-etcd`.
     pub case: String,
     /// The finding in words, for people who read the file.
     pub title: String,
@@ -79,8 +79,8 @@ impl Standing {
 }
 
 impl Baseline {
-    /// Returns the standing of a finding on a day. `rate` is the rate at which the finding has been seen. If it is
-    /// `None`, the rate is not checked.
+    /// Returns the standing of a finding on a day. `rate` is the confidence interval for the share of runs that show the
+    /// finding. If `rate` is `None`, the entry's `max_rate` is not checked.
     pub fn standing(
         &self,
         fingerprint: &Fingerprint,
@@ -117,8 +117,8 @@ impl Baseline {
         self.findings.len() < before
     }
 
-    /// Returns the entries that are out of date, each with the reason. Either the entry has expired, or the last
-    /// [`Baseline::QUIET`] runs that could have shown the finding did not show it.
+    /// Returns the entries that are out of date, each with the reason. Either the entry has expired, or its finding was absent
+    /// from the last [`Baseline::QUIET`] runs that could have shown it.
     pub fn stale(&self, today: NaiveDate, board: &Board) -> Vec<(&Accepted, String)> {
         let stale = self.findings.iter().filter_map(|accepted| {
             let why = match (accepted.expires, board.find(&accepted.fingerprint)) {
@@ -136,7 +136,7 @@ impl Baseline {
         stale.collect()
     }
 
-    /// The number of runs after which an entry is out of date, if none of them shows its finding.
+    /// The threshold for stale entries: an entry is out of date once this many runs in a row have not shown its finding.
     pub const QUIET: u64 = 20;
 }
 

@@ -1,9 +1,9 @@
 //! The board: a table of the findings of all runs, with one row for each fingerprint (the id by which a finding is recognized
 //! across runs). It shows the rate at which each finding occurs, and whether this rate changes.
 //!
-//! The rate is the number of runs that show the finding, divided by the number of runs that could have shown it. A run could have
-//! shown it if it belongs to the same case, was completed, and had the faults of the finding. A fault counts only if a probe saw
-//! it take effect. The board also says how many runs could not have shown the finding.
+//! The rate is the number of runs that show the finding, divided by the number of runs that could have shown it. The divisor
+//! counts the completed runs of the same test case that had the faults under which the finding occurred. A fault counts only if a
+//! probe saw it take effect. The board also says how many runs could not have shown the finding.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -41,13 +41,13 @@ pub struct Row {
     pub rate: Interval,
     /// The number of runs of the case that could not have shown the finding.
     pub blind: u64,
-    /// The direction in which the rate changes, if the change is more than chance.
+    /// The direction in which the rate changes, if the change is statistically significant.
     pub trend: Option<Trend>,
     /// The run with the shortest proof of the finding.
     pub shortest: Shortest,
     /// The comparison with earlier versions of the target, if a new version may have introduced the finding.
     pub version: Option<VersionHint>,
-    /// The number of runs since the last one that shows the finding. This includes only runs that could have shown it.
+    /// The number of runs since the finding was last seen. Only runs that could have shown the finding count.
     pub quiet: u64,
     /// Whether the newest run that could have shown the finding does show it.
     pub open: bool,
@@ -79,7 +79,7 @@ pub struct VersionHint {
     pub p: f64,
 }
 
-/// The findings of all runs, the last seen first.
+/// The findings of all runs. The most recently seen finding comes first.
 #[derive(Debug, Clone, Default, PartialEq)]
 pub struct Board {
     /// The rows, one for each fingerprint.
@@ -170,8 +170,8 @@ fn count(runs: &[&Entry], print: &Fingerprint) -> (u64, u64) {
     (shows as u64, runs.len() as u64)
 }
 
-/// Compares the runs before and since the version that first showed a finding. Returns `None` if no run with another
-/// version came before it.
+/// Compares the rate of a finding before and since the target version that first showed it. Returns `None` if no earlier run
+/// is known to have used another version.
 fn version_hint(able: &[&Entry], print: &Fingerprint, first: &Entry) -> Option<VersionHint> {
     let version = first.target_version.clone()?;
     let since = able

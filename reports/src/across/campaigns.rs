@@ -15,7 +15,7 @@ use crate::{
 
 /// The largest number of campaigns that are shown.
 pub const MAX_CAMPAIGNS: usize = 50;
-/// The largest number of runs of a campaign that are shown.
+/// The largest number of runs that are shown for one campaign.
 const MAX_CELLS: usize = 100;
 
 /// A campaign, according to its own record. Its texts are already free of invisible and control characters.
@@ -25,13 +25,13 @@ pub struct Campaign {
     pub id: String,
     /// The time at which the campaign started.
     pub started: DateTime<Utc>,
-    /// The part of the runs that this campaign makes, if the runs were divided among several campaigns: `1/4`.
+    /// This campaign's share of the runs, such as `1/4`, if the runs were divided among several campaigns.
     pub shard: Option<String>,
-    /// The runs that the campaign is to make.
+    /// The runs that the campaign has planned.
     pub runs: Vec<Planned>,
 }
 
-/// A run that a campaign is to make.
+/// A planned run of a campaign.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Planned {
     /// The id of the run, if it got far enough to have one.
@@ -45,7 +45,7 @@ pub struct Planned {
 pub struct Campaigns {
     /// The newest campaigns, at most [`MAX_CAMPAIGNS`]. The newest one comes first.
     pub newest: Vec<Campaign>,
-    /// The number of all campaigns.
+    /// The total number of campaigns.
     pub of: usize,
 }
 
@@ -58,14 +58,14 @@ pub struct CampaignRow {
     pub started: DateTime<Utc>,
     /// How the runs ended, in words: `12 runs, shard 1/4: 9 pass · 1 fail · 2 without a verdict`.
     pub words: String,
-    /// The number of findings, and the number of runs with a finding that no earlier run had:
+    /// The number of distinct findings, and the number of runs with a finding that no earlier run had:
     /// `3 findings, 1 run with a new one`.
     pub findings: String,
     /// The worst result among the runs; `None` while no run has ended.
     pub worst: Option<Ending>,
     /// The runs that have ended, the worst first.
     pub cells: Vec<Cell>,
-    /// The number of further runs that have ended, but are left out.
+    /// The number of finished runs that did not fit in `cells`.
     pub more: usize,
 }
 

@@ -1,13 +1,13 @@
 //! Compares two runs: which findings only one of them has, and which numbers differ by more than noise.
 //!
 //! The noise is measured in the runs themselves. Blocks of several seconds are drawn at random from each run, with
-//! replacement, until they are as long as the run. This is repeated many times. The difference between the two runs
-//! varies from draw to draw, which shows how much chance alone changes it. Whole blocks are drawn because the seconds
-//! of a run depend on each other: a fault lasts many seconds.
+//! replacement, until their total length is that of the run. This is repeated many times. The difference between the two
+//! runs varies from draw to draw, and this variation is the noise. Whole blocks are drawn because consecutive seconds of
+//! a run are correlated: a fault lasts many seconds.
 //!
 //! - H. R. Künsch, "The jackknife and the bootstrap for general stationary observations", Ann. Stat. 17 (1989).
-//! - "Student", "The probable error of a mean", Biometrika 6 (1908): with few blocks, the spread itself is uncertain, so even a
-//!   larger difference counts as noise.
+//! - "Student", "The probable error of a mean", Biometrika 6 (1908): with few blocks, the estimate of the noise is itself
+//!   uncertain, so a difference must be larger to count as a change.
 
 use history::Nanos;
 use serde::Serialize;
@@ -17,16 +17,16 @@ use crate::across::{
     numbers::{Figures, Numbers, Second},
 };
 
-/// The number of draws from each run. With this number, the spread is known to about 4 %.
+/// The number of draws from each run. With this many draws, the standard deviation is accurate to about 4 %.
 const DRAWS: usize = 300;
 /// The length of the shortest block, in seconds.
 const BLOCK: usize = 5;
 /// The smallest number of blocks from which the noise can be estimated.
 const FEWEST: usize = 4;
-/// The 99.5th percentile of the normal distribution. Each comparison of two runs tests four numbers. With this limit, less than 5
-/// % of the comparisons without a true difference give a false alarm.
+/// The 99.5th percentile of the normal distribution. With this limit, the test of one number has a false alarm rate of 1 %.
+/// A comparison of two runs tests four numbers, so its false alarm rate stays below 5 %.
 const Z: f64 = 2.576;
-/// The smallest difference that is of interest, even if a smaller one is statistically significant.
+/// The smallest relative difference of interest. A smaller difference counts as noise, even if it is statistically significant.
 const LEAST: f64 = 0.05;
 
 /// A number that both runs have.
@@ -40,8 +40,8 @@ pub struct Change {
     pub is: f64,
     /// The relative difference between the values; for `errors`, the absolute difference.
     pub by: f64,
-    /// The largest increase that chance alone may cause; `None` if a run is too short to know it. For latencies and rates, a
-    /// noise of 1 means that chance may double the value, or halve it: see [`Change::least`].
+    /// The largest increase that chance alone may cause; `None` if a run is too short for an estimate. For latencies and rates,
+    /// a noise of 1 means that chance may double the value, or halve it: see [`Change::least`].
     pub noise: Option<f64>,
 }
 
@@ -52,9 +52,9 @@ impl Change {
             || self.least().is_some_and(|least| self.by < least)
     }
 
-    /// Returns the largest decrease that chance alone may cause, as a negative number. For latencies and rates, chance may
-    /// divide the value by the same factor by which it may multiply it. (If the decrease were simply `-noise`, then a noise of 1
-    /// or more would hide even a fall to zero.)
+    /// Returns the largest decrease that chance alone may cause, as a negative number. For latencies and rates, the same
+    /// factor applies in both directions: if chance may double the value, it may also halve the value. (If the decrease were
+    /// simply `-noise`, then a noise of 1 or more would hide even a fall to zero.)
     pub fn least(&self) -> Option<f64> {
         self.noise.map(|noise| match self.name {
             "errors" => -noise,
@@ -66,7 +66,7 @@ impl Change {
 /// The comparison of two runs.
 #[derive(Debug, Clone, PartialEq, Serialize)]
 pub struct Comparison {
-    /// The facts in which the runs differ, each with its name, the first value and the second value.
+    /// The attributes in which the runs differ, such as the seed. Each entry has the name, the first value and the second value.
     pub differs: Vec<(&'static str, String, String)>,
     /// The findings that only the second run has.
     pub new: Vec<Seen>,
@@ -74,7 +74,7 @@ pub struct Comparison {
     pub gone: Vec<Seen>,
     /// The findings that both runs have.
     pub same: Vec<Seen>,
-    /// The numbers of both runs; empty if a run has none.
+    /// The latencies, call rates and error shares of both runs; empty if either run lacks these numbers.
     pub changes: Vec<Change>,
     /// The longest time without an answer in each run. A run has only one such number, so nothing is known about its
     /// noise.
@@ -159,7 +159,7 @@ fn blocks(seconds: usize) -> usize {
     seconds / block(seconds)
 }
 
-/// Draws blocks from anywhere in the run until they contain as many seconds as the run, and returns the latencies, the rate and
+/// Draws blocks from anywhere in the run until they contain as many seconds as the run. Returns the latencies, the rate and
 /// the errors of these seconds.
 fn draw(numbers: &Numbers, random: &mut SplitMix) -> Option<Figures> {
     let (n, block) = (numbers.seconds.len(), block(numbers.seconds.len()));
@@ -265,7 +265,7 @@ mod tests {
             .iter()
             .map(|s| Second {
                 counts: s.counts,
-                // A bin is a 32nd of an octave wide. So a shift by 19 bins makes a latency longer by half.
+                // The latency doubles every 32 bins. So a shift by 19 bins multiplies it by 2^(19/32), or about 1.5.
                 latencies: s.latencies.iter().map(|(bin, n)| (bin + 19, *n)).collect(),
             })
             .collect();

@@ -1,7 +1,7 @@
 //! The entry of a run in the index `runs/index.jsonl`: one line, computed only from the files of the run's directory.
 //!
-//! The index is append-only. A run that is judged again gets another line, and its last line counts. Lines that cannot
-//! be read are counted, and never cause an error, because the index can be made again from the directories of the runs.
+//! The index is append-only. A run that is judged again gets another line, and its last line counts. Unreadable lines
+//! are only counted. They never cause an error, because the index can be rebuilt from the directories of the runs.
 
 use std::collections::BTreeMap;
 
@@ -137,7 +137,7 @@ pub struct Entry {
     /// The speed of the run, if its history could be read.
     #[serde(default)]
     pub brief: Option<Brief>,
-    /// Whether the directory of the run was deleted. The line stays in the index, because rates include deleted runs.
+    /// Whether the directory of the run was deleted. The line stays in the index, because failure rates include deleted runs.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub gone: bool,
 }
@@ -163,8 +163,8 @@ pub struct RunFiles<'a> {
     pub brief: Option<Brief>,
 }
 
-/// The fields of `verdict.json` that an entry needs. They can be read whichever version of this program wrote the file,
-/// and also if the run broke and the file contains only an error.
+/// The fields of `verdict.json` that an entry needs. They can be parsed no matter which version of this program wrote the
+/// file. Parsing also works if the run broke and the file contains only an error.
 #[derive(Deserialize)]
 struct Sealed {
     verdict: Ending,
@@ -271,9 +271,9 @@ impl Entry {
         self.findings.iter().any(|f| f.fingerprint == *fingerprint)
     }
 
-    /// Makes the text of an entry harmless, because other programs may have written it. Replaces invisible and control
-    /// characters. Names of directories keep only the characters that schism uses in them, so that a link cannot lead
-    /// to another place.
+    /// Sanitizes the text of an entry, because other programs may have written it. Replaces invisible and control characters.
+    /// Directory names keep only the characters that schism itself uses in such names, so that a report's link to the run cannot
+    /// point anywhere else.
     fn clean(&mut self) {
         for name in [&mut self.id, &mut self.case, &mut self.faults] {
             name.retain(|c| c.is_ascii_alphanumeric() || "-_.+".contains(c));
@@ -303,7 +303,7 @@ fn kinds<'a>(spans: impl Iterator<Item = &'a FaultSpan>) -> Vec<String> {
     kinds
 }
 
-/// Returns the first line of an error without its numbers, so that the same problem on two ports counts as one problem.
+/// Returns the first line of an error with each number replaced by `#`. So the same problem on two ports counts as one problem.
 fn class_of_error(text: &str) -> String {
     let mut class = String::new();
     for c in text.lines().next().unwrap_or_default().chars().take(100) {

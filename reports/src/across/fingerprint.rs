@@ -1,9 +1,9 @@
 //! The fingerprint of a finding: a name that is the same in every run that shows the finding.
 //!
-//! The fingerprint is a hash of the case (target, its mode, the workload), the property, the anomaly, and the kinds of fault that
-//! were in force during the violation. A fault counts only if a probe saw it take effect. It does not depend on values, times,
-//! nodes or seeds, because those differ from run to run. For a cycle of transactions, the anomaly also identifies the shape of
-//! the cycle: `G0`, `G1c`, `G-single` and `G2` differ in their edges.
+//! The fingerprint is a hash of the case, the property, the anomaly, and the kinds of fault that were in force during the
+//! violation. The case consists of the target, its mode and the workload. A fault counts only if a probe saw it take effect. The
+//! fingerprint does not depend on values, times, nodes or seeds, because those differ from run to run. For a cycle of
+//! transactions, the anomaly also identifies the shape of the cycle: `G0`, `G1c`, `G-single` and `G2` differ in their edges.
 
 use std::{fmt, str::FromStr};
 
@@ -78,8 +78,8 @@ impl From<Fingerprint> for String {
     }
 }
 
-/// The hash function FNV-1a, with 64 bits. It is the same on every machine and in every version of this program, which
-/// no hasher of the standard library promises. Only the upper bits are kept, because they are better mixed.
+/// The hash function FNV-1a, with 64 bits. Its results are the same on every machine and in every version of this program. No
+/// hasher of the standard library promises that. A fingerprint keeps only the upper bits, because they are better mixed.
 struct Fnv(u64);
 
 impl Fnv {

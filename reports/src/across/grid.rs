@@ -1,4 +1,5 @@
-//! The grid of cases and runs: how the last runs of each case ended, with the newest run at the right.
+//! A grid that shows how the latest runs of each case ended, with the newest run on the right. A case is a workload on a target,
+//! such as `register-etcd`.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -7,7 +8,7 @@ use crate::{
     number::nanos,
 };
 
-/// The largest number of runs of a case that are shown.
+/// The maximum number of runs that a row shows.
 const COLUMNS: usize = 30;
 
 /// One run of a case.
@@ -29,7 +30,7 @@ pub struct Cell {
     pub words: String,
 }
 
-/// The row of a case under certain kinds of fault.
+/// A row of the grid: the runs of one case with the same kinds of fault.
 #[derive(Debug, Clone, PartialEq)]
 pub struct GridRow {
     /// The name of the case: `register-etcd`.
@@ -38,7 +39,7 @@ pub struct GridRow {
     pub faults: String,
     /// The last runs of the case, the oldest first.
     pub cells: Vec<Cell>,
-    /// The number of all runs of the case.
+    /// The total number of runs in this row, including those that are too old to be shown.
     pub of: usize,
     /// The id of the last run that passed, if there is one.
     pub last_green: Option<String>,
@@ -50,7 +51,7 @@ pub struct GridRow {
 /// The grid of cases and runs.
 #[derive(Debug, Clone, Default, PartialEq)]
 pub struct Grid {
-    /// The rows, one for each case under certain kinds of fault, in alphabetical order.
+    /// The rows, one for each combination of a case and its kinds of fault, in alphabetical order.
     pub rows: Vec<GridRow>,
 }
 
@@ -86,7 +87,7 @@ impl Grid {
     }
 }
 
-/// Returns the ids of the runs that show a finding that no earlier run showed.
+/// Returns the ids of the runs in which some finding appears for the first time.
 pub(super) fn newcomers(index: &Index) -> BTreeSet<&str> {
     let mut known = BTreeSet::new();
     let mut new = BTreeSet::new();

@@ -1,5 +1,5 @@
-//! The health of schism itself, and not of the systems that it tests: the runs that broke, the runs without a
-//! conclusion, and the runs whose faults had no visible effect.
+//! Measures the health of schism itself, as opposed to the systems that it tests. Counts the runs that ended in an error, the
+//! inconclusive runs, and the runs whose faults had no visible effect.
 
 use std::collections::BTreeMap;
 
@@ -15,9 +15,9 @@ pub struct Health {
     pub runs: u64,
     /// The number of runs that were stopped before their end.
     pub interrupted: u64,
-    /// The reasons why runs broke, each with how many runs it broke, the most frequent first.
+    /// The reasons why runs ended in an error, with the number of runs for each reason. The most frequent reason comes first.
     pub errors: Vec<(String, u64)>,
-    /// The reasons why runs had no conclusion, each with how many runs it concerned, the most frequent first.
+    /// The reasons why runs were inconclusive, with the number of runs for each reason. The most frequent reason comes first.
     pub unknowns: Vec<(String, u64)>,
     /// How many faults were planned, injected, verified and healed, in all runs together.
     pub faults: FaultCounts,

@@ -1,10 +1,12 @@
-//! Combines many runs, and shows what no single run can show alone.
+//! Summarizes many runs: how they ended, which findings (reported violations) recur, and how reliable the test setup was.
 //!
-//! A run directory is read into an [`Entry`], one line of `runs/index.jsonl`. Everything else is computed from entries.
+//! A run directory is read into an [`Entry`], one line of `runs/index.jsonl`. Everything else is computed from entries. Each run
+//! belongs to a *case*: a workload on a target, such as `register-etcd`.
+//!
 //! The [`Grid`] shows how the runs of each case ended. The [`Board`] shows how often each finding was seen, compared with how
 //! often it could have been seen. The [`Health`] shows the problems of schism and of its test cluster. These problems are kept
 //! apart from the findings, so that a broken network of the test cluster does not look like a broken database. [`index_page`]
-//! shows all of them on one static page.
+//! shows all three views on one static page.
 //!
 //! A finding has the same name in every run: its [`Fingerprint`]. The fingerprint depends on the case, the kind of
 //! violation and the kinds of fault in force. It does not depend on values, times or nodes.

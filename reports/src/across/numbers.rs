@@ -1,9 +1,8 @@
 //! Measures the speed of a run, second by second, so that two runs can be compared. The numbers come from the journal,
-//! the file with all calls of the run. Only the times and outcomes of the calls are read, so every workload can be
-//! measured.
+//! the file with all calls of the run. Only the times and outcomes of the calls are read, so this works for every workload.
 //!
-//! Latencies are counted in bins. An octave is a factor of two, and a bin is a 32nd of an octave wide, which is about 2%. The
-//! histograms of different seconds can be added, and a quantile of any set of seconds needs one pass over the bins.
+//! Latencies are counted in bins. There are 32 bins per octave (a factor of two), so each bin is about 2% wide. The histograms of
+//! different seconds can be added up, so computing a quantile over any set of seconds takes one pass over the bins.
 
 use std::{borrow::Cow, collections::BTreeMap};
 
@@ -54,8 +53,8 @@ struct Line<'a> {
 }
 
 impl Numbers {
-    /// Counts those calls of a journal that clients made in `window`. Lines that cannot be read, such as an incomplete last
-    /// line, are skipped. The check of the run says what is wrong with them. O(n).
+    /// Counts those calls of a journal that clients made in `window`. Skips unreadable lines, such as an incomplete last line.
+    /// Those lines are reported when the run is checked. O(n).
     pub fn of_journal<'a>(
         lines: impl IntoIterator<Item = &'a str>,
         window: Option<Window>,
@@ -98,8 +97,8 @@ impl Numbers {
         numbers
     }
 
-    /// Returns the second that contains the moment `after` nanoseconds after the beginning. All moments after the first day
-    /// count in the same last second, so that a wrong time in the file does not fill the memory.
+    /// Returns the entry of `seconds` for a time. `after` is that time in nanoseconds since the beginning. All times beyond the
+    /// first day share one last entry, so that a corrupt time in the file cannot exhaust memory.
     fn second(&mut self, after: u64) -> &mut Second {
         let i = (after / SECOND).min(86_400) as usize;
         if self.seconds.len() <= i {

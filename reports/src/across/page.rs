@@ -1,5 +1,5 @@
-//! The page `index.html`: one static file about all runs. It loads nothing and runs no script. A server shows the same page,
-//! together with the runs in progress.
+//! Renders `index.html`, a static page that summarizes all runs. The page loads nothing and runs no script. `schism serve` shows
+//! the same page, together with the runs in progress.
 
 use askama::Template;
 
@@ -22,7 +22,7 @@ const MAX_REASONS: usize = 20;
 pub const POLICY: &str =
     "default-src 'none'; style-src 'unsafe-inline'; base-uri 'none'; form-action 'none'";
 
-/// The facts that only a server knows. Their texts are already free of invisible and control characters.
+/// The live information that only a server can add to the page. The strings are already free of invisible and control characters.
 #[derive(Debug, Clone, Default)]
 pub struct Now {
     /// The runs without a verdict. Runs in progress come first.
@@ -48,8 +48,8 @@ pub struct Unfinished {
     pub phase: String,
 }
 
-/// Returns the page. The function `known` returns what the baseline says about a finding: `known until 2026-12-01`. It
-/// returns `None` if the finding is not in the baseline.
+/// Returns the page. The callback `known` looks up a finding in the baseline (the list of known findings). It returns a label
+/// such as `known until 2026-12-01`, or `None` if the finding is not in the baseline.
 pub fn index_page(index: &Index, known: &dyn Fn(&Row) -> Option<String>) -> String {
     render(index, known, None)
 }
@@ -97,7 +97,7 @@ struct Page<'a> {
     health: Health,
     runs: Vec<&'a Entry>,
     campaigns: Vec<CampaignRow>,
-    /// For each ending, the number of cases whose newest run ended in this way.
+    /// For each verdict (fail, error, unknown, pass), the number of cases whose newest run had that verdict.
     today: [(Ending, u64); 4],
     now: Option<&'a Now>,
 }

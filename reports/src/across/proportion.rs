@@ -1,7 +1,7 @@
 //! Estimates proportions from few observations, with confidence intervals, and tests whether two proportions differ.
 //!
 //! - E. B. Wilson, "Probable inference, the law of succession, and statistical inference", JASA 22 (1927): the score
-//!   interval. Unlike p ± 1.96·√(p(1−p)/n) it is right near 0 and 1, where the rates of rare bugs are.
+//!   interval. Unlike p ± 1.96·√(p(1−p)/n) it stays accurate near 0 and 1. This matters because rare bugs have rates near 0.
 //! - R. A. Fisher, "Statistical methods for research workers" (1934) §21.02: the exact test of a 2×2 table.
 
 use serde::Serialize;
@@ -22,8 +22,7 @@ pub struct Interval {
 }
 
 impl Interval {
-    /// Returns the proportion and its interval: `6/22 (27.3%; 13–48 %)`. Returns `0/0` if there was no chance to see
-    /// anything.
+    /// Returns the proportion and its interval: `6/22 (27.3%; 13–48 %)`. Returns `0/0` if there were no trials.
     pub fn text(&self) -> String {
         if self.of == 0 {
             return "0/0".to_owned();
@@ -75,7 +74,7 @@ pub fn fisher((a, n): (u64, u64), (b, m): (u64, u64)) -> f64 {
     let seen = a + b;
     let ln = |x: u64| ln_choose(n, x) + ln_choose(m, seen - x) - ln_choose(n + m, seen);
     let here = ln(a);
-    // Two tables count as equally uneven if floating point cannot tell them apart.
+    // Sum over all 2×2 tables that are at most as likely as the observed table. The 1e-9 allows for rounding errors in ties.
     let p: f64 = (seen.saturating_sub(m)..=seen.min(n))
         .map(ln)
         .filter(|other| *other <= here + 1e-9)

@@ -1,5 +1,5 @@
-//! Writes `TRACK_RECORD.md`: every violation that a run has ever found, in which version of the system, how often, and how to see
-//! it again.
+//! Writes `TRACK_RECORD.md`, which lists every violation that any run has found. Each row says in which versions of the system the
+//! violation was seen, how often it occurs, and which command shows it.
 
 use crate::{
     across::{Board, Row},

@@ -1,15 +1,15 @@
-//! Converts the times in a node's log to the time of the run.
+//! Converts the timestamps in a node's log to times since the beginning of the run.
 //!
-//! The error of a node's clock was measured when its logs were fetched. A fault may have changed the clock for a part of the run,
-//! and this additional error was measured, too. A log line does not say whether its time has the additional error. So its time is
-//! computed with and without that error. The lines of a log are in order, so the result that better fits the previous line is
-//! used.
+//! The offset of a node's clock was measured when the node's logs were fetched. A fault may have shifted the clock for a part of
+//! the run, and this additional offset was measured, too. A log line does not say whether it was written while the clock was
+//! shifted. So this module converts each timestamp both with and without the additional offset. The lines of a log are in
+//! chronological order, so the module picks the result that best fits the time of the previous line.
 
 use history::Nanos;
 
 use crate::FaultView;
 
-/// The comparison of a node's clock with the clock of the control node, the machine on which schism runs.
+/// The difference between a node's clock and the clock of the control node (the machine on which schism runs).
 #[derive(Debug, Clone, Copy, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
 pub struct NodeClock {
     /// The time by which the node's clock is ahead, in nanoseconds.
@@ -65,8 +65,8 @@ impl Alignment {
         }
     }
 
-    /// Returns the time at which a line was written, in nanoseconds since the run began, and whether the error of a
-    /// changed clock was subtracted. Call this method for the lines in the order of the log.
+    /// Returns the time at which a line was written, in nanoseconds since the run began, and whether the offset of a clock
+    /// fault was subtracted. Call this method for each line, in the order of the log.
     pub(super) fn place(&mut self, stamp: i64) -> (i64, bool) {
         let plain = stamp.saturating_sub(self.shift);
         let last = self.last;

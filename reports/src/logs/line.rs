@@ -1,4 +1,4 @@
-//! Parses a log line that another program wrote into its time, its kind and its text. For JSON lines (zap, logrus, bunyan,
+//! Extracts the time, the kind and the text from a line of another program's log. For JSON lines (zap, logrus, bunyan,
 //! tracing), the parser uses the fields. In other lines, it looks for a timestamp near the beginning, and for a log level.
 
 use chrono::{DateTime, NaiveDateTime};
@@ -53,8 +53,8 @@ pub(super) struct Line {
     /// The time of the line in nanoseconds since 1970, on the clock of the program that wrote it.
     pub(super) stamp: Option<i64>,
     pub(super) kind: LogKind,
-    /// The text to show. For a JSON line it is the message and the other fields, for other lines everything after the
-    /// time.
+    /// The text to show. For a JSON line, this is the message followed by the other fields. For other lines, it is everything
+    /// after the timestamp.
     pub(super) text: String,
 }
 
@@ -140,7 +140,8 @@ fn of_words(raw: &str) -> (Option<i64>, String, String) {
     (stamp, level.unwrap_or_default().to_owned(), rest.to_owned())
 }
 
-/// Returns the kind of line that a word stands for, if the word is a level: `[error]`, `WARN`, `level=warning`.
+/// Returns the kind of line that a log level such as `[error]`, `WARN` or `level=warning` stands for. Returns `None` if the word
+/// is not a log level.
 fn severity(word: &str) -> Option<LogKind> {
     let bare = word.trim_matches(|c: char| !c.is_alphanumeric() && c != '=');
     let (named, bare) = match bare.split_once('=') {
@@ -163,7 +164,8 @@ fn severity(word: &str) -> Option<LogKind> {
 fn kind(level: &str, text: &str) -> LogKind {
     let lower: String = text.chars().take(500).collect::<String>().to_lowercase();
     let says = |signs: &[&str]| signs.iter().any(|sign| lower.contains(sign));
-    // A JSON line has a separate field for its level. So the level counts even in lower case, like `[error]`.
+    // `severity` ignores a bare word in lower case, but the level field of a JSON line is often just `error`. The added `[` makes
+    // `severity` accept that word, as it accepts `[error]`.
     let named = severity(&format!("[{level}")).unwrap_or(LogKind::Plain);
     match named {
         LogKind::Panic => LogKind::Panic,
@@ -175,8 +177,8 @@ fn kind(level: &str, text: &str) -> LogKind {
     }
 }
 
-/// Converts a time since 1970 to nanoseconds. The unit of the number is not known, so this function picks the unit that gives a
-/// time in this century.
+/// Converts a time since 1970 to nanoseconds. The number may be in seconds, milliseconds, microseconds or nanoseconds. This
+/// function infers the unit from the magnitude, which works for any time from September 2001 to the end of this century.
 fn since_1970(number: f64) -> Option<i64> {
     let nanos = match number {
         n if !n.is_finite() || n < 1e9 => return None,
@@ -189,8 +191,8 @@ fn since_1970(number: f64) -> Option<i64> {
     Some(nanos as i64)
 }
 
-/// Returns the first time in a text, and the text after it: `2026-11-21T15:02:18.954Z`, `2026/11/21 15:02:18`,
-/// `2026-11-21 15:02:18,954 +01:00`. A time without a zone counts as UTC.
+/// Returns the first timestamp in a text, and the text after it. Accepts forms such as `2026-11-21T15:02:18.954Z`,
+/// `2026/11/21 15:02:18` and `2026-11-21 15:02:18,954 +01:00`. A timestamp without a zone counts as UTC.
 fn find_stamp(text: &str) -> Option<(i64, &str)> {
     let bytes = text.as_bytes();
     let begins = |at: &usize| {
@@ -239,7 +241,7 @@ fn find_stamp(text: &str) -> Option<(i64, &str)> {
     ))
 }
 
-/// Returns the offset of a time zone in seconds east of Greenwich, and the number of bytes that it takes.
+/// Parses a time zone at the start of `text`. Returns its offset in seconds east of Greenwich, and the number of bytes parsed.
 fn zone(text: &str) -> (i64, usize) {
     let skip = usize::from(text.starts_with(' '));
     let rest = text.as_bytes().get(skip..).unwrap_or_default();

@@ -1,7 +1,8 @@
 //! Puts the lines of the nodes' logs on the time axis of the run, beside the faults and findings.
 //!
 //! A log may have millions of lines, and a reader has little time. Therefore [`pick`] selects the lines about crashes
-//! and leaders, and the lines near findings and faults. The page says how many lines there are, and in which files.
+//! and leaders, and the lines near findings and faults. The report also says how many lines there are in total, and names
+//! the log files.
 
 mod align;
 mod line;
@@ -25,23 +26,23 @@ use crate::{
 pub(crate) const MAX_LINES: usize = 40;
 /// The largest number of nodes whose lines are shown.
 pub(crate) const MAX_NODES: usize = 30;
-/// The largest number of marks that a node gets in the drawing.
+/// The largest number of log lines of one node that are marked on the time axis.
 const MAX_MARKS: usize = 400;
 /// The largest number of findings that are shown between the lines.
 const MAX_FINDINGS: usize = 20;
 /// The largest number of faults that are shown between the lines.
 const MAX_FAULTS: usize = 60;
 
-/// A log as it was fetched.
+/// A log file as it was fetched from a node.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct NodeLog {
     /// The name of the node that wrote the log.
     pub node: String,
     /// The path of the file within the directory of the run: `nodes/n1/etcd.log`.
     pub file: String,
-    /// The text of the log, or of its end.
+    /// The text of the whole log, or only of its last part.
     pub text: String,
-    /// The number of bytes before this text that are left out.
+    /// The number of bytes at the start of the log that `text` leaves out.
     pub left_out: u64,
     /// How far the node's clock was off when the log was fetched, if that was measured.
     pub clock: Option<NodeClock>,
@@ -56,7 +57,7 @@ pub struct LogLine {
     pub at: Option<i64>,
     /// Whether the time was corrected because a fault had changed the node's clock.
     pub corrected: bool,
-    /// Whether the line has no time of its own, and so continues the line before it.
+    /// Whether the line continues the line before it. This is assumed for a plain line without a timestamp.
     pub continues: bool,
     /// The kind of the line.
     pub kind: LogKind,
@@ -82,11 +83,11 @@ pub enum LogRow {
         /// The short description of the fault.
         label: String,
     },
-    /// A finding, at the moment at which it was complete.
+    /// A finding, placed at the moment when its violation was complete.
     Finding {
         /// The number of the finding in the report.
         number: usize,
-        /// The time at which the finding was complete.
+        /// The time at which the violation was complete.
         at: Nanos,
         /// The title of the finding.
         title: String,
@@ -110,19 +111,19 @@ pub struct NodeLines {
     pub node: String,
     /// The paths of the log files.
     pub files: Vec<String>,
-    /// The number of lines in the files, as far as they were read.
+    /// The number of lines that were read from the files.
     pub lines: u64,
     /// The number of bytes that were not read.
     pub left_out: u64,
     /// The number of lines that are shown, including hidden repeats of a shown line.
     pub shown: u64,
-    /// The number of lines of each kind, without [`LogKind::Plain`].
+    /// The number of lines of each kind except [`LogKind::Plain`].
     pub counts: BTreeMap<LogKind, u64>,
     /// The number of lines without a readable timestamp.
     pub undated: u64,
     /// The clock of the node, if it was measured.
     pub clock: Option<NodeClock>,
-    /// The marks in the drawing, each with the time and the kind of a line.
+    /// The time and the kind of each line that is marked on the time axis.
     #[serde(skip)]
     pub(crate) marks: Vec<(Nanos, LogKind)>,
 }
@@ -167,8 +168,8 @@ fn view(report: &Report, logs: &[NodeLog]) -> LogsView {
     }
 }
 
-/// Returns the faults and findings as rows. Returns no rows if the start of the run is unknown, because then nothing says which
-/// log lines come before or after them.
+/// Returns the faults and findings as rows. Their times count from the start of the run, whereas log lines have wall-clock times.
+/// If the wall-clock time of the start is unknown, the two kinds of time cannot be compared, so the result is empty.
 fn events(report: &Report) -> Vec<LogRow> {
     if report.meta.zero.is_none() {
         return Vec::new();

@@ -1,5 +1,5 @@
-//! Selects the lines of a log that a report shows: crashes, changes of leader, and lines near findings and faults. If
-//! lines repeat, only the first few are shown.
+//! Selects which lines of a node's log a report shows: crashes, changes of leader, and lines written around the time of a finding
+//! or a fault. If lines repeat, only the first few are shown.
 
 use std::collections::BTreeMap;
 
@@ -8,7 +8,7 @@ use history::Nanos;
 use super::{LogKind, LogLine, MAX_FINDINGS, MAX_LINES};
 use crate::Report;
 
-/// The largest distance in nanoseconds between a line and an event that it may explain: a finding, or the start or end of a fault.
+/// The largest time difference, in nanoseconds, at which a line counts as near a finding, or near the start or end of a fault.
 const NEAR: i64 = 500_000_000;
 /// The largest number of similar lines that are shown. Lines are similar if they begin alike, apart from numbers.
 const SAME: u64 = 3;
@@ -17,7 +17,7 @@ const SAME: u64 = 3;
 const SAME_NEWS: u64 = 12;
 /// The number of lines after a panic that count as its stack trace.
 const TRACE: usize = 12;
-/// The number of lines from the end of the log that are shown if no line stands out.
+/// The number of lines to show from the end of the log if no other line is selected.
 const LAST: usize = 5;
 
 /// Returns the lines to show, in the order of the log.
@@ -44,7 +44,7 @@ pub(super) fn pick(lines: Vec<LogLine>, report: &Report) -> Vec<LogLine> {
             .map(|i| (9, i))
             .collect();
     }
-    // Leave out lines that repeat too often. The last similar line that is shown gets the number of omitted lines.
+    // Leave out lines that repeat too often. In each group of similar lines, the last line shown records how many were omitted.
     let mut same: BTreeMap<(LogKind, String), (u64, usize)> = BTreeMap::new();
     let mut more: BTreeMap<usize, u64> = BTreeMap::new();
     ranked.sort_unstable_by_key(|(_, i)| *i);
@@ -117,7 +117,7 @@ impl Times {
                 _ => None,
             });
         };
-        // Before and after the run, everything starts and stops, so only crashes and errors count.
+        // Starts, stops and elections are normal before and after the run, so only crashes and errors are shown for those times.
         if !(0..=self.until).contains(&at) {
             return broken;
         }

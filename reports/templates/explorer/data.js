@@ -1,4 +1,5 @@
-// Unpacks the calls for the timeline explorer. They are stored as columns of varints, deflated and in base64. See packed.rs.
+// Unpacks the calls for the timeline explorer. They are stored as columns of varints, compressed with deflate and encoded in
+// base64. See packed.rs.
 const $ = (id) => document.getElementById(id);
 const OK = 0, FAIL = 1, INFO = 2, OUTCOMES = ["ok", "fail", "info"];
 

@@ -146,9 +146,9 @@ function blame(filter) {
   return set.length ? "clear " + set.join(" or ") : "choose more outcomes";
 }
 
-// Draws many calls as a histogram. Each column of pixels shows the calls that began at that time, stacked by outcome. Its height
-// grows with the square root of their number. Failed and unknown outcomes get at least two pixels, so that rare ones are visible.
-// A call without a known end is drawn as an arrow, because a box would cover everything else.
+// Draws many calls as a histogram. Each column of pixels shows the calls that began at that time, stacked by outcome. A column's
+// height grows with the square root of its number of calls. Failed and unknown outcomes get at least two pixels, so that rare ones
+// are visible. A call without a known end is drawn as an arrow, because a box would cover everything else.
 function columns(ctx, x, Y, laneHeight, firstLane, count, room) {
   const { d, view, lanes, choice } = x, width = Math.ceil(room), span = view.until - view.from;
   const cells = new Uint32Array(count * width * 3);

@@ -16,7 +16,7 @@ function group(d, by) {
     if (!seen.has(value)) seen.set(value, 0);
   }
   const values = [...seen.keys()].sort((a, b) => a - b);
-  // If there are more than MAX_LANES values, the remaining values share the last lane.
+  // If there are more than MAX_LANES values, the highest values share the last lane.
   values.forEach((value, at) => seen.set(value, Math.min(at, MAX_LANES - 1)));
   const lane = new Uint16Array(d.n);
   for (let i = 0; i < d.n; i++) lane[i] = seen.get(of(d, i));
@@ -54,7 +54,8 @@ function matcher(d, query) {
   return tests;
 }
 
-// Marks the calls that match the filter (outcome, function, node, finding and search), and counts the calls by outcome.
+// Marks the calls that match the filter (outcome, function, node, finding and search), and counts the calls by outcome. The
+// counts ignore the filter on outcomes.
 function choose(d, filter) {
   const tests = matcher(d, filter.q), chosen = new Uint8Array(d.n), counts = [0, 0, 0];
   const f = filter.f === "" ? -1 : +filter.f, node = filter.node === "" ? -1 : +filter.node;

@@ -3,7 +3,7 @@
 
 const store = {
   get: () => { try { return localStorage.getItem("schism-theme"); } catch { return null; } },
-  set: (v) => { try { localStorage.setItem("schism-theme", v); } catch { /* file:// may have none */ } },
+  set: (v) => { try { localStorage.setItem("schism-theme", v); } catch { /* file:// pages may have no localStorage */ } },
 };
 
 function themes(changed) {
@@ -209,8 +209,8 @@ function explorer(d) {
       const [i, from, to, y, h] = x.drawn.slice(at, at + 5);
       if (px >= from - 3 && px <= to + 3 && py >= y - 1 && py <= y + h + 1) return i;
     }
-    // No drawn call was hit, as in a zoomed-out view. Among the calls that began nearby, prefer unknown outcomes, then failures,
-    // and then the call that began closest to the pointer.
+    // The pointer is not on a drawn call, for example because the view is zoomed out. Among the calls that began nearby, prefer
+    // unknown outcomes, then failures. Break ties by taking the call that began closest to the pointer.
     const lane = x.view.lane + Math.floor((py - x.shape.top) / x.shape.laneHeight), t = timeAt(px);
     const reach = 6 / x.shape.scale, last = firstFrom(d, t + reach);
     let best = -1;
@@ -401,7 +401,7 @@ async function start() {
     const d = columnsOf(await unpack(source.textContent));
     for (const one of document.querySelectorAll(".script-only")) one.hidden = false;
     made = explorer(d);
-    // Hooks for tests. redraw returns how long a redraw takes, and reads a pixel back so that the drawing has really finished.
+    // Hooks for tests. `redraw` returns how long a redraw takes. It reads a pixel back to make the browser finish drawing.
     window.schism = {
       redraw: () => {
         const began = performance.now();

@@ -49,7 +49,7 @@ const ask = async (more, first) => {
   try {
     const answer = await fetch(`../api/${run}/history?${query}`);
     if (!answer.ok) throw new Error(await answer.text());
-    // Keep the source text of a number that is not a safe integer, so that it is shown without rounding.
+    // If a number is not a safe integer, keep its source text, so that the table shows the number without rounding.
     const window = JSON.parse(await answer.text(), (_, value, at) =>
       typeof value === "number" && !Number.isSafeInteger(value) && at && at.source ? at.source : value);
     if (mine !== asked) return;

@@ -1,5 +1,5 @@
-//! Controls Chromium for tests, through a pipe and the DevTools protocol: JSON messages, each ended by a zero byte, on
-//! the browser's file descriptors 3 and 4. When the test ends, however it ends, the pipe closes and the browser exits.
+//! Controls Chromium for tests, using the DevTools protocol over pipes on the browser's file descriptors 3 and 4. Each message
+//! is JSON followed by a zero byte. When the test ends for any reason, the pipes close and the browser exits.
 //! Each test binary uses only a part of this module.
 #![allow(dead_code, reason = "shared by several test binaries")]
 
@@ -14,7 +14,7 @@ use std::{
 use serde_json::{Value, json};
 use tempfile::TempDir;
 
-/// The longest time to wait for an answer, on a machine that is busy with other work.
+/// The longest time to wait for an answer. It is generous because the machine may be busy with other work.
 const PATIENCE: Duration = Duration::from_secs(120);
 
 pub(crate) struct Browser {
@@ -28,8 +28,8 @@ pub(crate) struct Browser {
     _profile: TempDir,
 }
 
-/// Starts a browser that can reach only this machine. If Chromium is not installed, prints a message and returns `None`, or
-/// panics if `SCHISM_REQUIRE_BROWSER=1` is set.
+/// Starts a browser that can reach only this machine. If Chromium is not installed, prints a message and returns `None`.
+/// With `SCHISM_REQUIRE_BROWSER=1`, a missing Chromium causes a panic instead.
 pub(crate) fn browser() -> Option<Browser> {
     let name = ["chromium", "chromium-browser", "google-chrome"]
         .into_iter()
@@ -56,7 +56,7 @@ pub(crate) fn required() -> bool {
 
 impl Browser {
     fn start(name: &str) -> Self {
-        let profile = tempfile::tempdir().expect("a place for a profile");
+        let profile = tempfile::tempdir().expect("a temporary profile directory");
         let script = format!(
             "exec {name} --headless --no-sandbox --disable-gpu --remote-debugging-pipe --no-first-run --hide-scrollbars \
              --disable-dev-shm-usage --disable-background-networking --disable-component-update --disable-sync \
@@ -70,8 +70,8 @@ impl Browser {
             .stdout(Stdio::piped())
             .spawn()
             .expect("a shell starts");
-        let to = child.stdin.take().expect("it is piped");
-        let out = child.stdout.take().expect("it is piped");
+        let to = child.stdin.take().expect("stdin is piped");
+        let out = child.stdout.take().expect("stdout is piped");
         let (send, from) = channel();
         std::thread::spawn(move || {
             for message in BufReader::new(out).split(0).map_while(Result::ok) {
@@ -130,7 +130,7 @@ impl Browser {
             .unwrap_or_else(|_| panic!("no answer to {waiting_for} within {PATIENCE:?}"))
     }
 
-    /// Opens a file, and waits until it is loaded and its script has unpacked the calls.
+    /// Opens a file, and waits until it is loaded. The page's script may still be unpacking the calls when this returns.
     pub(crate) fn open(&mut self, file: &Path) {
         self.open_at(file, "");
     }
@@ -237,7 +237,7 @@ impl Browser {
         picture["data"].as_str().expect("a picture").to_owned()
     }
 
-    /// Returns all addresses that were requested, including that of the page itself.
+    /// Returns all requested URLs except `data:` URLs. The URL of the page itself is included.
     pub(crate) fn asked(&self) -> Vec<String> {
         self.all("Network.requestWillBeSent")
             .filter_map(|e| e["params"]["request"]["url"].as_str())
@@ -246,7 +246,7 @@ impl Browser {
             .collect()
     }
 
-    /// Returns the addresses that the page requested, without that of the page itself.
+    /// Returns the URLs that the page requested. Leaves out `data:` and `blob:` URLs, and HTML files such as the page itself.
     pub(crate) fn requests(&self) -> Vec<String> {
         self.all("Network.requestWillBeSent")
             .filter_map(|e| e["params"]["request"]["url"].as_str())

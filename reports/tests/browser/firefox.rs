@@ -1,6 +1,6 @@
-//! Controls Firefox for tests, through its built-in Marionette protocol over TCP. Each message is its length, a colon,
-//! and JSON (Firefox source docs, "Marionette protocol"). No geckodriver is needed. Firefox chooses the port itself and
-//! writes it into its profile.
+//! Controls Firefox for tests, through its built-in Marionette protocol over TCP. Each message consists of its length, a colon,
+//! and JSON (Firefox source docs, "Marionette protocol"). No geckodriver is needed. Firefox chooses the port itself and writes the
+//! port number to a file in its profile.
 
 use std::{
     io::{BufRead, BufReader, Read, Write},
@@ -15,11 +15,10 @@ use tempfile::TempDir;
 
 use super::chromium::required;
 
-/// The longest time to wait for an answer, on a machine that is busy with other work.
+/// The longest time to wait for an answer. It is long enough for a machine that is busy with other work.
 const PATIENCE: Duration = Duration::from_secs(120);
 
-/// The preferences of the browser: no network, any free port for Marionette, and no updates or other activity of its
-/// own.
+/// The preferences of the browser: no network, any free port for Marionette, and no updates or other background activity.
 const PREFERENCES: &str = r#"
 user_pref("marionette.port", 0);
 user_pref("network.proxy.type", 1);
@@ -41,8 +40,8 @@ pub(crate) struct Firefox {
     _profile: TempDir,
 }
 
-/// Starts Firefox. If it is not installed, prints a message and returns `None`, or panics if `SCHISM_REQUIRE_BROWSER=1`
-/// is set.
+/// Starts Firefox. If Firefox is not installed, prints a message and returns `None`. With `SCHISM_REQUIRE_BROWSER=1`, a missing
+/// Firefox causes a panic instead.
 pub(crate) fn firefox() -> Option<Firefox> {
     let name = ["firefox-esr", "firefox"].into_iter().find(|name| {
         let found = Command::new("sh")
@@ -74,7 +73,7 @@ impl Firefox {
             .stdout(Stdio::null())
             .stderr(Stdio::null())
             .spawn()
-            .expect("it starts");
+            .expect("Firefox starts");
         let stream = connect(&profile.path().join("MarionetteActivePort"));
         stream
             .set_read_timeout(Some(PATIENCE))
@@ -102,7 +101,7 @@ impl Firefox {
         length.pop();
         let length: usize = String::from_utf8_lossy(&length).parse().expect("a length");
         let mut message = vec![0; length];
-        self.stream.read_exact(&mut message).expect("all of it");
+        self.stream.read_exact(&mut message).expect("a message");
         serde_json::from_slice(&message).expect("JSON")
     }
 

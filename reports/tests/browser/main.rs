@@ -1,9 +1,9 @@
-//! Tests the pages of runs in a real browser. Headless Chromium opens them from files, without a network. Firefox opens the same
-//! pages.
+//! Tests the HTML reports of runs in a real browser. Headless Chromium opens the pages from files, without a network. Firefox
+//! opens the same pages.
 //!
-//! If its browser is not installed, a test is skipped with a message, or fails if `SCHISM_REQUIRE_BROWSER=1` is set. Pictures
-//! and printed pages are kept in the directory that `SCHISM_ARTEFACTS` names. The accessibility checker axe-core comes from
-//! npm's registry, and is stored in cargo's directory for files of tests.
+//! A test whose browser is not installed is skipped with a message. With `SCHISM_REQUIRE_BROWSER=1`, the test fails instead.
+//! Screenshots and PDFs are kept in the directory that `SCHISM_ARTEFACTS` names. The accessibility checker axe-core comes from
+//! npm's registry, and is cached in `CARGO_TARGET_TMPDIR`.
 
 #![expect(
     clippy::disallowed_methods,
@@ -64,7 +64,7 @@ struct Pages(TempDir);
 
 impl Pages {
     fn new() -> Self {
-        Self(tempfile::tempdir().expect("a place for pages"))
+        Self(tempfile::tempdir().expect("a temporary directory"))
     }
 
     fn write(&self, name: &str, report: &Report) -> PathBuf {
@@ -79,7 +79,7 @@ fn keep(name: &str, base64: &str) {
         return;
     };
     let place = Path::new(&place).join("report");
-    std::fs::create_dir_all(&place).expect("a place for artefacts");
+    std::fs::create_dir_all(&place).expect("a directory for artefacts");
     let bytes = STANDARD.decode(base64).expect("base64");
     std::fs::write(place.join(name), bytes).expect("an artefact is written");
 }
@@ -89,8 +89,8 @@ fn is_ready(browser: &mut Browser) {
 }
 
 fn quiet(browser: &Browser, name: &str) {
-    assert_eq!(browser.requests(), [""; 0], "{name} asks somebody");
-    assert_eq!(browser.complaints(), [""; 0], "{name} complains");
+    assert_eq!(browser.requests(), [""; 0], "{name} made requests");
+    assert_eq!(browser.complaints(), [""; 0], "{name} logged messages");
 }
 
 #[test]
@@ -133,21 +133,22 @@ fn every_kind_of_page_opens_from_a_file_asks_nobody_and_complains_of_nothing() {
     }
 }
 
-/// Finds sections that have a heading and nothing else, and boxes with nothing in them.
+/// A script that finds sections, figures, tables and similar elements with no content apart from a heading.
 const EMPTY_SECTIONS: &str = "[...document.querySelectorAll('main section, main figure, main details, main dl, main table')] \
     .filter((one) => { const copy = one.cloneNode(true); \
         copy.querySelectorAll('h2, h3, caption, figcaption, summary').forEach((head) => head.remove()); \
         return !copy.querySelector('svg, canvas, input, select') && copy.textContent.trim() === ''; }) \
     .map((one) => one.outerHTML.slice(0, 200))";
 
-/// Checks that a text shows no missing value, such as `NaN`, and does not claim that a property of a database holds.
+/// Checks that a text has no trace of a missing value, such as `NaN`. The text also must not say that a property "holds", because
+/// a test cannot prove that.
 fn assert_no_nonsense(name: &str, text: &str) {
     for bad in ["NaN", "undefined", "[object", " holds", "Infinity", "null"] {
         assert!(!text.contains(bad), "{name} says {bad:?}:\n{text}");
     }
 }
 
-/// Checks that the text of a page has the story, the findings, how certain they are, and what to type next.
+/// Checks that the text of a page includes the run's summary (`story`), the findings, and the sections "Certainty" and "Next steps".
 fn tells(name: &str, report: &Report, text: &str) {
     let words = |text: &str| {
         text.split_whitespace()
@@ -171,7 +172,7 @@ fn tells(name: &str, report: &Report, text: &str) {
     }
 }
 
-/// Returns the markup of the drawings. A coordinate that is not a number can be seen only there.
+/// Returns the markup of the SVG drawings. A `NaN` coordinate shows up only in the markup, not in the text of the page.
 fn drawings(browser: &mut Browser) -> Vec<String> {
     let all = browser.eval("[...document.querySelectorAll('svg')].map((one) => one.outerHTML)");
     let all = all.as_array().expect("a list").clone();
@@ -256,7 +257,7 @@ fn without_scripts_the_page_has_verdict_findings_matrix_and_faults() {
         }
         assert!(
             !text.contains("hide the others"),
-            "{name} shows what would not work"
+            "{name} shows a control that needs JavaScript"
         );
         assert_eq!(
             browser.eval("document.querySelectorAll('.card svg').length"),
@@ -289,7 +290,7 @@ fn hostile_text_does_nothing() {
         quiet(&browser, &attack);
         assert_eq!(browser.eval(shape), json!([2, 0, 0]), "{attack:?}");
     }
-    // A script that got into the page would still not run, because the policy allows only our own.
+    // Even an injected script would not run, because the content security policy allows only the page's own scripts.
     browser
         .eval("document.body.insertAdjacentHTML('beforeend', '<img src=x onerror=\"pwned=1\">')");
     let script = "{ const s = document.createElement('script'); s.textContent = 'pwned=1'; document.body.append(s); }";
@@ -314,12 +315,12 @@ fn the_keyboard_reaches_a_finding_and_walks_its_calls() {
     while browser.eval("document.activeElement.className") != json!("open") {
         browser.press("Tab");
         pressed += 1;
-        assert!(pressed < 40, "no way to the finding");
+        assert!(pressed < 40, "Tab does not reach the finding");
         let seen = "(() => { const r = document.activeElement.getBoundingClientRect(); return r.width > 0 && r.height > 0; })()";
         assert_eq!(
             browser.eval(seen),
             json!(true),
-            "the focus went where nobody sees it"
+            "the focus moved to an invisible element"
         );
     }
     browser.press("Enter");
@@ -373,7 +374,7 @@ fn filters_choose_what_they_say() {
         let counts = browser.eval("['ok','fail','info'].map((o) => +document.getElementById('n-' + o).textContent.replaceAll(',', ''))");
         counts
             .as_array()
-            .expect("three")
+            .expect("a list of three counts")
             .iter()
             .filter_map(Value::as_u64)
             .collect()
@@ -437,7 +438,7 @@ fn it_prints_without_its_controls() {
             ] {
                 assert!(
                     text.contains(&part.to_lowercase()),
-                    "{name}: {part:?} is not on paper:\n{text}"
+                    "{name}: {part:?} is not in the PDF:\n{text}"
                 );
             }
         }
@@ -454,16 +455,16 @@ fn it_prints_without_its_controls() {
         assert_eq!(browser.eval(&shown("theme")), json!(false));
         assert_eq!(browser.eval(&shown("f1")), json!(true));
         let paper = browser.eval("getComputedStyle(document.body).backgroundColor");
-        assert_eq!(paper, json!("rgb(255, 255, 255)"), "paper is white");
+        assert_eq!(paper, json!("rgb(255, 255, 255)"), "must print on white");
         browser.call("Emulation.setEmulatedMedia", json!({"media": ""}));
     }
 }
 
 /// Returns the text of a printed page, or `None` if `pdftotext` (Debian: poppler-utils) is not installed.
 fn printed_text(pdf: &[u8]) -> Option<String> {
-    let place = tempfile::tempdir().expect("a place");
+    let place = tempfile::tempdir().expect("a temporary directory");
     let file = place.path().join("page.pdf");
-    std::fs::write(&file, pdf).expect("writable");
+    std::fs::write(&file, pdf).expect("the PDF is written");
     let Ok(out) = Command::new("pdftotext").arg(&file).arg("-").output() else {
         assert!(!required(), "no pdftotext: apt-get install poppler-utils");
         eprintln!("the text on paper was not looked at: apt-get install poppler-utils");
@@ -517,7 +518,7 @@ fn axe_finds_nothing() {
     }
 }
 
-/// Returns what axe-core finds on the open page, with everything unfolded.
+/// Expands every `<details>` element on the open page, and returns the violations that axe-core finds.
 fn violations(browser: &mut Browser, axe: &str) -> Value {
     browser.eval("document.querySelectorAll('details').forEach((one) => { one.open = true; })");
     browser.eval(&format!("{axe};0"));
@@ -582,7 +583,7 @@ fn firefox_shows_the_same() {
         );
         // Nothing but the file itself was loaded.
         let loaded = firefox.eval("performance.getEntriesByType('resource').length");
-        assert_eq!(loaded, json!(0), "{name} asks somebody");
+        assert_eq!(loaded, json!(0), "{name} made requests");
         assert_eq!(firefox.eval(EMPTY_SECTIONS), json!([]), "{name}");
         if report.calls.of > 0 && report.timed {
             // The calls were unpacked, and something is drawn.
@@ -599,7 +600,7 @@ fn firefox_shows_the_same() {
     }
 }
 
-/// Returns the report on `n` calls by fifty processes at a time. A few of the calls fail, and a few have an unknown outcome.
+/// Returns a report on `n` calls from fifty concurrent processes. A few of the calls fail, and a few have an unknown outcome.
 fn crowd(n: u64) -> Report {
     let mut calls = fixture::Calls::new();
     let each = 60_000_000 / (n / 50);
@@ -609,7 +610,7 @@ fn crowd(n: u64) -> Report {
         let start = nth * each + noise % (each / 4 + 1);
         let end = start + 1 + (noise >> 8) % (each / 2 + 1);
         let key = Key::Int((noise % 512) as i64);
-        // A call with an unknown outcome ends its process.
+        // Every 500th call of a worker has an unknown outcome. The worker then continues under a new process number.
         let process = (worker + nth / 500 * 50) as u32;
         let (op, outcome) = match (nth % 500, noise % 3) {
             (499, _) => (
@@ -649,14 +650,15 @@ fn crowd(n: u64) -> Report {
     )
 }
 
-/// Checks that the page of a run with `n` calls unpacks them and requests nothing, and prints how long a redraw takes.
+/// Opens the page of a run with `n` calls. Checks that the page unpacks the calls and makes no network request. Prints how long
+/// a redraw takes.
 fn large(n: u64, name: &str) {
     let Some(mut browser) = browser() else { return };
     let pages = Pages::new();
     let report = crowd(n);
     assert_eq!(report.calls.of, n);
     let page = pages.write(name, &report);
-    let size = std::fs::metadata(&page).expect("it is there").len();
+    let size = std::fs::metadata(&page).expect("the page exists").len();
     assert!(size < 12 << 20, "{size} bytes");
     browser.size(1400, 1000);
     browser.open(&page);

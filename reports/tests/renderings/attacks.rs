@@ -1,4 +1,5 @@
-//! Tests that text from a system under test cannot inject markup or control characters into any output, whichever field it is in.
+//! Tests that text from a system under test cannot inject markup or control characters into any output. This must hold for every
+//! field of a report that can contain the text.
 
 use schism_reports::{html, junit, summary};
 
@@ -16,7 +17,7 @@ fn no_rendering_carries_an_attack() {
         assert_eq!(
             page_elements(&html::page(&report)),
             benign,
-            "{attack:?} made elements"
+            "{attack:?} changed the HTML elements of the page"
         );
         assert_eq!(
             elements(&junit::document(&report, junit::OnUnknown::Error, &[])),

@@ -1,5 +1,5 @@
-//! Tests reports on histories of workloads other than registers, and on histories that came from files. A report must not say
-//! anything that is not known about its history.
+//! Tests reports on histories of workloads other than registers, and on histories that came from files. A report must state
+//! only what is known about its history.
 
 use checkers::{Balances, Budget, Check, Checker, Isolation, txn::Level};
 use history::{
@@ -44,7 +44,8 @@ fn without_times<O: Codec>(history: &History<O>) -> History<O> {
         time: Nanos(0),
         ..event
     });
-    History::new(history.nodes().clone(), events).expect("as well formed as before")
+    History::new(history.nodes().clone(), events)
+        .expect("removing the times keeps the history well formed")
 }
 
 fn bank() -> History<Bank> {
@@ -182,7 +183,10 @@ fn a_run_of_another_workload_has_a_whole_page() {
     }
     assert!(page.contains("id=\"faults\""));
     for svg in page.split("<svg").skip(1) {
-        let whole = format!("<svg{}</svg>", svg.split("</svg>").next().expect("an end"));
+        let whole = format!(
+            "<svg{}</svg>",
+            svg.split("</svg>").next().expect("the text before </svg>")
+        );
         elements(&whole);
     }
 }

@@ -36,7 +36,7 @@ fn renderings(report: &Report) -> Vec<(&'static str, String)> {
     let mut explained = String::new();
     for finding in &report.findings {
         cards.push_str(
-            &text::card(report, finding.number, Style::PLAIN).expect("it is one of its findings"),
+            &text::card(report, finding.number, Style::PLAIN).expect("the report has the finding"),
         );
         explained.push_str(&summary::finding(report, finding));
     }
@@ -89,8 +89,8 @@ fn elements(xml: &str) -> BTreeMap<String, usize> {
     counts
 }
 
-/// Returns the page without the content of its scripts, which readers do not see. If an attack closed a script early, the rest
-/// of that script would remain, so that the tests would find it.
+/// Returns the page without the content of its scripts, which readers do not see. If injected text closes a script early, the rest
+/// of that script stays in the result, where the tests find it.
 fn without_scripts(page: &str) -> String {
     let mut parts = page.split("<script");
     let mut read = parts.next().unwrap_or_default().to_owned();

@@ -1,5 +1,5 @@
-//! Tests what reports show about nodes: their logs and clocks beside the faults. Also tests the page of a run that
-//! broke.
+//! Tests how reports show the logs and clocks of the nodes next to the faults. Also tests the page for a run that ended with an
+//! error before it could be judged.
 
 use schism_reports::{
     LogKind, LogRow, NodeLog, RunMeta,
@@ -27,7 +27,7 @@ fn lines(rows: &[LogRow]) -> Vec<(Option<i64>, &str, LogKind, &str)> {
 #[test]
 fn lines_stand_at_the_time_of_the_run_whatever_the_nodes_clock_said() {
     let report = fixture::whole();
-    let logs = report.logs.as_ref().expect("it has logs");
+    let logs = report.logs.as_ref().expect("the report has logs");
     let lines = lines(&logs.rows);
     // The clock of n3 is always two seconds ahead. A fault changed the clock of n2 for a while.
     assert!(
@@ -43,12 +43,12 @@ fn lines_stand_at_the_time_of_the_run_whatever_the_nodes_clock_said() {
         LogRow::Line(line) if line.kind == LogKind::Error => Some(line),
         _ => None,
     });
-    let wrong = wrong.expect("errors are picked");
+    let wrong = wrong.expect("the error line is shown");
     assert_eq!(wrong.at.map(|at| at / 1_000_000), Some(51_000));
-    assert!(wrong.corrected, "and it says so");
+    assert!(wrong.corrected, "the time is marked as corrected");
     // A line without a time of its own gets the time of its neighbours.
     let panic = lines.iter().find(|(_, _, kind, _)| *kind == LogKind::Panic);
-    assert_eq!(panic.expect("panics are picked").0, Some(48_000));
+    assert_eq!(panic.expect("the panic is shown").0, Some(48_000));
     let times: Vec<_> = lines.iter().map(|(at, ..)| *at).collect();
     assert!(times.is_sorted(), "in order of time: {times:?}");
 }
@@ -56,7 +56,7 @@ fn lines_stand_at_the_time_of_the_run_whatever_the_nodes_clock_said() {
 #[test]
 fn what_matters_is_picked_and_the_rest_is_counted() {
     let report = fixture::whole();
-    let logs = report.logs.as_ref().expect("it has logs");
+    let logs = report.logs.as_ref().expect("the report has logs");
     let n1 = &logs.nodes[0];
     assert_eq!((n1.lines, n1.counts[&LogKind::Warning]), (280, 40));
     let of_n1: Vec<_> = lines(&logs.rows)
@@ -66,7 +66,7 @@ fn what_matters_is_picked_and_the_rest_is_counted() {
     let noise = of_n1
         .iter()
         .filter(|(_, _, kind, _)| *kind == LogKind::Plain);
-    assert!(noise.count() <= 3, "said over and over: {of_n1:#?}");
+    assert!(noise.count() <= 3, "too many plain lines: {of_n1:#?}");
     let more: u64 = logs
         .rows
         .iter()
@@ -75,7 +75,7 @@ fn what_matters_is_picked_and_the_rest_is_counted() {
             _ => 0,
         })
         .sum();
-    assert_eq!(more, 40, "all that say the same are counted");
+    assert_eq!(more, 40, "repeated warnings are all counted");
     let page = html::page(&report);
     for part in [
         "and 37 more with the same text",
@@ -134,7 +134,7 @@ fn a_run_without_logs_says_so_and_one_without_its_beginning_has_no_times() {
     let report = report.with_logs(&fixture::logs());
     let page = html::page(&report);
     assert!(page.contains("The start of the run was not recorded"));
-    let logs = report.logs.expect("it has logs");
+    let logs = report.logs.expect("the report has logs");
     assert!(lines(&logs.rows).iter().all(|(at, ..)| at.is_none()));
 }
 
@@ -172,9 +172,9 @@ fn the_shares_of_a_side_are_those_of_its_calls() {
             of += share.of;
         }
         let told = fault.sides.iter().find(|s| s.role == side.role);
-        let counts = told.expect("the table has it").counts;
+        let counts = told.expect("the fault lists this side").counts;
         assert_eq!((ok, of), (counts.ok, counts.total()), "{}", side.role);
-        assert!(of > 0, "somebody asked");
+        assert!(of > 0, "each side received calls");
     }
     assert_eq!(report.sides.len(), 2);
 }
@@ -183,7 +183,7 @@ fn the_shares_of_a_side_are_those_of_its_calls() {
 fn the_first_screen_says_what_it_means_how_sure_and_what_to_type() {
     let hero = |report: &schism_reports::Report| {
         let page = html::page(report);
-        let end = page.find("<dl class=\"facts\">").expect("it has facts");
+        let end = page.find("<dl class=\"facts\">").expect("a list of facts");
         page[..end].to_owned()
     };
     for (report, parts) in [

@@ -1,4 +1,4 @@
-//! Tests that the pages of large runs stay small enough, and say what they leave out.
+//! Tests that the reports of large runs stay small enough, and that each report says what it leaves out.
 
 use checkers::{Finding, Verdict};
 use history::Nanos;

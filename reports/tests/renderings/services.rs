@@ -1,5 +1,5 @@
-//! Tests the output for CI services. Validates JUnit files against the two schemas in use, and checks the size of the summary and
-//! the annotations.
+//! Tests the output for CI services. Validates JUnit files against the schemas of Ant and Jenkins. Also checks that the summary
+//! stays within its size limit, and that GitHub annotations escape hostile text.
 
 use std::{
     io::Write,
@@ -32,14 +32,14 @@ fn can_validate() -> bool {
         .status();
     let there = there.is_ok_and(|status| status.success());
     let demanded = std::env::var_os("SCHISM_REQUIRE_XMLLINT").is_some();
-    assert!(there || !demanded, "xmllint is demanded, and is not here");
+    assert!(there || !demanded, "xmllint is required but missing");
     if !there {
         eprintln!("skipped: there is no xmllint here (Debian: libxml2-utils)");
     }
     there
 }
 
-/// Returns what `xmllint` objects to in a document, or `None` if the document is valid.
+/// Returns the errors that `xmllint` finds in a document, or `None` if the document is valid.
 fn objection(schema: &str, document: &str) -> Option<String> {
     let schema = Path::new(env!("CARGO_MANIFEST_DIR"))
         .join("tests/schemas")
@@ -52,11 +52,11 @@ fn objection(schema: &str, document: &str) -> Option<String> {
         .stdout(Stdio::null())
         .stderr(Stdio::piped())
         .spawn()
-        .expect("it was there a moment ago");
-    let mut input = lint.stdin.take().expect("piped");
-    input.write_all(document.as_bytes()).expect("it reads");
+        .expect("xmllint starts");
+    let mut input = lint.stdin.take().expect("stdin is piped");
+    input.write_all(document.as_bytes()).expect("xmllint reads");
     drop(input);
-    let said = lint.wait_with_output().expect("it ends");
+    let said = lint.wait_with_output().expect("xmllint exits");
     (!said.status.success()).then(|| String::from_utf8_lossy(&said.stderr).into_owned())
 }
 
@@ -64,7 +64,7 @@ fn objection(schema: &str, document: &str) -> Option<String> {
 fn valid(what: &str, document: &str) {
     for schema in SCHEMAS {
         if let Some(why) = objection(schema, document) {
-            panic!("{what} is not valid by {schema}:\n{why}\n{document}");
+            panic!("{what} does not conform to {schema}:\n{why}\n{document}");
         }
     }
 }
@@ -159,8 +159,8 @@ fn junit_is_valid_whatever_the_system_under_test_says() {
     }
 }
 
-/// Checks documents with reruns, which Ant's schema does not know. The reruns must be the only thing that this schema objects
-/// to: without them, the documents are valid.
+/// Checks documents with reruns. Ant's schema has no element for reruns, so it rejects these documents. Without the reruns, the
+/// same documents must be valid.
 #[test]
 fn what_was_run_again_is_told_as_such_and_never_as_flaky() {
     let (passing, failing, broken) = (fixture::passing(), fixture::failing(0), broken());
@@ -195,7 +195,7 @@ fn what_was_run_again_is_told_as_such_and_never_as_flaky() {
         assert_eq!(told.get("failure"), elements(&without).get("failure"));
         if can_validate() {
             assert_eq!(objection("jenkins.xsd", &with), None, "{with}");
-            let why = objection("ant.xsd", &with).expect("it knows no reruns");
+            let why = objection("ant.xsd", &with).expect("Ant's schema rejects reruns");
             assert!(why.contains("rerunError"), "{why}");
             valid("without reruns", &without);
         }
@@ -210,7 +210,7 @@ fn the_schemas_refuse_what_each_forbids() {
     }
     let good = junit::document(&fixture::failing(0), OnUnknown::Error, &[]);
     let wrong = [
-        // No schema allows this attribute on the root element.
+        // Neither schema allows this attribute on the root element.
         ("<testsuites>", "<testsuites skipped=\"0\">", [true, true]),
         ("<system-err/>", "", [true, false]),
         ("<properties>", "<stranger/><properties>", [true, true]),
@@ -220,7 +220,7 @@ fn the_schemas_refuse_what_each_forbids() {
     ];
     for (from, to, refused) in wrong {
         let bad = good.replacen(from, to, 1);
-        assert_ne!(bad, good, "{from} is in the document");
+        assert_ne!(bad, good, "{from} is missing from the document");
         let said = SCHEMAS.map(|schema| objection(schema, &bad).is_some());
         assert_eq!(said, refused, "{from} → {to}");
     }
@@ -279,15 +279,15 @@ fn system_out_stays_in_its_bounds_with_its_attachments_whole() {
     let paths: Vec<String> = (0..40).map(|n| format!("runs/{n}/report.html")).collect();
     let paths: Vec<&str> = paths.iter().map(String::as_str).collect();
     let document = junit::document(&report, OnUnknown::Error, &paths);
-    let out = document.split("<system-out>").nth(1).expect("it is there");
-    let out = out.split("</system-out>").next().expect("it ends");
+    let out = document.split("<system-out>").nth(1).expect("a start tag");
+    let out = out.split("</system-out>").next().expect("its content");
     assert!(out.len() <= junit::MAX_OUT, "{} bytes", out.len());
     for path in paths {
         assert!(out.contains(&format!("[[ATTACHMENT|{path}]]")), "{path}");
     }
 }
 
-/// Checks that nothing in a summary is cut: every table has whole rows, and every `<details>` ends.
+/// Checks that a summary fits its size limit without broken markup: every table row is complete, and every `<details>` is closed.
 #[track_caller]
 fn whole(what: &str, page: &str) {
     assert!(
@@ -327,7 +327,7 @@ fn a_summary_of_500_findings_is_small_and_cut_nowhere() {
     let page = summary::page(&report);
     whole("500 findings", &page);
     let shown = page.matches("<details>").count();
-    assert!(shown > 20, "{shown} are shown");
+    assert!(shown > 20, "only {shown} findings are shown");
     assert!(
         page.contains(&format!(
             "{} further findings are not shown here",
@@ -337,9 +337,9 @@ fn a_summary_of_500_findings_is_small_and_cut_nowhere() {
     );
     assert!(
         page.contains("seed: 0x5eed1a7c"),
-        "what comes last is there"
+        "the seed is missing from the end of the summary"
     );
-    // Hostile text must not cut the summary either, however long it is.
+    // Hostile text of any length must not break the markup of the summary either.
     for attack in attacks() {
         whole(&attack, &summary::page(&hostile::report(&attack)));
         whole(
@@ -408,8 +408,8 @@ fn annotations_are_inert_whatever_the_system_under_test_says() {
         for marker in ["##[", "##vso[", "##teamcity["] {
             assert!(!said.contains(marker), "{said:?}");
         }
-        // Only our own separators are there: two commas between properties, and one `::` before the message.
-        let head = lines[0][2..].split("::").next().expect("a head");
+        // The hostile text must add no separators. Expect exactly two commas between properties, and one `::` before the message.
+        let head = lines[0][2..].split("::").next().expect("the properties");
         assert_eq!(head.matches(',').count(), 2, "{said:?}");
         assert!(!head.contains(':'), "{said:?}");
     }

@@ -96,7 +96,7 @@ fn an_interrupted_run_is_unknown_unless_it_found_something() {
     let counts = elements(&junit::document(&report, OnUnknown::Error, &[]));
     assert_eq!(
         counts["testcase"], 2,
-        "a run without end has a case of its own"
+        "an interrupted run gets an extra test case"
     );
     assert_eq!(counts["error"], 1);
 
@@ -187,8 +187,8 @@ fn the_same_input_gives_the_same_bytes() {
 fn the_page_forbids_itself_to_load_anything_and_to_run_what_is_not_ours() {
     let page = html::page(&fixture::failing(0));
     let policy = "content=\"default-src 'none'; script-src 'sha256-";
-    let (_, rest) = page.split_once(policy).expect("a policy");
-    let (hash, rest) = rest.split_once('\'').expect("one hash");
+    let (_, rest) = page.split_once(policy).expect("the page has a CSP");
+    let (hash, rest) = rest.split_once('\'').expect("a quote ends the hash");
     assert_eq!(hash.len(), 44, "{hash}");
     assert!(rest.starts_with(
         "; style-src 'unsafe-inline'; img-src data: blob:; base-uri 'none'; form-action 'none'\">"
@@ -355,7 +355,7 @@ fn of_an_imported_history_no_more_is_said_than_is_known() {
     assert!(!report.story.contains("injected"));
     assert!(report.findings[0].again.is_empty());
     let page = html::page(&report);
-    assert!(!page.contains("monotonic clock"), "that is not known");
+    assert!(!page.contains("monotonic clock"), "the clock is not known");
 }
 
 #[test]
@@ -452,11 +452,11 @@ fn an_unknown_outcome_is_drawn_open_and_a_refused_call_hollow() {
     assert_eq!(
         page.matches("class=\"cut\"").count(),
         1,
-        "the idle time is cut"
+        "the idle time is cut out of the timeline"
     );
     assert!(
         page.contains(">898 ms</text>"),
-        "and the cut says how long it was"
+        "the cut is labelled with the length of the idle time"
     );
 }
 
@@ -479,7 +479,7 @@ fn a_call_is_told_with_the_findings_and_faults_of_its_time() {
     let (history, finding) = fixture::stale(0);
     let report = fixture::failing(0);
     let last = finding.witness.last().expect("a proof has calls");
-    let view = OpView::new(&report, &history, last.0.into()).expect("it is in the history");
+    let view = OpView::new(&report, &history, last.0.into()).expect("the call is recorded");
     assert_eq!(view.op.index, last.0);
     let named: Vec<(usize, &str)> = view
         .findings

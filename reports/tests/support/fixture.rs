@@ -10,8 +10,8 @@ use history::{
 };
 use schism_reports::{NodeClock, NodeLog, Phases, Report, RunMeta, Window, broken};
 
-/// An event without its index: its time, whether it ends a call, the number of its call, its process and node, and what
-/// happened.
+/// An event that has no index yet. The fields are its time, whether it ends a call, the number of its call, its process, its
+/// node, and what happened.
 type Draft = (Nanos, bool, u64, Process, Option<NodeId>, Moment<Register>);
 
 /// The calls of a history that is being built. They may be added in any order.
@@ -24,7 +24,7 @@ impl Calls {
         Self { events: Vec::new() }
     }
 
-    /// Adds a call of process `p` to node `n` (from 1), from `start` to `end` in microseconds.
+    /// Adds a call of process `p` to node `n`. Nodes are numbered from 1, and `start` and `end` are in microseconds.
     pub(crate) fn call(
         &mut self,
         (p, n): (u32, u16),

@@ -1,4 +1,5 @@
-//! Hostile text, as a system under test may return it, and a report that contains this text in every possible field.
+//! Fixtures that test the escaping of text in reports: hostile strings that a system under test might return, and a report that
+//! contains one of these strings in every possible field.
 
 use checkers::{
     Cause, Evidence, Finding, Verdict,
@@ -13,12 +14,12 @@ use serde_json::value::RawValue;
 
 use super::fixture;
 
-/// Returns the texts that every output must make inert. All tests use the same list, `reports/tests/hostile.json`.
+/// Returns the strings that every output format must make harmless. All tests use the same list, `reports/tests/hostile.json`.
 pub(crate) fn attacks() -> Vec<String> {
     serde_json::from_str(include_str!("../hostile.json")).expect("a list of texts")
 }
 
-/// An operation that consists only of text.
+/// An operation whose calls and results are plain text.
 #[derive(Debug, Clone, PartialEq)]
 struct Echo;
 

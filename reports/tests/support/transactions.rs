@@ -1,5 +1,5 @@
-//! Makes reports on runs of transactions and of a queue. The histories come from text drawings or from a simulated
-//! store, and the real checkers judge them.
+//! Builds sample reports for tests, on transaction and queue workloads. The histories come from ASCII timelines (*drawings*) or
+//! from a simulated store, and the real checkers judge them.
 
 use checkers::{Budget, Checker, Delivery, Isolation, txn::Level};
 use history::{Codec, Event, History, Nanos, Txn, dsl, ops::Queue};
@@ -9,7 +9,7 @@ use sim::{Objects, Simulated};
 use super::fixture;
 
 /// Returns the history that a text drawing describes. Each column of the drawing stands for ten milliseconds, and the
-/// first one is half a minute after the start.
+/// first column is half a minute after the start of the run.
 fn drawn<O: Codec>(drawing: &str) -> History<O> {
     let history = dsl::parse::<O>(drawing).expect("a drawing");
     let events: Vec<Event<O>> = history
@@ -19,7 +19,8 @@ fn drawn<O: Codec>(drawing: &str) -> History<O> {
             ..event
         })
         .collect();
-    History::new(history.nodes().clone(), events).expect("the same events, later")
+    History::new(history.nodes().clone(), events)
+        .expect("changing the times keeps the history well formed")
 }
 
 /// Returns the history of a simulated store, stretched to a minute.
@@ -51,7 +52,7 @@ fn judged<O: Codec>(history: &History<O>, checker: &dyn Checker<O>, meta: RunMet
     Report::new(meta, history, vec![check], faults)
 }
 
-/// Returns the report on two transactions that each read what the other one replaced: a cycle of two.
+/// Returns the report on a write skew: a cycle of two transactions, each of which read a version that the other replaced.
 pub(crate) fn write_skew() -> Report {
     let meta = RunMeta {
         workload: "list-append".to_owned(),

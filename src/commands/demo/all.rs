@@ -27,10 +27,10 @@ use crate::{
 /// The file name of the page, in the folder of runs.
 const TABLE: &str = "designs.html";
 /// A side of the cut network counts as answering if it accepts at least this percentage of its calls. The limit is below 100,
-/// because even such a side may refuse some calls while the cut begins or ends.
+/// because even an available side may refuse some calls while the cut begins or ends.
 const ANSWERS: u64 = 40;
 /// A side of the cut network counts as refusing if it accepts at most this percentage of its calls. The limit is above 0,
-/// because even such a side may accept a few calls while the cut begins or ends.
+/// because even an unavailable side may accept a few calls while the cut begins or ends.
 const REFUSES: u64 = 15;
 
 /// Whether a promise was kept, and what the table says about it.
@@ -82,8 +82,8 @@ pub(super) fn all(stage: &Stage<'_>) -> Result<Exit, Failure> {
     Ok(exit)
 }
 
-/// Makes the run of a design. If it does not show what is expected, a longer run follows. Returns the exit code if the user
-/// stops a run.
+/// Runs a design, and returns its row of the table. If the result is not as expected, tries once more with a run that is twice as
+/// long. Returns the exit code instead if the user interrupts a run.
 fn measure(stage: &Stage<'_>, design: &Design) -> Result<Result<promises::Design, Exit>, Failure> {
     let mut row = None;
     for time in [stage.whole, stage.whole * 2] {

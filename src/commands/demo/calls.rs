@@ -54,7 +54,7 @@ pub(super) fn by_key(history: &History<Register>) -> BTreeMap<&Key, Vec<&Call>> 
     keys
 }
 
-/// Returns all reads that missed an acknowledged write for which `newer` returns true. O(n log n).
+/// Returns all reads that missed an acknowledged write. A missed write counts only if `newer` returns true for it. O(n log n).
 pub(super) fn stale_reads(
     history: &History<Register>,
     newer: impl Fn(&Call) -> bool,
@@ -71,7 +71,7 @@ pub(super) fn stale_reads(
             .filter_map(|call| Some((acknowledged(call)?, *call)))
             .collect();
         writes.sort_by_key(|(end, _)| *end);
-        // Entry `i` is the newest of the writes `0..=i`, which is the one that began last.
+        // `latest[i]` is the write that began last among `writes[0..=i]`.
         let mut latest: Vec<&Call> = Vec::with_capacity(writes.len());
         for (_, write) in &writes {
             latest.push(match latest.last() {
@@ -135,8 +135,8 @@ pub(super) fn lost_writes(history: &History<Register>, last: Nanos) -> Vec<&Call
         let Some(first) = reads.iter().map(|(read, _)| read.invoked).min() else {
             continue;
         };
-        // For each read, the position at which the write of the returned value was acknowledged. If that write was never
-        // acknowledged, it may happen at any time, so nothing is known about this key, and it is skipped.
+        // For each read, find the position at which the write of the returned value was acknowledged. Skip the key if one of
+        // these writes was never acknowledged: that write may have taken effect last, so no loss can be proved.
         let left = reads.iter().map(|(_, value)| match value {
             None => Some(None),
             Some(value) => writers
@@ -161,7 +161,7 @@ mod tests {
     use super::*;
 
     fn history(drawing: &str) -> History<Register> {
-        history::dsl::parse(drawing).expect("a drawing")
+        history::dsl::parse(drawing).expect("the drawing is a valid history")
     }
 
     fn stale(drawing: &str) -> Vec<[u32; 2]> {
@@ -192,7 +192,7 @@ mod tests {
         ";
         assert!(
             stale(never_answered).is_empty(),
-            "it may have happened after the second write"
+            "the first write may have taken effect after the second"
         );
     }
 
@@ -213,12 +213,12 @@ p3:                                 |-read x -> 1-|
         assert_eq!(
             lost(&one.replacen("-> 1", "-> 2", 1), start),
             0,
-            "one node still has it"
+            "one final read still returns the second write"
         );
         assert_eq!(
             lost(&one.replace("write x 1-", "write x 1 info-"), start),
             0
         );
-        assert_eq!(lost(one, start + 1_000_000_000_000), 0, "nobody looked");
+        assert_eq!(lost(one, start + 1_000_000_000_000), 0, "no final reads");
     }
 }

@@ -69,8 +69,8 @@ pub(super) const LESSON: Lesson = Lesson {
     ],
 };
 
-/// Returns the calls that show how an acknowledged write vanished, because a node whose clock was ahead had written the same key
-/// before.
+/// Returns three calls that show how an acknowledged write vanished. First, a node whose clock is ahead writes a key. Next, another
+/// node acknowledges a write to the same key. Finally, a read returns the first value.
 fn exhibit(history: &History<Register>, fault: &FaultSpan) -> Option<Exhibit> {
     let wrong = |call: &_| asked(history, call, &fault.nodes);
     let stale = stale_reads(history, |call| !wrong(call));

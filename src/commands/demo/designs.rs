@@ -3,7 +3,7 @@
 
 use crate::args::RunArgs;
 
-/// The number of promises.
+/// The number of promises. A promise is a property that a design may keep or break during a partition, such as losing no writes.
 pub(super) const PROMISES: usize = 5;
 
 /// The names of the promises, in the order of [`Design::expects`].
@@ -22,7 +22,7 @@ pub(super) struct Design {
     pub(super) how: &'static str,
     /// Returns the arguments that start the store with this design.
     pub(super) run: fn() -> RunArgs,
-    /// The fault that cuts the network, with the nodes that are on the small side.
+    /// The fault that partitions the network. The part after the `@` says which nodes are on the small side.
     pub(super) cut: &'static str,
     /// For each promise: whether the design should keep it, and why.
     pub(super) expects: [(bool, &'static str); PROMISES],

@@ -18,7 +18,7 @@ pub(super) struct Lesson {
     pub(super) idea: &'static str,
     /// The runs. The last one shows the idea.
     pub(super) scenes: &'static [Scene],
-    /// Finds calls of the last run that show the idea.
+    /// The function that searches the last run for calls that show the idea.
     pub(super) shows: fn(&Played) -> Vec<Exhibit>,
     /// The conclusion for people who build systems.
     pub(super) means: &'static str,
@@ -31,7 +31,7 @@ pub(super) struct Lesson {
 pub(super) struct Scene {
     /// The text that is printed before the run.
     pub(super) says: &'static str,
-    /// Returns the arguments that differ from those of a usual run.
+    /// The function that returns the arguments in which this run differs from a usual demo run.
     pub(super) run: fn(&Stage<'_>) -> RunArgs,
     /// The conclusion that the run must reach.
     pub(super) ends: Conclusion,
@@ -90,8 +90,8 @@ impl Lesson {
     }
 }
 
-/// Makes the run of a scene, and returns the run with the calls that `shows` finds in it. If the run shows too little, a longer
-/// one follows. Returns an exit code if the run does not end as expected.
+/// Performs the run of a scene, and returns the run with the calls that `shows` finds in it. If the run does not show the expected
+/// effect, retries once with a longer run. Returns an exit code if the scene does not end as expected.
 fn play(
     stage: &Stage<'_>,
     scene: &Scene,
@@ -137,7 +137,7 @@ fn play(
         ));
         return Ok(Err(exit));
     }
-    unreachable!("the second run returns")
+    unreachable!("the second iteration of the loop always returns")
 }
 
 /// Describes the result of a run in one line.

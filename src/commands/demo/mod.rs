@@ -1,5 +1,5 @@
 //! `schism demo`: makes three runs on the embedded store, which is part of this program. If the user names a topic, the command
-//! instead demonstrates that one idea in ten seconds.
+//! instead gives a ten-second demonstration of that topic.
 
 mod all;
 mod calls;

@@ -1,4 +1,4 @@
-//! `schism demo quorum`: shows how many replicas a read and a write must reach, so that no read is stale.
+//! `schism demo quorum`: shows how many replicas a read and a write must reach to rule out stale reads.
 
 use reports::Conclusion;
 
@@ -55,7 +55,7 @@ pub(super) const LESSON: Lesson = Lesson {
 fn exhibit(played: &Played) -> Option<Exhibit> {
     let history = &played.history;
     let stale = stale_reads(history, |_| true);
-    // If possible, show a stale read whose older value has a known write, because this write completes the proof.
+    // Prefer a stale read that returned the value of a known write. The proof can then show that older write, too.
     let whole = stale.iter().find(|stale| stale.older.is_some());
     let Stale { older, newer, read } = whole.or_else(|| stale.first())?;
     let calls = older.iter().chain([newer, read]);

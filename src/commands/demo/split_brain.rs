@@ -52,8 +52,9 @@ pub(super) const LESSON: Lesson = Lesson {
     ],
 };
 
-/// Returns two writes of the same key that different sides of a cut accepted, and two reads. The first read still saw the older
-/// write. The second one, after the cut had healed, shows that the older write is gone.
+/// Returns four calls on one key that show a lost write. Two are writes that were accepted on opposite sides of the partition.
+/// The other two are reads on the side of the older write. The first read, during the partition, still returned the older value.
+/// The second read, after the partition had healed, returned the other side's value.
 fn exhibit(history: &History<Register>, fault: &FaultSpan) -> Option<Exhibit> {
     let [one, other] = fault.sides.as_slice() else {
         return None;

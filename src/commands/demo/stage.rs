@@ -40,9 +40,9 @@ impl Played {
         of_calls.map_or(Conclusion::Unknown, |check| check.conclusion)
     }
 
-    /// Returns why the run has too little evidence to say that there is no violation, or `None` if it has enough. The checker
-    /// `stats` is ignored. That checker requires successful calls of every kind, but a store without a leader refuses every
-    /// compare-and-set.
+    /// Returns why the run has too little evidence to pass, or `None` if the evidence is sufficient. Ignores the checker `stats`,
+    /// which requires successful calls of every kind. A leaderless store can never satisfy that checker, because the store refuses
+    /// every compare-and-set.
     pub(super) fn lacks(&self) -> Option<&str> {
         let mut checks = self.done.report.checks.iter();
         let unclear = checks
@@ -74,26 +74,25 @@ impl<'a> Stage<'a> {
         }
     }
 
-    /// Returns half of the duration of a usual run, as `--time` takes it.
+    /// Returns half of the duration of a usual run, formatted as a value for `--time`.
     pub(super) fn half(&self) -> String {
         Time(self.whole / 2).to_string()
     }
 
-    /// Makes a run of the embedded store, and prints what it finds. `said` has the arguments that differ from those of a usual
-    /// run.
+    /// Runs a test of the embedded store, and prints the findings. `said` has the arguments that differ from those of a usual run.
     pub(super) fn run(&self, said: RunArgs) -> Result<Done, Failure> {
         self.make(said, self.terminal)
     }
 
-    /// Makes a run of registers without printing anything, and returns it with its calls. The run is checked for linearizability,
-    /// even if the store's mode of replication promises less.
+    /// Runs the register workload without printing anything, and returns the run with its calls. The run is checked for
+    /// linearizability, even if the store's replication mode promises less.
     pub(super) fn play(&self, said: RunArgs) -> Result<Played, Failure> {
         let said = RunArgs {
             expect: Some(LINEARIZABLE.to_owned()),
             ..said
         };
         let done = self.make(said, &self.terminal.muted())?;
-        // Do not use the calls of a run that broke, even if they look fine.
+        // Do not use the calls of a run that ended with an error, even if they look fine.
         if matches!(done.exit, Exit::Infrastructure | Exit::Bug) {
             let log = done.dir.path().join("log.txt");
             return Err(Failure {
@@ -119,7 +118,7 @@ impl<'a> Stage<'a> {
     }
 
     /// Returns the setting that injects this fault after a quarter of a run's duration. The fault is healed when the clients have
-    /// stopped, so the last reads show what is left of the writes.
+    /// stopped, so the final reads show which writes survived.
     pub(super) fn until_the_end(fault: &str, run: Duration) -> String {
         script(fault, run / 4, run)
     }

@@ -1,4 +1,5 @@
-//! `schism demo quorum --sweep`: makes a run for each R and W from 1 to N, and prints in which of them reads were stale.
+//! `schism demo quorum --sweep`: makes a run for each read quorum R and write quorum W from 1 to N, the number of replicas.
+//! Prints a table that shows which runs had stale reads.
 
 use reports::text;
 
@@ -55,7 +56,7 @@ impl Quorum {
     }
 }
 
-/// Makes all runs and prints the table. Returns `Exit::Pass` if each cell is as expected.
+/// Makes all runs and prints the table. Returns `Exit::Pass` if the result in every line is as expected.
 pub(super) fn sweep(stage: &Stage<'_>, n: u8) -> Result<Exit, Failure> {
     let (terminal, style) = (stage.terminal, stage.terminal.news_style());
     terminal.say(&text::paragraph(
@@ -121,8 +122,8 @@ pub(super) fn sweep(stage: &Stage<'_>, n: u8) -> Result<Exit, Failure> {
     Ok(exit)
 }
 
-/// Makes the run for one line of the table. If it shows too little, a longer run follows. Returns the exit code if the user
-/// stops a run.
+/// Makes the run for one line of the table. Makes a second, longer run if the first is inconclusive or misses the expected stale
+/// reads. Returns the exit code if the user stops a run.
 fn measure(stage: &Stage<'_>, quorum: Quorum) -> Result<Result<Row, Exit>, Failure> {
     let mut row = None;
     for time in [stage.whole / 2, stage.whole] {
@@ -151,7 +152,7 @@ fn measure(stage: &Stage<'_>, quorum: Quorum) -> Result<Result<Row, Exit>, Failu
             break;
         }
     }
-    Ok(Ok(row.expect("there was a run")))
+    Ok(Ok(row.expect("the loop makes at least one run")))
 }
 
 /// Returns whether a run had stale reads. The answer is "none" only if all reads were judged, and some of them were answered

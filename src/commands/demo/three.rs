@@ -1,5 +1,6 @@
-//! The three runs of `schism demo`. The first run passes: its store uses Raft. The second run finds a violation and explains it:
-//! in its store, a single node may answer a read or a write. The third run is a bank on that second store, and loses money.
+//! The three runs of `schism demo`. The first run tests a store that uses Raft, and passes. The second run tests a store in which
+//! a single node may answer a read or a write, and finds and explains a violation. The third run tests a bank on that second
+//! store, and shows that the bank loses money.
 
 use nemesis::Time;
 
@@ -93,8 +94,8 @@ pub(super) fn three(stage: &Stage<'_>) -> Result<Exit, Failure> {
     Ok(match (as_expected, done[0].exit) {
         (true, _) => Exit::Pass,
         (false, Exit::Fail) => Exit::Fail,
-        // The second and the third run may be too short to show their violations. Then the demo ends as unknown, and does not
-        // pass.
+        // The second and the third run may be too short to show their violations. In that case, the demo's result is unknown
+        // rather than a pass.
         (false, raft) => raft.worst(Exit::Unknown),
     })
 }

@@ -43,8 +43,8 @@ pub(super) const LESSON: Lesson = Lesson {
     ],
 };
 
-/// Returns two writes whose answers were lost for the same reason, each with a read. The first read shows that its write
-/// happened. The second read shows that its write had not happened yet.
+/// Returns two writes whose answers were lost for the same reason. Each write is paired with a read. The first read shows that
+/// the first write happened. The second read shows that the second write had not happened yet.
 fn exhibits(history: &History<Register>) -> Option<Vec<Exhibit>> {
     let mut happened: BTreeMap<String, [&Call; 2]> = BTreeMap::new();
     let mut missing: BTreeMap<String, [&Call; 2]> = BTreeMap::new();
@@ -85,8 +85,8 @@ fn exhibits(history: &History<Register>) -> Option<Vec<Exhibit>> {
     ])
 }
 
-/// Returns true if a read returned a value that was there before this write began. Then the write had not happened yet when the
-/// read was made. This is certain because each value is written only once, and never comes back after it was replaced.
+/// Returns whether `read` returned a value that the register held before `write` began. If so, the write had not happened yet at
+/// the time of the read. This is certain because each value is written only once, so a replaced value never comes back.
 fn is_older(calls: &[&Call], write: &Call, read: &Call) -> bool {
     match returned(read) {
         Some(Some(value)) => calls.iter().any(|call| {

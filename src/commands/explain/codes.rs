@@ -1,5 +1,5 @@
-//! The texts of `schism explain` for the codes that do not belong to a checker: results of runs, errors, and outcomes of calls
-//! and faults.
+//! The texts that `schism explain CODE` prints for results of runs, errors, and outcomes of calls and faults. Codes that belong
+//! to a checker are explained elsewhere.
 
 /// A code with its meaning and its remedy.
 #[derive(Debug, Clone, Copy)]

@@ -1,5 +1,5 @@
-//! `schism explain`: explains the codes and the other terms that schism prints. Codes name findings, reasons for unclear
-//! verdicts, and results of runs, calls and faults.
+//! `schism explain`: explains the codes and the other terms that schism prints. A code names a finding, a reason for an unclear
+//! verdict, or the result of a run, a call or a fault.
 
 mod codes;
 mod words;
@@ -40,7 +40,7 @@ pub(crate) fn explain(args: &ExplainArgs, terminal: &Terminal) -> Result<Exit, F
     )))
 }
 
-/// Returns all meanings of a code. Upper-case and lower-case letters count as the same.
+/// Returns all meanings of a code. The lookup is case-insensitive.
 fn text(code: &str) -> Option<String> {
     let of_checkers = catalogue::explain(code);
     let ours = CODES.iter().filter(|c| c.code.eq_ignore_ascii_case(code));
@@ -85,7 +85,7 @@ mod tests {
 
     use super::*;
 
-    /// Returns the text of all sources in a folder, without their tests.
+    /// Adds the path and the text of each Rust source under a folder to `all`. Leaves out tests and comment lines.
     fn sources(folder: &Path, all: &mut Vec<(String, String)>) {
         for entry in fs::read_dir(folder).expect("a folder").flatten() {
             let path = entry.path();
@@ -102,7 +102,7 @@ mod tests {
         }
     }
 
-    /// Returns the string literals that follow one of these beginnings and look like a code.
+    /// Returns the string literals that directly follow one of the strings in `beginnings` and look like a code.
     fn quoted<'a>(text: &'a str, beginnings: &[&str]) -> Vec<&'a str> {
         let after = beginnings
             .iter()
@@ -165,7 +165,7 @@ mod tests {
         ] {
             assert!(
                 found.contains(seen),
-                "this test no longer sees {seen}: {found:?}"
+                "the search of the sources no longer finds {seen}: {found:?}"
             );
         }
         let missing: Vec<_> = found.iter().filter(|code| text(code).is_none()).collect();

@@ -140,7 +140,10 @@ mod tests {
             (.., launch),
             _,
         ] = PARTS;
-        let program = stdio.split("\n\n").next().expect("the file comes first");
+        let program = stdio
+            .split("\n\n")
+            .next()
+            .expect("the example begins with the adapter file");
         let dir = tempfile::tempdir().unwrap();
         let file = dir.path().join("x.yaml");
         for text in [

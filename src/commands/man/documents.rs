@@ -36,7 +36,7 @@ fn blocks(file: &str) -> Vec<Block> {
             }
             (Some(_), true) => open = false,
             (None, true) => {
-                let block = blocks.last_mut().expect("one is open");
+                let block = blocks.last_mut().expect("a block is open");
                 block.text.push_str(line);
                 block.text.push('\n');
             }
@@ -49,7 +49,7 @@ fn blocks(file: &str) -> Vec<Block> {
 
 /// Returns the arguments of a shell line that starts schism, or `None` for other programs.
 fn arguments(line: &str) -> Option<Vec<String>> {
-    let mut words = shlex::split(line).unwrap_or_else(|| panic!("no shell takes {line}"));
+    let mut words = shlex::split(line).unwrap_or_else(|| panic!("not valid shell syntax: {line}"));
     if words.first().is_some_and(|word| word == "sudo") {
         words.remove(0);
     }
@@ -57,7 +57,7 @@ fn arguments(line: &str) -> Option<Vec<String>> {
     if words.len() >= 4 && words[..4] == from_source {
         words.splice(..4, ["schism".to_owned()]);
     }
-    // An alias in .cargo/config.toml.
+    // `cargo demo` is an alias defined in .cargo/config.toml.
     if words == ["cargo", "demo"] {
         words[0] = "schism".to_owned();
     }
@@ -133,7 +133,7 @@ fn commands_in_the_examples_for_continuous_integration_are_taken() {
                 let line = line.replace("${{ github.run_id }}", "77");
                 let line = line.replace("$CI_PIPELINE_ID", "77");
                 let line = line.replace("$CI_NODE_INDEX", "2");
-                let words = arguments(&line).expect("it begins with schism");
+                let words = arguments(&line).expect("the line begins with schism");
                 assert_taken(&format!("{file}:{}", number + 1), &words);
                 seen += 1;
             }
@@ -162,7 +162,7 @@ fn files_in_the_documents_are_read() {
         let mut seen = 0;
         for block in blocks(file).iter().filter(|b| b.language == "yaml") {
             let path = folder.path().join("block.yaml");
-            std::fs::write(&path, &block.text).expect("it can be written");
+            std::fs::write(&path, &block.text).expect("the temporary file is writable");
             let read = match adapter::AdapterFile::is_meant_by(&path) {
                 true => adapter::AdapterFile::read(&path)
                     .map(drop)
@@ -182,7 +182,8 @@ fn files_in_the_documents_are_read() {
 
 #[test]
 fn a_command_that_is_not_there_is_noticed() {
-    let words = arguments("sudo schism run etcd --lab 5 --no-such-thing   # why").expect("ours");
+    let words = arguments("sudo schism run etcd --lab 5 --no-such-thing   # why")
+        .expect("the line runs schism");
     assert_eq!(words[1..], ["run", "etcd", "--lab", "5", "--no-such-thing"]);
     assert!(Cli::try_parse_from(words).is_err());
     assert_eq!(arguments("cargo test"), None);

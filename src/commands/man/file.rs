@@ -129,7 +129,7 @@ pub(super) fn page() -> String {
     roff.render()
 }
 
-/// Collects all keys from the lines of the defaults and their comments.
+/// Collects all keys from the built-in defaults, the targets' options, the workloads' settings and `WITHOUT_DEFAULT`.
 fn keys() -> Vec<Key> {
     let mut keys = Vec::new();
     let mut path: Vec<(usize, &str)> = Vec::new();
@@ -194,7 +194,7 @@ mod tests {
     use super::*;
     use crate::config::Config;
 
-    /// Returns the keys that a map of the configuration may have. They are taken from the error message about an unknown key.
+    /// Returns the keys that the configuration allows under the path `at`. Takes them from the error message for an unknown key.
     fn known(at: &str) -> Vec<String> {
         let mut yaml = String::new();
         let parts: Vec<&str> = at.split('.').filter(|p| !p.is_empty()).collect();
@@ -203,9 +203,9 @@ mod tests {
         }
         yaml.push_str(&format!("{}no_such_key: 1\n", "  ".repeat(parts.len())));
         let why = serde_yaml::from_str::<Config>(&yaml)
-            .expect_err("nothing is called so")
+            .expect_err("no_such_key must be rejected")
             .to_string();
-        let (_, names) = why.split_once("expected").expect("it says what there is");
+        let (_, names) = why.split_once("expected").expect("the error lists keys");
         let names = names.split('`').skip(1).step_by(2);
         names
             .map(|name| [parts.join("."), name.to_owned()].join("."))

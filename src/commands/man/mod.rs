@@ -57,7 +57,7 @@ pub(crate) fn man(args: &ManArgs, terminal: &Terminal) -> Result<Exit, Failure> 
     Ok(Exit::Pass)
 }
 
-/// Shows a page in the viewer for manual pages. Returns false if this machine has none.
+/// Shows a page in the viewer for manual pages. Returns false if the viewer is missing or fails.
 fn view(page: &str) -> bool {
     let viewer = Command::new("man")
         .args(["-l", "-"])
@@ -67,7 +67,7 @@ fn view(page: &str) -> bool {
         return false;
     };
     if let Some(mut input) = viewer.stdin.take() {
-        // A reader may close the page before its end.
+        // Ignore write errors: the user may quit the viewer before it has read the whole page.
         let _ = input.write_all(page.as_bytes());
     }
     viewer.wait().is_ok_and(|status| status.success())
@@ -142,7 +142,7 @@ mod tests {
         );
         assert!(
             pages.iter().all(|(name, _)| name != "schism-node"),
-            "hidden ones are not"
+            "hidden commands have no page"
         );
     }
 }

@@ -12,10 +12,10 @@ use crate::{
     terminal::Terminal,
 };
 
-/// Serves the folder until the user interrupts the server, which is its normal end.
+/// Serves the folder until the user interrupts the server. An interrupt counts as a successful exit.
 pub(crate) fn serve(args: &ServeArgs, terminal: &Terminal) -> Result<Exit, Failure> {
     let token = args.token.as_deref().map(Token::from_option).transpose()?;
-    // A generated token is printed once; a given token is already known to the user.
+    // Print the token only if schism generated it. Otherwise the user already knows it.
     let shown = match args.token.as_deref() {
         Some("auto") => token.as_ref().map(|t| t.reveal().to_owned()),
         _ => None,
@@ -29,7 +29,7 @@ pub(crate) fn serve(args: &ServeArgs, terminal: &Terminal) -> Result<Exit, Failu
         .build()
         .map_err(|e| Failure::infrastructure(format!("cannot start threads: {e}")))?;
     let served = runtime.block_on(listen(address, store, shown, terminal));
-    // Do not wait for open downloads.
+    // Do not wait for downloads that are still in progress.
     runtime.shutdown_background();
     served.map(|()| Exit::Pass)
 }

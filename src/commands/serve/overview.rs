@@ -1,8 +1,8 @@
 //! The first page of `schism serve`, which lists all runs, including those in progress.
 //!
-//! Most runs have a line in the index. This module reads the index and never changes it. A run without such a line, such as a
-//! copied run, is read from its folder. Its performance figures are left out, because computing them would need the whole
-//! history.
+//! Most runs have a line in the index, `index.jsonl`. This module reads the index and never changes it. A run that is missing from
+//! the index, such as a copied run, is read from its own folder. The page shows no performance figures for that run, because
+//! computing them would need the whole history.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -18,8 +18,7 @@ use serve::Overview;
 
 use crate::{baseline, exit::Failure, index};
 
-/// The greatest number of runs without an index line to read each time the page is created. The remaining runs are read the next
-/// time.
+/// The greatest number of unindexed runs that one request for the page reads. Later requests read the remaining runs.
 const UNINDEXED: usize = 200;
 /// The greatest number of unfinished runs to show.
 const UNFINISHED: usize = 50;
@@ -74,7 +73,7 @@ impl AllRuns {
         Ok(across::live_index_page(&index, &known, &now))
     }
 
-    /// Finds finished runs without an index line. It reads each of them only once.
+    /// Finds the finished runs that have no index line. Runs that are already in `before` are not read again.
     fn unindexed(
         &self,
         ids: &BTreeSet<&str>,

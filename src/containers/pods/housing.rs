@@ -34,8 +34,8 @@ pub(crate) struct Pods {
     pub(super) port: u16,
     /// How often Kubernetes had restarted the container of each node before the run.
     pub(super) restarts: BTreeMap<String, u64>,
-    /// Whether Kubernetes restarts the container when it does not answer (a liveness probe). A restart then says nothing about
-    /// the system.
+    /// Whether Kubernetes restarts the container when it does not answer (a liveness probe). If so, a restart does not show
+    /// that the system crashed.
     pub(super) watched: bool,
     /// Whether the processes of the system can be paused and inspected.
     pub(super) visible: bool,
@@ -46,7 +46,7 @@ pub(crate) struct Pods {
     pub(super) kubectl: Kubectl,
     pub(super) known: Arc<Known>,
     pub(super) _relays: Relays,
-    /// The directory with the names of pods, for the scripts.
+    /// The directory in which the scripts record the current pod name of each node.
     pub(super) _names: TempDir,
 }
 
@@ -74,8 +74,8 @@ pub(super) fn shared(
     ]
 }
 
-/// Returns the output format that the function `look` of the scripts reads: one line for each pod. `part` is the container of the
-/// system under test.
+/// Returns a `kubectl` output format that prints one line for each pod. The shell function `look` parses these lines. `part` is
+/// the container of the system under test.
 fn columns(part: &str) -> String {
     let own = format!(".status.containerStatuses[?(@.name==\"{part}\")]");
     let added = format!(".status.ephemeralContainerStatuses[?(@.name==\"{ADDED}\")]");
@@ -141,8 +141,8 @@ fn succeeded(node: &Node, what: &str, said: &Output) -> Result<(), Error> {
 }
 
 impl Housing for Pods {
-    /// Adds the tools for faults to the pods. Then checks that each pod reaches the next one. Otherwise, a connection that fails
-    /// during a cut would prove nothing.
+    /// Adds the tools for faults to the pods. Then checks that each pod can connect to the next one. Without this check, a
+    /// failed connection during a partition would not prove that the partition works.
     fn prepare(&self, cluster: &Cluster) -> Result<(), Error> {
         if !self.equipped {
             return Ok(());

@@ -1,5 +1,5 @@
-//! Caches the current name and address of each node's pod. A pod that Kubernetes recreates has another address, and may have
-//! another name.
+//! Caches the current name and address of each node's pod. When Kubernetes recreates a pod, the pod gets a new address, and may
+//! get a new name.
 
 use std::{
     net::IpAddr,
@@ -15,7 +15,7 @@ use super::{
 
 /// How long the list of pods is cached, as long as every pod answers at its address.
 const LONG: Duration = Duration::from_secs(5);
-/// How long the list of pods is cached even if a pod did not answer. A pod cannot be recreated faster.
+/// How long the list of pods is cached after a pod failed to answer. Kubernetes cannot recreate a pod in less time than this.
 const SHORT: Duration = Duration::from_millis(300);
 
 /// The pods of the nodes, as the cluster last described them.
@@ -42,7 +42,7 @@ struct State {
 struct Place {
     /// The name of the node, which is the name of its first pod.
     node: String,
-    /// The name of the present pod.
+    /// The name of the current pod.
     pod: String,
     /// The replica set that recreates the pod under another name.
     set: Option<String>,
@@ -51,7 +51,7 @@ struct Place {
 }
 
 impl Known {
-    /// Makes each of these pods a node, with the name that it has now.
+    /// Creates one node for each of these pods, and names the node after the pod.
     pub(super) fn new(kubectl: Kubectl, selector: &str, names: PathBuf, pods: &[Pod]) -> Self {
         Self {
             kubectl,
@@ -66,12 +66,12 @@ impl Known {
         }
     }
 
-    /// Returns the last known address of a node's pod, without waiting for the cluster. `node` is the position of the node.
+    /// Returns the last known address of a node's pod, without waiting for the cluster. `node` is the index of the node.
     pub(super) fn address(&self, node: usize) -> Option<IpAddr> {
         self.state().places[node].address
     }
 
-    /// Returns the present name of a node's pod.
+    /// Returns the current name of a node's pod.
     pub(super) fn pod(&self, node: &str) -> String {
         self.refresh();
         let state = self.state();
@@ -102,7 +102,7 @@ impl Known {
         if let Ok(pods) = answer {
             follow(&mut state.places, &pods);
             for place in state.places.iter().filter(|place| place.pod != place.node) {
-                // If the name cannot be written, faults on this node fail, and say that its pod does not exist.
+                // Ignore a write error. Faults on this node will then fail with the message that its pod does not exist.
                 let _ = std::fs::write(self.names.join(&place.node), &place.pod);
             }
         }
@@ -122,7 +122,7 @@ impl Place {
     }
 }
 
-/// Finds the present pod of every node. If a replica set has replaced the pod of a node, the node gets a pod of this set that
+/// Finds the current pod of every node. If a replica set has replaced the pod of a node, the node gets a pod of this set that
 /// belongs to no other node.
 fn follow(places: &mut [Place], pods: &[Pod]) {
     let pods: Vec<&Pod> = pods.iter().filter(|pod| !pod.is_ending()).collect();

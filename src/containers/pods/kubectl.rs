@@ -66,7 +66,7 @@ impl Kubectl {
         command.idempotent().deadline(PATIENCE)
     }
 
-    /// Makes a call, and returns its result with any exit status.
+    /// Runs `kubectl` and returns its output. A non-zero exit status is not an error.
     pub(super) fn ask<S: Into<String>>(
         &self,
         words: impl IntoIterator<Item = S>,
@@ -74,7 +74,7 @@ impl Kubectl {
         Machine::Here.exec(&self.command(words))
     }
 
-    /// Returns whether the user may do something with pods, or with one of their subresources, such as `exec`.
+    /// Returns whether the user has the permission `verb` for pods, or for their subresource `part`, such as `exec`.
     pub(super) fn may(&self, verb: &str, part: Option<&str>) -> Result<bool, Failure> {
         let part = part.map(|part| format!("--subresource={part}"));
         let words = ["auth", "can-i", verb, "pods"].map(str::to_owned);

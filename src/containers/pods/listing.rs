@@ -8,7 +8,7 @@ use serde_json::Value;
 use super::kubectl::{Kubectl, told};
 use crate::exit::Failure;
 
-/// The kinds of volumes that end with their pod, or that contain no data of the system.
+/// The kinds of volumes that are deleted with their pod, or that contain no data of the system.
 const FLEETING: [&str; 9] = [
     "emptyDir",
     "ephemeral",
@@ -105,7 +105,7 @@ struct PartStatus {
     state: BTreeMap<String, Value>,
 }
 
-/// Asks for all pods that match a selector. Pods that have ended for good are left out.
+/// Lists all pods that match a selector, except those that have terminated for good.
 pub(super) fn list(kubectl: &Kubectl, selector: &str) -> Result<Vec<Pod>, Failure> {
     let said = kubectl.ask(["get", "pods", "-l", selector, "-o", "json"])?;
     if !said.success() {
@@ -127,7 +127,7 @@ impl Pod {
         &self.metadata.name
     }
 
-    /// Returns the address of the pod, which another pod may get when this one has ended.
+    /// Returns the address of the pod. After the pod has ended, another pod may get the same address.
     pub(super) fn address(&self) -> Option<IpAddr> {
         self.status.address
     }
@@ -142,7 +142,7 @@ impl Pod {
         self.metadata.owner_references.iter().any(|o| o.controller)
     }
 
-    /// Returns the identifier of the replica set to which the pod belongs. A replica set gives every new pod another name. Other
+    /// Returns the identifier of the replica set to which the pod belongs. A replica set gives every new pod a new name. Other
     /// controllers, such as a stateful set, reuse the name.
     pub(super) fn replica_set(&self) -> Option<&str> {
         let mut owners = self.metadata.owner_references.iter();
@@ -150,7 +150,7 @@ impl Pod {
         Some(&set.uid)
     }
 
-    /// Returns whether the pod has the network of its machine.
+    /// Returns whether the pod uses the network of its host.
     pub(super) fn shares_network(&self) -> bool {
         self.spec.host_network
     }
@@ -170,7 +170,7 @@ impl Pod {
         by_port.or_else(by_name).or_else(|| parts.first())
     }
 
-    /// Returns whether a container of the pod runs.
+    /// Returns whether the container named `part` is running.
     pub(super) fn runs(&self, part: &str) -> bool {
         let state = self.state(part);
         state.is_some_and(|status| status.state.contains_key("running"))
@@ -212,7 +212,7 @@ impl Part {
         self.ports.iter().any(|p| p.container_port == port)
     }
 
-    /// Returns the port at which the container serves clients: the usual one, unless the container names a single other port.
+    /// Returns the port at which the container serves clients: its declared port if it declares exactly one, or else `usual`.
     pub(super) fn port(&self, usual: u16) -> u16 {
         match &self.ports[..] {
             [only] => only.container_port,
@@ -220,7 +220,7 @@ impl Part {
         }
     }
 
-    /// Returns whether Kubernetes restarts the container when it does not answer (a liveness probe).
+    /// Returns whether the container has a liveness probe, so that Kubernetes restarts the container if it stops answering.
     pub(super) fn is_watched(&self) -> bool {
         self.liveness_probe.is_some()
     }

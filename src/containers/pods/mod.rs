@@ -1,4 +1,4 @@
-//! Kubernetes pods as the nodes of a run. Schism reaches them through the user's own `kubectl`, and configures nothing in them.
+//! Uses Kubernetes pods as the nodes of a run. Schism reaches them through the user's own `kubectl`, and configures nothing in them.
 //! Clients connect to the pods directly.
 //!
 //! Kubernetes recreates a deleted pod, with another address and sometimes with another name. So every command looks up the
@@ -42,12 +42,12 @@ struct Checked {
     pods: Vec<Pod>,
     /// The container of the system under test.
     part: Part,
-    /// The container with the tools for faults, if they need any.
+    /// The container with the tools for faults. `None` if the faults need no tools.
     tools: Option<Tools>,
 }
 
-/// Checks that the pods of a configuration can be the nodes of a run with its faults. `usual` is the port at which the system
-/// usually serves clients.
+/// Checks that the configured pods can serve as nodes, and that the configured faults are possible on them. `usual` is the port at
+/// which the system usually serves clients.
 fn check(config: &Config, spec: &PodsSpec, usual: u16) -> Result<Checked, Failure> {
     let kubectl = Kubectl::find(spec)?;
     let pods = listing::list(&kubectl, &spec.selector)?;
@@ -136,7 +136,7 @@ pub(crate) fn find(
         .zip(&relays.at)
         .map(|(pod, at)| {
             let node = Node::new(pod.name(), at.ip().to_string());
-            // For the parts of the program that treat all containers alike, `kubectl` is the engine of the pod.
+            // Code that treats all containers alike needs a container engine. For a pod, `kubectl` plays that role.
             let engine = Engine::new(kubectl.words.iter().cloned());
             Container::new(node, engine, pod.name(), at.port(), port)
         })

@@ -1,5 +1,5 @@
-//! Checks which of the requested faults a Kubernetes cluster and its pods allow. The others are refused before anything in the
-//! cluster is changed.
+//! Checks which of the requested faults a Kubernetes cluster and its pods allow. A fault that is not allowed is refused before
+//! anything in the cluster is changed.
 
 use nemesis::{FaultSpec, Faults, Kind, Refusal};
 
@@ -9,7 +9,7 @@ use super::{
 };
 use crate::exit::Failure;
 
-/// The container, within a pod, that has the tools needed to inject faults.
+/// The container in a pod that has the tools needed to inject faults.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) enum Tools {
     /// The container of the system itself.
@@ -42,8 +42,8 @@ impl Wish<'_> {
         tracks.any(|track| kinds.contains(&track.fault.kind()))
     }
 
-    /// Checks all faults. Returns the container with the tools for them, if they need any. An error names every fault that is
-    /// impossible.
+    /// Checks all faults. If any of them needs tools in the pod, returns the container that has these tools. If some faults are
+    /// impossible, returns an error that names them all.
     pub(super) fn check(&self) -> Result<Option<Tools>, Failure> {
         let mut refused = Vec::new();
         let mut refuse = |kinds: &[Kind], reasons: Vec<Reason>| {

@@ -1,5 +1,5 @@
 //! Relays TCP connections, so that every pod has an address on this machine that stays the same for the whole run. The address of
-//! the pod itself changes when the pod is recreated, and clients keep the address with which they started.
+//! the pod itself changes when the pod is recreated, but clients keep using the address with which they started.
 //!
 //! A relay stops listening while its pod accepts no connections. So clients are refused, as they would be by the pod, and know
 //! that their request was not sent.
@@ -76,7 +76,7 @@ async fn keep_fresh(known: Arc<Known>) {
     loop {
         sleep(PAUSE).await;
         let known = Arc::clone(&known);
-        // If this attempt fails, the last addresses stay until the next one.
+        // If this attempt fails, the old addresses stay in use until the next attempt.
         let _ = tokio::task::spawn_blocking(move || known.refresh()).await;
     }
 }
@@ -115,7 +115,7 @@ impl Way {
                 return;
             };
             tokio::spawn(async move {
-                // Set TCP_NODELAY, so that small requests do not wait for more data. If that fails, they are only slower.
+                // Set TCP_NODELAY, so that small requests do not wait for more data. A failure here only slows requests down.
                 let _ = (client.set_nodelay(true), server.set_nodelay(true));
                 // An error ends both connections, and the client sees that.
                 let _ = tokio::io::copy_bidirectional(&mut client, &mut server).await;

@@ -1,4 +1,4 @@
-//! Implements `Remote` for a Kubernetes pod. The commands for the pod run on this machine, where `kubectl` is.
+//! Implements `Remote` for a Kubernetes pod. Most commands for the pod run on this machine, because they call `kubectl`.
 
 use std::{path::Path, sync::Arc};
 

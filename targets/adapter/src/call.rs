@@ -1,5 +1,5 @@
 //! A call of any workload, in the untyped form that is passed to an adapter. (An adapter tells schism how to call a database.)
-//! The call has the same fields as in the journal, the record of a run.
+//! The call has the same fields as in the journal, which records the history of a run.
 
 use history::{Codec, Fields, Key, Outcome, Reason, RegisterReturn};
 use serde_json::{Value, json, value::RawValue};
@@ -48,7 +48,7 @@ impl Call {
         Self { f, key, value }
     }
 
-    /// Returns whether the call changes nothing. If such a call fails, its outcome can therefore always be `fail`.
+    /// Returns whether the call changes nothing. After any error, a read-only call can safely be recorded as `fail`.
     pub(crate) fn only_reads(&self) -> bool {
         let reads = |step: &Value| step.get(0) == Some(&json!("r"));
         match self.f {
@@ -67,7 +67,7 @@ impl Call {
 }
 
 impl Asked<Value> {
-    /// Creates the result of a call that the adapter does not support, with the reason. Nothing was sent.
+    /// Creates the result of a call that was not sent because the adapter does not support it. `rule` gives the reason.
     pub(crate) fn unsupported(rule: String) -> Self {
         Self {
             request: String::new(),
@@ -91,8 +91,8 @@ impl Asked<Value> {
                 Err(why) => {
                     let reason = Reason::with_detail("strange-answer", &why);
                     rule = format!("{rule}, but {why}");
-                    // The call succeeded, but its answer makes no sense. If it was a call that changes something, the change
-                    // happened, and the outcome cannot be `fail`.
+                    // The call succeeded, but its answer makes no sense. Unless the call only reads, it has changed
+                    // something, so its outcome cannot be `fail`.
                     match Call::of::<O>(call).only_reads() {
                         true => Outcome::Fail(reason),
                         false => Outcome::Info(reason),
@@ -111,7 +111,7 @@ impl Asked<Value> {
     }
 }
 
-/// Returns JSON in the form that the codecs of operations read.
+/// Converts a value into raw JSON text, which is the form that a `Codec` decodes.
 pub(crate) fn raw(value: &Value) -> Box<RawValue> {
     serde_json::value::to_raw_value(value).expect("a value has a JSON form")
 }

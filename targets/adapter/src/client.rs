@@ -26,7 +26,7 @@ use crate::{
 pub struct AdapterTarget {
     file: Arc<AdapterFile>,
     addresses: Arc<BTreeMap<String, Address>>,
-    /// The time limit of a call. An adapter that is a program gets this limit, too.
+    /// The time limit of a call. If the adapter is a program, the program is told this limit, too.
     deadline: Duration,
     /// The directory for the error output of programs, with a file for each node.
     complaints: Complaints,
@@ -37,7 +37,8 @@ pub struct AdapterTarget {
     space: Arc<str>,
 }
 
-/// The directory for the error output of programs. It may be set after the target is created, but before its clients open.
+/// The directory for the error output of programs. It may be set after the target is created, but must be set before any client
+/// opens.
 #[derive(Debug, Clone, Default)]
 pub struct Complaints(Arc<OnceLock<PathBuf>>);
 
@@ -71,8 +72,8 @@ impl AdapterTarget {
         Self { first_key, ..self }
     }
 
-    /// Returns the same target, but with this name to separate its data from the data of other runs. The name is a letter,
-    /// followed by letters and digits.
+    /// Returns the same target, but with this name to separate its data from the data of other runs. The name must begin with a
+    /// letter and contain only letters and digits.
     pub fn in_space(self, name: &str) -> Self {
         Self {
             space: name.into(),
@@ -80,7 +81,7 @@ impl AdapterTarget {
         }
     }
 
-    /// Returns the same target, but it keeps the error output of programs in this directory.
+    /// Returns the same target, set up to keep the error output of programs in this directory.
     pub fn complaining_into(self, directory: PathBuf) -> Self {
         self.complaints.keep_in(directory);
         self
@@ -124,7 +125,7 @@ impl AdapterTarget {
         })
     }
 
-    /// Starts the program that the file names.
+    /// Starts the program named in the adapter file.
     async fn program(&self, node: &Node, workload: Option<&str>) -> Result<StdioClient, String> {
         let Means::Stdio(words) = &self.file.means else {
             return Err("the adapter is not a program".to_owned());
@@ -161,8 +162,8 @@ impl AdapterTarget {
 
     /// Creates a service from this system and the workloads that the adapter serves.
     pub fn service(self, system: Arc<dyn System>) -> Service {
-        // An adapter that is a program may not answer before its node runs. In this case, offer all workloads. Each client
-        // checks its workload when it opens.
+        // An adapter program may be unable to answer until its node is running. If there is no answer, offer all workloads. Each
+        // client checks its workload when it opens.
         let served = kit::block_on(self.workloads());
         let is_served = |name| {
             served
@@ -203,7 +204,7 @@ impl Target<history::Register> for AdapterTarget {
 /// Creates a random name that no other run has.
 fn unused_space() -> String {
     let mut random = [0; 6];
-    // Ignore an error: two runs could then get the same name, but no known machine lacks random numbers.
+    // If `getrandom` failed, two runs could get the same name. Ignore the error anyway: no known machine lacks random numbers.
     let _ = rustix::rand::getrandom(&mut random, rustix::rand::GetRandomFlags::empty());
     let digits: String = random.iter().map(|byte| format!("{byte:02x}")).collect();
     format!("s{digits}")
@@ -223,12 +224,12 @@ enum Asks {
 }
 
 impl AdapterClient {
-    /// Makes a call of a register, and returns all its details. Waits until the call ends, without a time limit.
+    /// Makes a call on a register, and returns the result in full detail. Waits until the call ends, without a time limit.
     pub async fn ask(&mut self, call: &RegisterCall) -> Asked<RegisterReturn> {
         self.call::<history::Register>(call).await
     }
 
-    /// Makes a call of any operation, and returns all its details. Waits until the call ends, without a time limit.
+    /// Makes a call of any type, and returns the result in full detail. Waits until the call ends, without a time limit.
     pub async fn call<O: Codec>(&mut self, call: &O::Call) -> Asked<O::Return> {
         let mut said = Call::of::<O>(call);
         let (asked, reading) = match &mut self.asks {

@@ -1,4 +1,4 @@
-//! Reads an adapter file: a YAML file in which users describe how schism calls their database and how it starts it.
+//! Reads an adapter file: a YAML file in which users describe how schism calls and starts their database.
 //!
 //! ```yaml
 //! adapter: mydb
@@ -31,8 +31,8 @@ use crate::{Address, Ops, Outcomes, rules::OutcomesSection, template::Template};
 pub struct AdapterFile {
     /// The name of the adapter: lower-case letters, digits and hyphens.
     pub name: String,
-    /// The port at which nodes serve clients, or 0 if nothing listens, as with a database in a file. If the user gives the
-    /// address of a node with another port, that port is used instead.
+    /// The port on which nodes serve clients. It is 0 if there is no server, for example if the database is a file. If the user
+    /// includes a port in the address of a node, that port is used instead.
     pub port: u16,
     /// The way in which clients call the database.
     pub means: Means,
@@ -40,7 +40,7 @@ pub struct AdapterFile {
     pub launch: Option<Launch>,
     /// The way to find out which node leads.
     pub primary: Option<Primary>,
-    /// The directory of the file. Programs run there.
+    /// The directory that contains the adapter file. The programs that the file names run in this directory.
     pub dir: PathBuf,
 }
 
@@ -76,7 +76,7 @@ pub enum BadAdapter {
         /// The mistake and its place.
         error: serde_yaml::Error,
     },
-    /// The file makes no sense as a whole.
+    /// The file can be parsed, but its settings are incomplete or contradict each other.
     #[error("{0}: {1}")]
     Nonsense(PathBuf, String),
 }
@@ -185,7 +185,7 @@ impl<'de> Deserialize<'de> for Name {
     }
 }
 
-/// A time, written as `2s` or `500ms`.
+/// A duration, written as `2s` or `500ms`.
 struct Seconds(Duration);
 
 impl<'de> Deserialize<'de> for Seconds {
@@ -204,7 +204,8 @@ impl<'de> Deserialize<'de> for Seconds {
     }
 }
 
-/// A program and its arguments. The file has them as a list, or as a text that is split as in a shell, but without expansions.
+/// A program and its arguments. The file gives them as a list or as one string. A string is split into words as a shell would
+/// split it, but nothing is expanded.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Words(pub Vec<String>);
 
@@ -263,8 +264,8 @@ impl TryFrom<LaunchSection> for Launch {
 }
 
 impl Launch {
-    /// Returns the command that starts `node`, which is one of `nodes`. The command gets a port for clients, a port for the
-    /// other nodes, and a directory for its data.
+    /// Returns the command that starts `node`, which is one of `nodes`. `port` is the port for clients, `peer` is the port for
+    /// the other nodes, and `data` is the node's data directory.
     pub fn argv(
         &self,
         node: &Node,
@@ -295,7 +296,7 @@ impl Launch {
         self.command.iter().map(|word| word.text(&places)).collect()
     }
 
-    /// Returns whether the command gets the directory for the node's data.
+    /// Returns whether the command contains the placeholder `{data}`, which stands for the node's data directory.
     pub fn keeps_data(&self) -> bool {
         self.command.iter().any(|word| word.has("data"))
     }
@@ -361,7 +362,7 @@ impl TryFrom<PrimarySection> for Primary {
 }
 
 impl Primary {
-    /// Returns whether `answer`, the answer of a node, says that the node leads.
+    /// Returns whether a node's answer says that the node is the leader.
     pub(crate) fn is_said_by(&self, answer: &str) -> bool {
         let json = serde_json::from_str::<Value>(answer);
         json.is_ok_and(|json| self.at.query(&json).all() == [&self.is])

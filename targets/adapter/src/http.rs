@@ -1,4 +1,4 @@
-//! Calls a database over HTTP. The user describes the requests in a configuration file, the adapter's file.
+//! Calls a database over HTTP. The user describes the requests in the adapter's configuration file, called "the file" below.
 
 use std::{sync::Arc, time::Duration};
 
@@ -13,18 +13,18 @@ use crate::{
     ops::{Body, Functions, PREPARE, Request},
 };
 
-/// The time limit for opening a connection. A node that is cut off does not even refuse connections, so clients would otherwise
-/// wait for it.
+/// The time limit for opening a connection. A node that is cut off does not even refuse connections, so without a limit,
+/// clients would keep waiting for that node.
 const CONNECT: Duration = Duration::from_secs(1);
 /// The maximum size of an answer in bytes. The rest is ignored.
 const LIMIT: usize = 1 << 20;
-/// The class under which reports count calls that the database refused because of its data, such as a transfer without enough
-/// money.
+/// The error class for a call that the database refused because of the stored data, such as a transfer without enough money.
+/// A report groups errors by their class.
 const REFUSED: &str = "refused";
-/// The number of characters that messages show of a request or of an answer.
+/// The maximum number of characters of a request or an answer that are quoted in a message.
 const TOLD: usize = 300;
 
-/// A connection to one node, which no other client uses.
+/// A client with its own connection to one node.
 #[derive(Debug)]
 pub struct HttpClient {
     http: reqwest::Client,
@@ -144,7 +144,7 @@ impl HttpClient {
         }
     }
 
-    /// Returns the values that a request for this call can contain.
+    /// Returns the placeholders that a request for this call can use, each with its value.
     fn places<'a>(&self, call: &'a Call) -> Vec<(&'a str, Value)> {
         let mut places = vec![
             ("space", json!(self.space)),
@@ -260,7 +260,7 @@ impl HttpClient {
             // The file's rules say that the call happened. But the call should return a value, and no answer with that value
             // arrived.
             (Verdict::Ok, Answer::None(..)) if !reads => Outcome::Info(reason),
-            // A read that failed changed nothing, whatever the reason was.
+            // Either the rules say that the call failed, or the call is a read that got no answer and so changed nothing.
             (Verdict::Ok | Verdict::Fail, _) => Outcome::Fail(reason),
             (Verdict::Info, _) if reads => {
                 return (
@@ -294,8 +294,8 @@ fn lost(e: &reqwest::Error) -> Answer {
 /// value.
 fn value_in(request: &Request, call: &Call, text: &str) -> Result<Value, String> {
     let Some(place) = &request.value else {
-        // Without a path, the value is the whole answer, and the answer `null` is an ordinary text. With a path, a null at this
-        // path means "no value".
+        // If the file gives no JSON path, the value is the whole answer, and the answer `null` counts as the string "null". Only
+        // a null that is found at a path means "no value".
         return Ok(match serde_json::from_str(text) {
             _ if !call.tells() => Value::Null,
             Ok(Value::Null) | Err(_) => Value::String(text.trim().to_owned()),

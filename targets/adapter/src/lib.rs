@@ -1,15 +1,15 @@
-//! Tests databases for which schism has no client of its own. The user supplies an *adapter*: a file that describes the HTTP
-//! request for each call, or that names a program that makes the calls.
+//! Tests databases for which schism has no client of its own. The user supplies an *adapter*: a file that either describes the
+//! HTTP request for each call, or names a program that makes the calls.
 //!
-//! - [`AdapterFile`] is the file. It says how calls become requests and answers become outcomes, or it names the program that
-//!   does this. It can also say how to start a node. [`Ops`] are its requests, for any workload.
-//! - [`AdapterTarget`] opens clients, and [`AdapterClient`] is one of them. It uses [`http`] or [`stdio`].
+//! - [`AdapterFile`] is the parsed file. It says how to translate calls into requests and answers into outcomes, or it names a
+//!   program that translates them. The file can also say how to start a node. [`Ops`] holds the file's requests, by workload.
+//! - [`AdapterTarget`] opens clients. Each client is an [`AdapterClient`], which makes its calls through [`http`] or [`stdio`].
 //! - [`Launched`] starts the database on the nodes of a cluster. [`Attached`] is a database that is already running.
-//! - [`conformance`] tests whether an adapter tells the truth, before any verdict relies on it.
+//! - [`conformance`] tests whether an adapter reports outcomes correctly, before any verdict relies on the adapter.
 //!
 //! An adapter maps each call to `ok`, to `fail` (it certainly did not happen) or to `info` (it may have happened). If the
-//! adapter cannot tell how a call that writes has ended, the outcome is `info`. A read that failed is always `fail`, which is
-//! safe because it changed nothing.
+//! adapter cannot tell how a write ended, the outcome is `info`. An unsuccessful read is always `fail`, which is safe because a
+//! read changes nothing.
 
 mod address;
 mod call;

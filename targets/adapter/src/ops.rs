@@ -1,8 +1,8 @@
 //! Parses the section `ops` of an adapter file, which describes the HTTP requests with which schism calls a database.
 //!
-//! Each request belongs to a function, and the functions decide which workloads the adapter serves: `read` and `write` belong to
-//! registers, `transfer` and `read` to a bank. If two workloads have functions with the same names, the functions belong to the
-//! first one in [`workloads::every_workload!`]. The other workload needs a section with its own name:
+//! Each request implements a function, such as `read`. The functions decide which workloads the adapter serves: `read` and `write`
+//! serve registers, and `transfer` and `read` serve a bank. If two workloads use the same function names, the functions go to the
+//! workload that comes first in [`workloads::every_workload!`]. To serve the later workload, list its functions under its name:
 //!
 //! ```yaml
 //! ops:
@@ -106,7 +106,7 @@ impl<'de> Deserialize<'de> for Ops {
     }
 }
 
-/// A reader for `ops`. Its keys are names of functions, or names of workloads that have functions of their own below them.
+/// A reader for `ops`. Each key is either the name of a function, or the name of a workload with its functions nested below.
 struct Both;
 
 impl<'de> Visitor<'de> for Both {
@@ -157,7 +157,8 @@ struct Plain {
 }
 
 impl Plain {
-    /// Assigns each function to the first workload whose required functions are all in the file.
+    /// Assigns the functions to workloads, in the order of the workloads. A workload takes its functions if all those that it
+    /// requires are in the file and still unassigned.
     fn divide(mut self, all: &mut BTreeMap<&'static str, Functions>) -> Result<(), String> {
         let mut served = Vec::new();
         for workload in spoken::all() {
@@ -182,7 +183,7 @@ impl Plain {
                 let places: Vec<_> = served.iter().flat_map(|w| settings(w)).collect();
                 let request = Request::of(PREPARE, said, &places)?;
                 for workload in served {
-                    let functions = all.get_mut(workload.name).expect("it was put there");
+                    let functions = all.get_mut(workload.name).expect("inserted above");
                     functions.insert(PREPARE, request.clone());
                 }
                 Ok(())
@@ -260,7 +261,7 @@ impl<'de> Visitor<'de> for Under {
 /// Returns the names of the placeholders that a request for this function can contain. `space` is not among them: every request
 /// can contain it.
 fn places(workload: Option<&Spoken>, f: &str) -> Vec<String> {
-    // In these two workloads, the value of a read says what to read. In all others, a read only has a key.
+    // In these two workloads, a read also takes a value that says what to read. In all others, a read takes only a key.
     let reads_one = workload.is_some_and(|w| ["dirty-read", "snapshot"].contains(&w.name));
     let places: &[&str] = match f {
         "read" if !reads_one => &["key"],
@@ -321,7 +322,7 @@ pub struct Request {
     pub(crate) value: Option<Place>,
     pub(crate) absent: Symptoms,
     pub(crate) mismatch: Symptoms,
-    /// The name of the setting that says how often the request is sent.
+    /// The name of the setting that says how many times the request is sent, such as `accounts`.
     pub(crate) each: Option<String>,
 }
 
@@ -431,7 +432,7 @@ fn headers(said: &BTreeMap<String, String>) -> Result<HeaderMap, String> {
     said.iter().map(one).collect()
 }
 
-/// Replaces `${env:NAME}` in a text by the value of this variable.
+/// Replaces the first `${env:NAME}` in a text with the value of the environment variable `NAME`.
 fn secret(text: &str) -> Result<String, String> {
     let Some((before, rest)) = text.split_once("${env:") else {
         return Ok(text.to_owned());

@@ -1,14 +1,14 @@
 //! Decides from an HTTP answer, or from the lack of one, whether a call happened, did not happen, or may have happened. Every
 //! verdict depends on this decision.
 //!
-//! The rules of the request itself come first (`absent`, `mismatch`). Then come the rules in `outcomes`, where a status has
-//! priority over its class (`409` over `4xx`). If there is no rule, the call may have happened.
+//! The rules are in the adapter's file. The rules of the individual request (`absent`, `mismatch`) are tried first. Next come the
+//! rules in `outcomes`, where a status has priority over its class (`409` over `4xx`). If no rule matches, the call may have happened.
 
 use std::{collections::BTreeMap, fmt, str::FromStr};
 
 use serde::{Deserialize, de};
 
-/// The end of a request, as the client sees it.
+/// The way in which a request ended, as the client sees it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Symptom {
     /// An answer with this HTTP status.
@@ -136,7 +136,7 @@ impl fmt::Display for Verdict {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Outcomes(BTreeMap<Symptom, Verdict>);
 
-/// The rules in an adapter's file. Where a list is missing, the default one applies.
+/// The rules in an adapter's file. If the file omits a list, the default for that list applies.
 #[derive(Debug, Clone, Default, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub(crate) struct OutcomesSection {
@@ -148,7 +148,7 @@ pub(crate) struct OutcomesSection {
 impl Default for Outcomes {
     fn default() -> Self {
         let section = OutcomesSection::default();
-        Self::of(section).expect("the usual rules do not contradict each other")
+        Self::of(section).expect("the default rules do not contradict each other")
     }
 }
 
@@ -179,8 +179,8 @@ impl Outcomes {
                 }
             }
         }
-        // The request was accepted, but perhaps never carried out (RFC 9110, section 15.3.3). `ok: 2xx` does not include this
-        // status.
+        // Status 202 means that the request was accepted, but might never be carried out (RFC 9110, section 15.3.3). So `ok: 2xx`
+        // does not include 202.
         rules.entry(Status(202)).or_insert((Verdict::Info, false));
         Ok(Self(
             rules
@@ -257,7 +257,7 @@ mod tests {
         assert_eq!(
             says(&own, Symptom::Status(400)),
             Verdict::Info,
-            "the list was given anew"
+            "the file's `fail` list replaces the default list"
         );
         let usual_contradicted = outcomes("{ fail: [timeout, 429] }").unwrap();
         assert_eq!(says(&usual_contradicted, Symptom::Timeout), Verdict::Fail);

@@ -1,5 +1,5 @@
-//! Describes the workloads for adapters, by names and JSON instead of the Rust types of the calls. An adapter tells schism how to
-//! call a database.
+//! Presents the workloads in the form that adapters need: a call is a function name with JSON values, and not a Rust type. An
+//! adapter tells schism how to call a database.
 
 use std::sync::OnceLock;
 
@@ -33,7 +33,7 @@ pub struct Spoken {
     pub also: &'static [&'static str],
     /// The property that is judged, in one line.
     pub about: &'static str,
-    /// The functions of its calls.
+    /// The names of the functions that the workload calls.
     pub functions: &'static [&'static str],
     settings: fn() -> Value,
     ask: Ask,
@@ -57,7 +57,7 @@ impl Spoken {
             functions: W::FUNCTIONS,
             settings: || {
                 let usual = serde_json::to_value(W::Settings::default());
-                usual.expect("settings are plain data")
+                usual.expect("settings can be converted to JSON")
             },
             ask: ask::<W>,
             prepare: prepare::<W>,
@@ -83,7 +83,8 @@ impl Spoken {
         needed.filter(|f| !optional.contains(f))
     }
 
-    /// Makes a call. Returns `Err` if the workload has no such call. The value of an `ok` is the same as in the journal.
+    /// Calls the function `f`. Returns `Err` if the workload has no such call. If the call succeeds, its result is the JSON value
+    /// that the journal of a run would record.
     pub async fn ask(
         &self,
         client: &mut AdapterClient,
@@ -94,7 +95,7 @@ impl Spoken {
         (self.ask)(client, f, key, value).await
     }
 
-    /// Prepares the system for the workload with these settings, and returns the functions that it lacks.
+    /// Prepares the system for the workload with these settings, and returns the functions that the system lacks.
     pub async fn prepare(
         &self,
         client: &mut AdapterClient,
@@ -161,7 +162,7 @@ pub fn all() -> &'static [Spoken] {
     ALL
 }
 
-/// Returns all names that `ops` may contain: functions and workloads.
+/// Returns all keys that the `ops` section of an adapter may contain: `prepare`, and the names of functions and workloads.
 pub(crate) fn names() -> &'static [&'static str] {
     static NAMES: OnceLock<Vec<&'static str>> = OnceLock::new();
     NAMES.get_or_init(|| {

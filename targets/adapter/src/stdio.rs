@@ -1,31 +1,32 @@
-//! Calls a database through a program, which can be written in any language. Each client starts its own process of the program,
-//! and exchanges lines of JSON with it:
+//! Calls a database through a program, which can be written in any language. Each client starts its own instance of the
+//! program, and exchanges lines of JSON with it:
 //!
 //! ```text
 //! → {"hello":{"v":1,"versions":[1,2],"workload":"bank","space":"s4f2a91c07b3e","node":"n1","addr":"10.0.0.1:7000",
 //!             "nodes":["10.0.0.1:7000"],"deadline_ms":5000}}
 //! ← {"ready":{"v":2,"ops":["bank","list-append"]}}
 //! → {"id":1,"f":"prepare","value":{"accounts":8,"balance":100,"transfer":5},"deadline_ms":10000}
-//! ← {"id":1,"ok":null}                       or {"lacks":["cas"]}: what it does not have
+//! ← {"id":1,"ok":null}                       or "ok": {"lacks":["cas"]}, to list unsupported features
 //! → {"id":2,"f":"transfer","value":{"from":0,"to":1,"amount":5},"deadline_ms":5000}
 //! ← {"id":2,"fail":"no money"}               or "info": "connection reset"
 //! ```
 //!
 //! `f`, `key`, `value` and the value of `ok` are the same as in the journal of a run. Version 1 of the protocol only has
-//! registers, so its `ops` are calls and not workloads:
+//! registers, so its `ops` field lists the names of calls instead of workloads:
 //!
 //! ```text
 //! ← {"ready":{"v":1,"ops":["read","write","cas"]}}
 //! → {"id":1,"op":"write","key":17,"value":93,"deadline_ms":5000}
 //! ← {"id":1,"ok":null}
 //! → {"id":2,"op":"read","key":17,"deadline_ms":5000}
-//! ← {"id":2,"ok":93}                         null is absent
+//! ← {"id":2,"ok":93}                         null means that the key is absent
 //! → {"id":3,"op":"cas","key":17,"from":1,"to":2,"deadline_ms":5000}
 //! ← {"id":3,"fail":"mismatch"}
 //! ```
 //!
-//! The program may only print such lines to its standard output. Any other line is kept for the user, but has no effect. If a
-//! program ends or misses a deadline, the outcome of its call is `info`, and a new program is started for the next call.
+//! The program should print only protocol lines to its standard output. Other lines have no effect, but the first few are kept to
+//! show to the user. If the program exits or misses a deadline, the outcome of its call is `info`, and the program is started
+//! again for the next call.
 
 use std::{fs, io, path::Path, process::Stdio, time::Duration};
 
@@ -63,7 +64,7 @@ pub(crate) struct Opening<'a> {
     pub(crate) node: &'a str,
     pub(crate) address: &'a Address,
     pub(crate) nodes: Vec<String>,
-    /// The workload of the client. If it is `None`, the program only has to say what it serves.
+    /// The workload of the client. If it is `None`, the program only has to list the workloads that it serves.
     pub(crate) workload: Option<&'a str>,
     /// The name that separates this run's data from the data of other runs.
     pub(crate) space: &'a str,
@@ -87,9 +88,9 @@ pub struct StdioClient {
 /// A version of the protocol.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Version {
-    /// Version 1, for registers only. Its `ops` are calls.
+    /// Version 1, for registers only. Its `ops` field lists calls.
     One,
-    /// Version 2, for any workload. Its `ops` are workloads.
+    /// Version 2, for any workload. Its `ops` field lists workloads.
     Two,
 }
 
@@ -104,7 +105,7 @@ struct Ready {
     ops: Vec<String>,
 }
 
-/// The answer of a program to `prepare`, if it lacks some functions.
+/// The answer of a program to `prepare`, if the program lacks some features.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 struct Prepared {
@@ -149,8 +150,8 @@ impl StdioClient {
             .process_group(0)
             .spawn()
             .map_err(|e| format!("cannot start {program}: {e}"))?;
-        let to = child.stdin.take().expect("it is piped");
-        let from = BufReader::new(child.stdout.take().expect("it is piped"));
+        let to = child.stdin.take().expect("stdin is piped");
+        let from = BufReader::new(child.stdout.take().expect("stdout is piped"));
         let mut client = Self {
             child,
             to,
@@ -203,7 +204,7 @@ impl StdioClient {
     async fn last_complaint(&mut self) -> String {
         let mut text = Vec::new();
         if let Some(from) = self.child.stderr.take() {
-            // What can be read within a second is enough.
+            // Read for at most one second, and use whatever has arrived by then.
             let mut from = from.take(64 << 10);
             let _ = timeout(Duration::from_secs(1), from.read_to_end(&mut text)).await;
         }
@@ -247,7 +248,7 @@ impl StdioClient {
     }
 
     /// Returns whether the program supports calls with this name. With version 2 of the protocol, the result is always `true`,
-    /// because the program only names missing functions when it is prepared.
+    /// because the program reports missing features only later, in its answer to `prepare`.
     pub fn offers(&self, call: &str) -> bool {
         self.version == Version::Two || self.ops.iter().any(|o| o == call)
     }
@@ -282,7 +283,7 @@ impl StdioClient {
         &self.strays
     }
 
-    /// Sends the settings of the workload to the program, and returns the functions that it lacks.
+    /// Sends the settings of the workload to the program, and returns the features that the program lacks.
     pub(crate) async fn prepare(&mut self, settings: Value) -> Result<Vec<String>, String> {
         if self.version == Version::One {
             let missing = ["cas"].into_iter().filter(|op| !self.offers(op));
@@ -461,7 +462,7 @@ impl Drop for StdioClient {
     }
 }
 
-/// Opens the log file of a node in this directory. All successive programs of the node write to the same file.
+/// Opens the log file of a node in this directory. All instances of the program that call this node append to the same file.
 fn kept(directory: &Path, node: &str) -> io::Result<Stdio> {
     fs::create_dir_all(directory)?;
     let path = directory.join(format!("{node}.log"));

@@ -19,12 +19,12 @@ use crate::{AdapterFile, AdapterTarget, Address, Launch, stdio::REGISTER};
 
 /// The pause between two attempts to reach a node.
 const PAUSE: Duration = Duration::from_millis(100);
-/// The time limit for a node to say whether it leads.
+/// The time limit for a node to say whether it is the leader.
 const CLAIM: Duration = Duration::from_secs(1);
 /// The time limit for a node to answer a read while schism waits for the node to become healthy.
 const ANSWER: Duration = Duration::from_secs(2);
 
-/// The optional functions that an adapter supports. They are known once the database is healthy.
+/// The optional features that an adapter supports. They are known once the database is healthy.
 #[derive(Debug, Clone, Default)]
 pub struct Offers(Arc<AtomicBool>);
 
@@ -45,7 +45,7 @@ pub struct Launched {
 }
 
 impl Launched {
-    /// Creates a database on these nodes. Returns `None` if the file does not say how to start it.
+    /// Describes a database on these nodes, without starting it. Returns `None` if the file does not say how to start the database.
     pub fn new(file: Arc<AdapterFile>, nodes: Vec<Node>) -> Option<Self> {
         let launch = file.launch.clone()?;
         Some(Self {
@@ -56,7 +56,7 @@ impl Launched {
         })
     }
 
-    /// Returns the optional functions of the adapter. They are known once the database is healthy.
+    /// Returns the optional features of the adapter. They are known once the database is healthy.
     pub fn offers(&self) -> Offers {
         self.offers.clone()
     }
@@ -193,7 +193,7 @@ impl DataFiles for Launched {
 }
 
 impl Primaries for Launched {
-    /// Returns the nodes that claim to lead. A leader that was cut off may claim this until it learns that another node leads.
+    /// Returns the nodes that claim to be the leader. A leader that was cut off may keep its claim until it learns of a new leader.
     fn primaries(&self, _: &Cluster) -> Result<Vec<Node>, Error> {
         let Some(primary) = &self.file.primary else {
             return Ok(Vec::new());
@@ -237,13 +237,13 @@ pub struct Attached {
 }
 
 impl Attached {
-    /// Creates a database at these addresses. Its nodes are called n1, n2 and so on.
+    /// Describes a database that runs at these addresses. Its nodes are called n1, n2 and so on.
     pub fn new(file: Arc<AdapterFile>, at: &[Address]) -> Self {
         let at = at.iter().cloned().enumerate();
         Self::named(file, at.map(|(i, at)| (format!("n{}", i + 1), at)))
     }
 
-    /// Creates a database at these addresses, each with the name of its node.
+    /// Describes a database that runs at these addresses. Each address is paired with the name of its node.
     pub fn named(file: Arc<AdapterFile>, at: impl IntoIterator<Item = (String, Address)>) -> Self {
         let (mut nodes, mut addresses) = (Vec::new(), BTreeMap::new());
         for (name, address) in at {
@@ -258,7 +258,7 @@ impl Attached {
         }
     }
 
-    /// Returns the optional functions of the adapter. They are known once the database is healthy.
+    /// Returns the optional features of the adapter. They are known once the database is healthy.
     pub fn offers(&self) -> Offers {
         self.offers.clone()
     }
@@ -340,9 +340,9 @@ pub(crate) fn serving(
     each.into_iter().collect()
 }
 
-/// Checks whether a node answers, and returns whether it supports compare-and-set. Reads a register if this is possible before
-/// the node is prepared for a workload. Otherwise, it is enough that the node accepts connections: objects such as tables are
-/// created later, in a step that is repeated until it succeeds.
+/// Checks whether a node answers, and returns whether it supports compare-and-set. If the adapter can read a register
+/// before a workload has been prepared, the check is a read. Otherwise, the node only has to accept connections. That is enough
+/// because the later step that creates tables and other objects is retried until it succeeds.
 async fn answers(target: &AdapterTarget, node: &Node, at: &Address) -> Result<bool, String> {
     let mut client = match target.open_for(node, REGISTER).await {
         Ok(client) => client,
@@ -366,8 +366,8 @@ async fn answers(target: &AdapterTarget, node: &Node, at: &Address) -> Result<bo
     }
 }
 
-/// Checks whether the node accepts connections. Returns `true`, because the node may support compare-and-set. A database without
-/// a port has no server, so there is nothing to check.
+/// Checks whether the node accepts connections. On success, always returns `true` ("supports compare-and-set"), because this check
+/// cannot rule that support out. A database without a port has no server, so the check is skipped.
 async fn listens(at: &Address) -> Result<bool, String> {
     if at.port != 0 {
         let connected = tokio::net::TcpStream::connect((at.host.as_str(), at.port)).await;

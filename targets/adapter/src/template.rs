@@ -1,4 +1,4 @@
-//! Parses and fills in templates: texts with placeholders, such as `/kv/{key}`. The code calls a placeholder a *place*.
+//! Parses and fills in templates: texts with placeholders, such as `/kv/{key}`. In the code, *place* is short for placeholder.
 
 use std::fmt::{self, Write as _};
 
@@ -73,10 +73,10 @@ impl Template {
             .any(|p| matches!(p, Piece::Place(n) if n == name))
     }
 
-    /// Fills in the values as they are.
+    /// Fills in the values without escaping them.
     pub(crate) fn text(&self, places: &Places<'_>) -> String {
         self.filled(places, |value, text| {
-            write!(text, "{value}").expect("into memory");
+            write!(text, "{value}").expect("writing to a String cannot fail");
         })
     }
 
@@ -119,7 +119,7 @@ fn of<'a>(places: &'a Places<'_>, name: &str) -> &'a Value {
     place.map_or(&Value::Null, |(_, value)| value)
 }
 
-/// A JSON value whose texts are templates.
+/// A JSON value whose strings are templates. The keys of objects are left as they are.
 #[derive(Debug, Clone)]
 pub(crate) enum Shape {
     Text(Template),

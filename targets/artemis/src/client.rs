@@ -21,8 +21,8 @@ use crate::{
     management::Management,
 };
 
-/// The time after which a client opens a new connection. In most applications, clients come and go. If all of them kept their
-/// connections, nobody would notice that both brokers of a pair are active.
+/// The time after which a client opens a new connection. In most applications, clients come and go. If all clients kept their
+/// connections, they would stay with the same broker, and would not notice when the other broker of the pair also became active.
 const LIFE: Duration = Duration::from_secs(5);
 
 /// The settings with which clients are opened.
@@ -41,7 +41,7 @@ pub struct ArtemisClient {
     node: Node,
     opened: Instant,
     senders: BTreeMap<Key, Sender>,
-    /// The consumers that are attached to a queue. None of them has asked for a message.
+    /// The idle consumers. Each is attached to its queue, but has no pending request for a message.
     receivers: BTreeMap<Key, Receiver>,
     management: Option<Management>,
     link: Link,
@@ -81,12 +81,12 @@ pub(crate) fn lost(error: &dyn std::error::Error) -> CallError {
 }
 
 impl ArtemisClient {
-    /// Opens a new connection if this one is old.
+    /// Opens a new connection if the current one is older than `LIFE`.
     pub(crate) async fn renew(&mut self) -> Result<(), CallError> {
         if self.opened.elapsed() < LIFE {
             return Ok(());
         }
-        // Close the consumers first. The broker confirms each close only after it knows which messages were accepted.
+        // Close the consumers first. Once the broker confirms a close, it knows which messages that consumer accepted.
         for receiver in std::mem::take(&mut self.receivers).into_values() {
             receiver.close().await.map_err(|e| lost(&e))?;
         }
@@ -100,7 +100,7 @@ impl ArtemisClient {
         format!("{}_{queue}", self.clients.space)
     }
 
-    /// Returns the producer of a queue. The broker creates the queue if there is none.
+    /// Returns the producer of a queue. The broker creates the queue if it does not exist.
     pub(crate) async fn sender(&mut self, key: &Key) -> Result<&mut Sender, CallError> {
         if !self.senders.contains_key(key) {
             let name = self.name(key);
@@ -117,7 +117,7 @@ impl ArtemisClient {
         Ok(self.senders.get_mut(key).expect("it was just inserted"))
     }
 
-    /// Returns a consumer of a queue. The broker creates the queue if there is none.
+    /// Returns a consumer of a queue. The broker creates the queue if it does not exist.
     pub(crate) async fn receiver(&mut self, key: &Key) -> Result<Receiver, CallError> {
         if let Some(receiver) = self.receivers.remove(key) {
             return Ok(receiver);

@@ -4,9 +4,9 @@ use control::Node;
 
 use crate::{Options, PORT};
 
-/// The port at which brokers talk to each other. With a separate acceptor, brokers can talk even if all threads of the acceptor
-/// for clients wait for the journal. This can happen because a broker writes nothing to its journal while it finishes copying its
-/// data to a new backup.
+/// The port at which brokers talk to each other. This port has its own acceptor (listener), because all threads of the clients'
+/// acceptor may be blocked on the journal. They can block because a broker stops writing to its journal while it finishes copying
+/// its data to a new backup.
 const BROKERS: u16 = 61617;
 
 /// The settings that all brokers share. The journal uses Java NIO, so it needs no native library for asynchronous I/O. A message
@@ -78,7 +78,7 @@ impl Role {
     }
 }
 
-/// Returns the configuration of the broker on a node. The first of all nodes is the primary, the second is its backup, and the
+/// Returns the configuration of the broker on a node. The first node in `all` is the primary, the second is its backup, and the
 /// others vote.
 pub(crate) fn text(node: &Node, all: &[Node], options: &Options) -> String {
     let at = all.iter().position(|other| other == node).unwrap_or(0);
@@ -126,7 +126,7 @@ fn name(at: usize) -> String {
     format!("broker{}", at + 1)
 }
 
-/// Returns the address of a port of a node. An IPv6 address needs brackets for this.
+/// Returns the `tcp://` URL of a port on a node. Puts an IPv6 address in brackets.
 fn address(node: &Node, port: u16) -> String {
     match node.address.contains(':') {
         true => format!("tcp://[{}]:{port}", node.address),

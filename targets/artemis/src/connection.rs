@@ -1,4 +1,4 @@
-//! Opens AMQP 1.0 connections to ActiveMQ Artemis: selects the broker and the user.
+//! Opens AMQP 1.0 connections to ActiveMQ Artemis. This includes choosing a broker and logging in.
 
 use std::time::Duration;
 
@@ -26,7 +26,7 @@ pub(crate) struct Access {
 /// A connection to one broker.
 pub(crate) struct Link {
     pub(crate) session: SessionHandle<()>,
-    /// The connection ends when this value is dropped.
+    /// The handle that keeps the connection open. Dropping the handle closes the connection.
     _connection: ConnectionHandle<()>,
 }
 

@@ -1,4 +1,4 @@
-//! Decides whether a message may be in the queue although sending it ended with an error.
+//! Classifies the errors of sending a message to Artemis: decides whether the message may be in the queue despite the error.
 
 use Certainty::{DidNotHappen, MayHaveHappened};
 use Why::{Refused, Unanswered, Unsent};
@@ -19,11 +19,11 @@ pub enum Why {
     Refused(AmqpError),
 }
 
-/// An error, and its meaning for the message that it concerns.
+/// A known error, and whether the message may be in the queue after this error.
 pub type Row = kit::ErrorRow<Why>;
 
-/// The known errors of sending a message. After any other error, the message may be in the queue. An example of such an error is
-/// the condition `failed`, which Artemis gives for errors that may come while it stores the message.
+/// The known errors of sending a message. After any other error, the message may be in the queue. For example, the condition
+/// `failed` is not listed, because Artemis uses it for errors that may occur while the message is being stored.
 pub const ROWS: &[Row] = &[
     Row::new(
         Unsent,
@@ -51,7 +51,7 @@ pub const ROWS: &[Row] = &[
     ),
 ];
 
-/// Creates the error for a message that was not accepted for this reason.
+/// Creates the error for a message that was not accepted. `why` is the reason.
 pub(crate) fn of_message(why: &Why, text: String) -> CallError {
     let known = ROWS.iter().find(|row| row.why == *why);
     let (certainty, class) = known.map_or((MayHaveHappened, "rejected"), |row| {

@@ -11,7 +11,8 @@ const BACKUP: usize = 1;
 
 /// The time for which both brokers of a pair may be active. Both are briefly active when the primary takes over again.
 const APART: Duration = Duration::from_secs(5);
-/// The time that a passive broker has to copy all messages. If its connection fails in the meantime, it gives up for good.
+/// The time within which a passive broker must copy all messages. If its connection fails during the copy, the broker never tries
+/// again and must be restarted.
 const COPYING: Duration = Duration::from_secs(60);
 
 /// The answer of an active broker. A passive broker refuses connections.
@@ -48,10 +49,11 @@ pub(crate) struct Cure {
     after: Duration,
 }
 
-/// Returns the state of the brokers. The first is the primary, the second is its backup, and the others vote.
+/// Returns the state of the brokers. In `answers`, the first broker is the primary, and the second is its backup. The others only
+/// vote on which of these two may be active.
 pub(crate) fn judge(answers: &[(Node, Result<Active, String>)]) -> Health {
     if let [(first, primary), (second, backup), ..] = answers {
-        // The primary has forgotten its ID if it was killed while it copied the messages of its backup.
+        // The primary forgets its ID if it is killed while copying the messages of its backup. The two IDs then differ.
         let forgot = matches!((primary, backup), (Ok(a), Ok(b)) if a.id != b.id);
         let (why, broker, after) = match (primary, backup) {
             (Ok(_), Ok(_)) if forgot => {
@@ -134,7 +136,7 @@ impl Patient {
 mod tests {
     use super::*;
 
-    /// Returns the health of brokers of which some are active. Each active one has an ID, and its messages may have been copied.
+    /// Judges brokers with these answers: `Some((id, copied))` for an active broker, and `None` for one that refuses connections.
     fn health(answers: &[Option<(&str, bool)>]) -> Health {
         let answer = |(n, active): (usize, &Option<(&str, bool)>)| {
             let active = active.map(|(id, copied)| Active {

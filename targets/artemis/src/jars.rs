@@ -1,4 +1,4 @@
-//! The jars that Artemis needs.
+//! Describes the jars that schism installs on a node to run the Artemis message broker.
 
 use kit::Jars;
 

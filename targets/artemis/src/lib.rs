@@ -1,9 +1,9 @@
-//! Tests ActiveMQ Artemis: one broker or a replicated pair that is started over SSH, or brokers that other people run.
+//! Tests ActiveMQ Artemis. schism either starts one broker or a replicated pair over SSH, or connects to existing brokers.
 //!
 //! - [`Product`] is the entry point of `schism run artemis`, and [`Options`] are its settings.
 //! - [`Artemis`] manages the brokers on their nodes: it installs, starts and kills them, finds the active one, and collects logs.
 //! - [`ArtemisClient`] makes the calls of the workload `queue`, by AMQP 1.0.
-//! - [`errors`] says what each error means for the message that it concerns.
+//! - [`errors`] says what each error means for the affected queue message.
 
 mod client;
 mod configuration;

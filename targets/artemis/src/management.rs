@@ -1,4 +1,5 @@
-//! Asks a broker about itself and its queues, by messages to its management address (ActiveMQ Artemis User Manual, "Management").
+//! Asks a broker about itself and its queues by sending messages to its management address (ActiveMQ Artemis User Manual,
+//! "Management").
 
 use fe2o3_amqp::{
     Receiver, Sender,
@@ -7,13 +8,13 @@ use fe2o3_amqp::{
 
 use crate::connection::Link;
 
-/// The address that brokers reserve for such messages, unless their configuration names another one.
+/// The default management address. A broker's configuration can name a different address.
 const ADDRESS: &str = "activemq.management";
-/// The name under which a broker manages itself.
+/// The resource name that refers to the broker itself in a management request.
 pub(crate) const BROKER: &str = "broker";
 
 /// A channel for management requests to a broker. Only one request may be pending at a time. If the caller abandons a request, it
-/// must drop the channel, because the next answer may belong to that request.
+/// must drop the channel, because a late answer could be mistaken for the answer to the next request.
 pub(crate) struct Management {
     questions: Sender,
     answers: Receiver,
@@ -52,7 +53,7 @@ impl Management {
         self.ask(on, "_AMQ_OperationName", name, args).await
     }
 
-    /// Sends a request and returns the answer, which is a JSON array without its brackets.
+    /// Sends a request and returns the answer. The broker answers with a JSON array, whose outer brackets are removed.
     async fn ask(
         &mut self,
         of: &str,

@@ -6,14 +6,14 @@ use serde::{Deserialize, Serialize};
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Options {
-    /// Whether messages are durable: on disk, and at the backup.
+    /// Whether messages are durable, that is, stored on disk and replicated to the backup broker.
     pub durable: bool,
     /// Whether a broker syncs its journal before it acknowledges a message (`journal-datasync`).
     pub datasync: bool,
-    /// Whether a primary that has lost its backup asks the other brokers if it may continue (`vote-on-replication-failure`).
+    /// Whether a primary that has lost its backup needs the other brokers' votes to continue (`vote-on-replication-failure`).
     pub vote: bool,
-    /// The directory on the nodes with the jars of another Artemis version. They may also be in its subdirectory `lib`. If the
-    /// setting is empty, Maven downloads the jars.
+    /// A directory on the nodes that holds the jars of another Artemis version, either directly or in `lib`. If the setting is
+    /// empty, Maven downloads the jars.
     pub binaries: String,
 }
 

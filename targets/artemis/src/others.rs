@@ -1,4 +1,4 @@
-//! Tests Artemis brokers that other people run. The queues of a run are removed at its end.
+//! Lets a run test Artemis brokers that schism did not start. The queues that the run creates are removed when it ends.
 
 use std::sync::Arc;
 
@@ -9,15 +9,15 @@ use crate::{
     management::{BROKER, Management},
 };
 
-/// The access to brokers that other people run.
+/// A handle to brokers that schism did not start.
 pub(crate) struct Others {
     pub(crate) access: Arc<Access>,
-    /// The prefix of all names of queues.
+    /// The common prefix of the run's queue names.
     pub(crate) space: String,
 }
 
-/// Returns the names in a JSON array that begin with this text. The names of a run's queues contain no character that JSON
-/// escapes.
+/// Returns the names in the JSON array `listed` that start with `beginning`. Splitting at the quotes is enough, because the names
+/// of a run's queues contain no character that JSON escapes.
 fn names<'a>(listed: &'a str, beginning: &str) -> impl Iterator<Item = &'a str> {
     listed
         .split('"')

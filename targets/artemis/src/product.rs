@@ -128,7 +128,7 @@ fn clients(access: Arc<Access>, options: &Options, space: &str) -> Clients {
     }
 }
 
-/// Returns the workload that the system supports, and the guarantee that it gives for this workload.
+/// Builds the service, which supports the queue workload and promises at-least-once delivery.
 fn serving(system: impl System + 'static, clients: Clients) -> Service {
     let open = move |node| {
         let opening = clients.clone().open(node);

@@ -1,5 +1,5 @@
-//! The queue workload on ActiveMQ Artemis. A consumer asks for one message, handles it, and then accepts it. A message that was
-//! delivered but not accepted returns to its queue when the connection ends.
+//! The queue workload on ActiveMQ Artemis. A consumer asks for one message, handles it, and then accepts (acknowledges) it.
+//! A message that was delivered but not accepted returns to its queue when the connection ends.
 
 use std::time::{Duration, Instant};
 
@@ -15,17 +15,17 @@ use crate::{
     errors::{Why, of_message, of_outcome},
 };
 
-/// The time for which a consumer waits before it asks whether the queue is empty.
+/// The time for which a consumer waits for a message before it asks the broker whether the queue is empty.
 const SILENCE: Duration = Duration::from_millis(100);
 /// The time for which a consumer waits for messages that other consumers have received but might never accept.
 const PATIENCE: Duration = Duration::from_secs(2);
-/// The time limit for receiving a message. If it expires, the consumer has not accepted anything, so the message, if there was
-/// one, returns to the queue. If the run's deadline ended the call instead, this would not be certain.
+/// The time limit for receiving a message. If it expires, the consumer has not accepted anything, so any message returns to the
+/// queue, and the call has certainly failed. If the run's own timeout ended the call instead, the outcome would be unknown.
 const RECEIVED: Duration = Duration::from_secs(3);
 /// The time limit for accepting a message.
 const ACCEPTED: Duration = Duration::from_secs(1);
-/// The error code for a management request about a queue that does not exist. By default, Artemis removes a queue that it created
-/// by itself once the queue has neither messages nor consumers.
+/// The error code for a management request about a queue that does not exist. By default, Artemis removes an automatically
+/// created queue once it has neither messages nor consumers.
 const NO_QUEUE: &str = "AMQ229067";
 
 impl Queue for ArtemisClient {
@@ -35,7 +35,7 @@ impl Queue for ArtemisClient {
         let message = Message::builder().header(header).value(message).build();
         self.renew().await?;
         let sender = self.sender(queue).await?;
-        // With `send`, nobody would know whether an error came before or after the message was sent.
+        // Unlike `send`, `send_batchable` shows whether an error came before or after the message was sent.
         let sent = sender.send_batchable(message).await;
         let sent = sent.map_err(|e| of_message(&Why::Unsent, kit::causes(&e)))?;
         let outcome = sent.await;
@@ -50,7 +50,7 @@ impl Queue for ArtemisClient {
         let Some((receiver, delivery)) = taken? else {
             return Ok(None);
         };
-        // The consumer has handled the message, whether this succeeds or not. At worst, the message is delivered again.
+        // The message counts as dequeued even if accepting it fails. At worst, it is delivered again.
         let accepted = tokio::time::timeout(ACCEPTED, receiver.accept(&delivery)).await;
         if matches!(accepted, Ok(Ok(()))) {
             self.keep(queue, receiver);
@@ -62,8 +62,8 @@ impl Queue for ArtemisClient {
 type Taken = (Receiver, Delivery<AmqpValue<i64>>);
 
 impl ArtemisClient {
-    /// Receives a message; `None` if the queue is empty. Waits for messages that other consumers have received but might never
-    /// accept.
+    /// Receives a message, or returns `None` if the queue is empty. If other consumers hold messages that they have not accepted
+    /// yet, keeps trying for `PATIENCE`, because these messages may return to the queue.
     async fn take(&mut self, queue: &Key) -> Result<Option<Taken>, CallError> {
         self.renew().await?;
         let began = Instant::now();
@@ -73,7 +73,7 @@ impl ArtemisClient {
             if let Ok(received) = tokio::time::timeout(SILENCE, receiver.recv()).await {
                 return Ok(Some((receiver, received.map_err(|e| lost(&e))?)));
             }
-            // If a message is on its way to this consumer, it returns to the queue.
+            // Close the consumer, so that any message on its way here returns to the queue.
             receiver.close().await.map_err(|e| lost(&e))?;
             if self.count(queue).await? == 0 {
                 return Ok(None);

@@ -34,13 +34,13 @@ const TOLD: Duration = Duration::from_secs(3);
 /// Creates the directory of a node. The script reads the configuration from its standard input.
 const PREPARE: &str = r#"mkdir -p "$1/etc" && cat >"$1/etc/broker.xml""#;
 
-/// Runs a broker, which keeps its data in the subdirectory `data`. The audit log is off, so that not every message is logged.
-/// Java's options make the broker start quickly. They would slow down a long-running broker, but runs are too short for that to
+/// Runs a broker, which keeps its data in the subdirectory `data`. The audit log is off, because it would log every message.
+/// The JVM options make the broker start quickly. They would slow down a long-running broker, but runs are too short for that to
 /// matter.
 ///
-/// The process of a backup ends when the primary takes over again, and has to be started again to be a backup. The process of a
-/// primary ends when the other brokers do not let it continue. If it were started again while it is cut off, it would serve old
-/// messages.
+/// The process of a backup exits when the primary takes over again, so the script restarts the backup in a loop. The process of
+/// a primary exits when the other brokers do not let it continue. The script does not restart a primary, because a primary that
+/// restarts while it is cut off would serve old messages.
 const RUN: &str = r#"
 cd "$2" || exit 1
 set -- java -Xms256m -Xmx256m -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:+ExitOnOutOfMemoryError \
@@ -55,7 +55,8 @@ while "$@"; do sleep 0.5; done
 const KEEP_ID: &str = r#"cp "$1/data/server.lock" "$1/id""#;
 
 /// Removes the data of a primary, except for its ID. The primary then looks for its backup, and copies the messages from there.
-/// Artemis loses the ID if it is killed during such a copy (https://github.com/apache/artemis/pull/3555).
+/// The script restores the ID from the saved copy, because a broker loses its ID if it is killed while it copies messages
+/// (https://github.com/apache/artemis/pull/3555).
 const ONLY_ID: &str = r#"rm -rf "$1/data/"* && cp "$1/id" "$1/data/server.lock""#;
 
 /// Artemis brokers, one on each node.
@@ -116,7 +117,7 @@ impl Artemis {
     }
 
     /// Restarts a broker of a pair, as an operator would do. The restarted broker copies the messages of the other broker, and no
-    /// longer serves its own messages.
+    /// longer serves the messages that it had before.
     fn restart(&self, cluster: &Cluster, cure: Cure) -> Result<(), Error> {
         let node = &self.nodes[cure.broker];
         let remote = cluster.remote(&node.name);
@@ -190,8 +191,8 @@ impl System for Artemis {
         primary.run(&keep.idempotent()).map(drop)
     }
 
-    /// Returns the time that a recovery may take. A primary that starts again first copies the messages of its backup, and then takes
-    /// over.
+    /// Returns the time that a recovery may take. A pair needs longer than a single broker, because a restarted primary must copy
+    /// the messages of its backup before it takes over.
     fn recovers_within(&self) -> Duration {
         Duration::from_secs(if self.nodes.len() > 1 { 120 } else { 60 })
     }

@@ -15,7 +15,7 @@ pub struct TransmissionClient {
     link: Link,
 }
 
-/// Opens a client of a node.
+/// Connects a new client to the daemon on `node`.
 pub(crate) async fn open(swarm: Arc<Swarm>, node: Node) -> Result<Via<TransmissionClient>, String> {
     let link = swarm.access.open(&node).await?;
     swarm.tend(&node);

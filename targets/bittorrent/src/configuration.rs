@@ -21,7 +21,7 @@ pub(crate) fn text(options: &Options, password: &Password, files: &str) -> Strin
         "rpc-username": USER,
         "rpc-password": password.reveal(),
         "rpc-whitelist-enabled": false,
-        // Nothing may search for peers outside of the cluster.
+        // Nothing may search for peers outside the cluster.
         "dht-enabled": false,
         "lpd-enabled": false,
         "port-forwarding-enabled": false,
@@ -36,8 +36,8 @@ pub(crate) fn text(options: &Options, password: &Password, files: &str) -> Strin
         "seed-queue-enabled": false,
         "ratio-limit-enabled": false,
         "idle-seeding-limit-enabled": false,
-        // If this hook is enabled, a daemon saves its state as soon as a file is complete, before it would call the script
-        // (Transmission, torrent.c, tr_torrentRecheckCompleteness). Only the saving is wanted, so no script is set.
+        // This hook runs a script when a file is complete. If the hook is enabled, the daemon first saves its state (Transmission,
+        // torrent.c, tr_torrentRecheckCompleteness). schism needs only that side effect, so it sets no script.
         "script-torrent-done-enabled": options.save == Save::AtOnce,
         "script-torrent-done-filename": "",
         "message-level": 2,

@@ -11,7 +11,7 @@ use serde_json::{Value, json};
 
 use crate::{PORT, configuration::USER, errors::RpcError, file::File};
 
-/// The time limit for opening a connection. A node that is cut off does not even refuse connections.
+/// The time limit for opening a connection. If a node is cut off, an attempt to connect hangs instead of being refused.
 const CONNECT: Duration = Duration::from_secs(2);
 /// The time limit for a whole answer. A paused daemon answers only after it is resumed.
 const ANSWER: Duration = Duration::from_secs(10);
@@ -47,7 +47,7 @@ pub(crate) struct Torrent {
     status: i64,
     /// The number of bytes that are missing.
     left_until_done: u64,
-    /// The number of missing bytes that a connected peer has.
+    /// The number of missing bytes that are available from connected peers.
     desired_available: u64,
 }
 
@@ -62,7 +62,7 @@ impl Torrent {
         self.status == STOPPED
     }
 
-    /// Returns whether the node lacks a part of the file that no connected peer has.
+    /// Returns whether the node is downloading, but its connected peers cannot supply all the missing bytes.
     pub(crate) fn is_starved(&self) -> bool {
         self.status == DOWNLOADS && self.desired_available < self.left_until_done
     }
@@ -122,7 +122,7 @@ impl Link {
             let daemon = answer.headers().get(DAEMON).cloned();
             let body = answer.text().await.map_err(lost)?;
             match daemon {
-                // The daemon has restarted since the last request, and has refused this one.
+                // The daemon refused the request because it has a new session ID, as after a restart. Retry with the new ID.
                 Some(daemon) if status == 409 && daemon != self.daemon => self.daemon = daemon,
                 _ => return read(status, &body),
             }
@@ -141,8 +141,8 @@ impl Link {
             .collect())
     }
 
-    /// Adds a torrent. If the daemon has the file already, it compares the file with the torrent, and shares it. Otherwise, it
-    /// downloads the file.
+    /// Adds a torrent. If the daemon already has the file, it checks the file against the torrent and then shares the file.
+    /// Otherwise, the daemon downloads the file.
     pub(crate) async fn add(&mut self, file: &File) -> Result<(), RpcError> {
         let added = self.ask("torrent-add", json!({ "metainfo": file.torrent }));
         match added.await {
@@ -184,7 +184,7 @@ impl Link {
         })
     }
 
-    /// Checks that the daemon serves the list of its peers. Without it, no daemon would find another one.
+    /// Checks that the daemon serves the list of its peers. The daemons need these lists to find each other.
     pub(crate) async fn lists_peers(&self) -> Result<(), String> {
         let list = self.http.get(format!("{}web/peers", self.base));
         let list = list.basic_auth(USER, Some(self.password.reveal()));

@@ -10,10 +10,10 @@ use crate::{
     swarm::{Swarm, lock},
 };
 
-/// The files of a node whose content is right.
+/// The files on a node that have been verified to have the right content.
 #[derive(Debug, Default)]
 pub(crate) struct Right {
-    /// The session ID of the daemon that had the files. After a restart of the daemon, the files may have changed.
+    /// The session ID of the Transmission daemon when the files were verified. After the daemon restarts, the files may differ.
     daemon: Option<HeaderValue>,
     names: BTreeSet<String>,
 }
@@ -29,7 +29,7 @@ impl Right {
     }
 }
 
-/// Returns the given files that have the right content on the node. A file is not read again if it was already verified since the
+/// Returns those of `files` that have the right content on the node. A file is not read again if it was already verified since the
 /// daemon last started.
 pub(crate) async fn right(
     swarm: &Swarm,

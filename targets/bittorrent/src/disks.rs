@@ -51,7 +51,7 @@ impl Disks {
             .collect())
     }
 
-    /// Runs an action for a node on a thread that may block.
+    /// Runs `work` against a node, in a thread where blocking is allowed.
     async fn on<T: Send + 'static>(
         &self,
         node: &Node,

@@ -16,12 +16,12 @@ use crate::{
     swarm::Swarm,
 };
 
-/// The pause between two torrents that are added to a node. Transmission 3 looks for new peers twice a second, and connects to
-/// them for all torrents at once. But it accepts only one new connection from the same address at a time, and refuses the others.
-/// (peer-mgr.c, bandwidthPulse and tr_peerMgrAddIncoming)
+/// The pause between adding one torrent to a node and adding the next. Transmission 3 looks for new peers twice a second, and
+/// connects to them for all torrents at once. But a peer accepts only one new connection from the same address at a time, and
+/// refuses the others (peer-mgr.c, bandwidthPulse and tr_peerMgrAddIncoming). With this pause, new torrents connect one by one.
 const PAUSE: Duration = Duration::from_millis(600);
-/// The time for which a new torrent may lack peers. After a failed connection, Transmission 3 waits for at least 15 minutes until
-/// it tries the same peer again (peer-mgr.c, getReconnectIntervalSecs). It only forgets the failure if the torrent is added anew.
+/// The time after which a torrent that lacks peers is re-added. After a failed connection, Transmission 3 waits at least 15
+/// minutes before it tries the same peer again (peer-mgr.c, getReconnectIntervalSecs). Only re-adding the torrent ends this wait.
 const PATIENCE: Duration = Duration::from_secs(8);
 
 /// The state of the downloads of a node.
@@ -36,9 +36,9 @@ struct Downloads {
 pub(crate) enum Source {
     /// From other nodes.
     Others,
-    /// From nowhere: the node published the file itself, and no other node has all of it. If the daemon has forgotten that it has
-    /// the file, removing and adding the torrent would make it find the file on its disk. But a real user would not know this, so
-    /// schism does not do it.
+    /// From nowhere: the node published the file itself, and no other node has all of it. The daemon may have forgotten that it
+    /// has the file, and would find the file on its disk if the torrent were re-added. But a real user would not know this trick,
+    /// so schism does not re-add the torrent.
     Nobody,
 }
 
@@ -53,7 +53,7 @@ struct Steps {
     renew: Option<Arc<File>>,
 }
 
-/// Lets a node download all published files, until the run has ended.
+/// Makes a node download all published files, until the run has ended.
 pub(crate) async fn tend(swarm: Weak<Swarm>, node: Node) {
     let (mut downloads, mut link) = (Downloads::default(), None);
     while let Some(swarm) = swarm.upgrade() {
@@ -90,7 +90,8 @@ impl Downloads {
         Ok(())
     }
 
-    /// Decides what to do for a node with these torrents, and remembers it. Each file comes with its source for this node.
+    /// Decides the next steps for a node that has `torrents`, and records when a torrent is added. `files` lists the published
+    /// files, each with where this node can get it.
     fn next(
         &mut self,
         files: &[(Source, Arc<File>)],

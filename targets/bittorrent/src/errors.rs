@@ -52,7 +52,7 @@ const CHECKED: &str =
     "Transmission, rpc-server.c, handle_request: this is checked before the request is read";
 const CORRUPT: &str = "Transmission, rpcimpl.c, addTorrentImpl: no torrent is added in this case";
 
-/// The errors of a request that adds a torrent. After an error that is not here, the torrent may have been added.
+/// The errors of a request that adds a torrent. After any error that is not listed here, the torrent may have been added.
 pub const ROWS: &[Row] = &[
     Row::new(Unconnected, DidNotHappen, NO_CONNECTION, NOT_SENT),
     Row::new(Unanswered, MayHaveHappened, "connection-lost", LATE),
@@ -77,7 +77,7 @@ pub(crate) fn of_addition(error: &RpcError) -> CallError {
     }
 }
 
-/// Returns the error of a request that came after the torrent was added. The torrent may still be published.
+/// Returns the error of a request that was sent after the torrent had been added. The torrent may be published despite the error.
 pub(crate) fn after_addition(error: &RpcError) -> CallError {
     CallError {
         certainty: MayHaveHappened,

@@ -7,7 +7,7 @@ use crate::text::hex;
 
 /// The size of a piece, the unit in which peers check and share a file.
 const PIECE: usize = 16 << 10;
-/// The size of each file: two whole pieces, and a part of one.
+/// The size of each file: two whole pieces, and part of a third.
 const SIZE: usize = 40_000;
 
 /// A published file.
@@ -21,9 +21,9 @@ pub(crate) struct File {
     pub(crate) messages: Vec<i64>,
     /// The SHA-1 hash of the whole content.
     pub(crate) sum: String,
-    /// The hash by which peers name the torrent.
+    /// The info hash, by which peers identify the torrent.
     pub(crate) hash: String,
-    /// The torrent, as text for Transmission.
+    /// The torrent, encoded in base64 for the BitTorrent daemon, Transmission.
     pub(crate) torrent: String,
 }
 

@@ -6,11 +6,11 @@ use serde::{Deserialize, Serialize};
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Options {
-    /// When a daemon saves to disk which files it has.
+    /// The moment at which a daemon records on disk that it has a file.
     pub save: Save,
 }
 
-/// When a daemon saves to disk which files it has.
+/// The moment at which a daemon records on disk that it has a file.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Save {

@@ -1,5 +1,6 @@
-//! Publishes messages on a node, as files with torrents. A BitTorrent daemon is not designed for hundreds of new torrents a
-//! minute, so the node pauses between two files. All messages that arrive during a pause go into the same file.
+//! Publishes messages on a node by writing them to files and sharing each file as a torrent. A BitTorrent daemon is not designed
+//! for hundreds of new torrents a minute, so the node pauses between files. All messages that arrive during a pause go into the
+//! same file.
 
 use std::{sync::Arc, time::Instant};
 
@@ -15,7 +16,7 @@ use crate::{
     swarm::{Swarm, lock},
 };
 
-/// The result of publishing a file. All callers whose messages are in the file share it.
+/// The result of publishing a file. All callers whose messages are in the file get this same result.
 type Published = Shared<BoxFuture<'static, Result<(), CallError>>>;
 
 /// The place where a node collects the messages for its next file.
@@ -30,14 +31,14 @@ pub(crate) struct Desk {
 }
 
 impl Desk {
-    /// Returns whether the node publishes a file, or will do so soon.
+    /// Returns whether the node is publishing a file, or will do so soon.
     pub(crate) fn is_busy(&self) -> bool {
         self.busy > 0
     }
 }
 
-/// Publishes a message on a node. Returns when the daemon of this node has checked the file with this message, and shares it. If
-/// the caller no longer waits, the message may still be published.
+/// Publishes a message on a node. Returns once the node's daemon has verified the message's file and is sharing that file. If
+/// the caller stops waiting, the message may still be published.
 pub(crate) async fn publish(
     swarm: &Arc<Swarm>,
     node: &Node,

@@ -1,4 +1,4 @@
-//! The state that all BitTorrent clients of a run share: the published files, and what was done on each node. This state takes
+//! The state that all BitTorrent clients of a run share: the published files, and the progress of each node. This state takes
 //! the place of the web site on which real users find torrents.
 
 use std::{
@@ -20,31 +20,31 @@ use crate::{
     publishing::Desk,
 };
 
-/// The pause per node in the swarm: between two files that it publishes, a node waits this long times the number of nodes. The
-/// reason is that all nodes have to add each new torrent, and they can only do so one after another.
+/// The base of the pause between publications. After publishing a file, a node waits for this time multiplied by the number of
+/// nodes. The pause grows with the swarm because all nodes must add each new torrent, and can only do so one after another.
 const PAUSE: Duration = Duration::from_millis(700);
-/// The longest pause between two files of a node.
+/// The longest time that a node waits between publishing two files.
 const LONGEST: Duration = Duration::from_secs(3);
 
 /// A swarm: the daemons of all nodes.
 pub(crate) struct Swarm {
     pub(crate) access: Access,
     pub(crate) disks: Disks,
-    /// The pause between two files of a node.
+    /// The time that a node waits between publishing two files.
     pub(crate) pause: Duration,
     members: BTreeMap<String, Member>,
     files: Mutex<Vec<Arc<File>>>,
     remarks: Mutex<BTreeSet<String>>,
 }
 
-/// What was done on a node.
+/// The progress of one node: what it is about to publish, and what it has downloaded.
 #[derive(Default)]
 pub(crate) struct Member {
     pub(crate) desk: Mutex<Desk>,
     pub(crate) right: Mutex<Right>,
     /// The hashes of the torrents whose files were complete on the node when it was last asked.
     whole: Mutex<BTreeSet<String>>,
-    /// The task that lets the node download all files.
+    /// The task that makes the node download all files.
     tending: Mutex<Option<AbortHandle>>,
 }
 
@@ -67,13 +67,13 @@ impl Swarm {
         }
     }
 
-    /// Returns what was done on a node.
+    /// Returns the progress of a node.
     pub(crate) fn member(&self, node: &Node) -> &Member {
         let member = self.members.get(&node.name);
         member.expect("a client only asks nodes of its cluster")
     }
 
-    /// Tells the other nodes of a new file.
+    /// Adds a file to the list of published files, where the other nodes will find it.
     pub(crate) fn list(&self, file: Arc<File>) {
         lock(&self.files).push(file);
     }
@@ -114,7 +114,7 @@ impl Swarm {
         }
     }
 
-    /// Lets a node download all published files from now on.
+    /// Makes a node download all published files from now on.
     pub(crate) fn tend(self: &Arc<Self>, node: &Node) {
         let mut tending = lock(&self.member(node).tending);
         // The task ends with the async runtime of the client that spawned it, so it may have to be spawned again.

@@ -29,7 +29,7 @@ const ANSWER: Duration = Duration::from_secs(3);
 
 /// Creates the directory of a node. The script reads the configuration from its standard input. Its arguments are the directory,
 /// the port for peers, and the addresses of all other nodes. The script writes these addresses to the file `web/peers`, in the
-/// form in which trackers answer (BEP 3).
+/// format of a tracker response (BEP 3).
 const PREPARE: &str = r#"
 umask 077 && mkdir -p "$1/data" "$1/web" && cat >"$1/settings.json" || exit 1
 home=$1 port=$2 list=
@@ -51,8 +51,8 @@ export TRANSMISSION_WEB_HOME="$1/web" no_proxy='*' NO_PROXY='*'
 exec transmission-daemon --foreground --config-dir "$1/data"
 "#;
 
-/// Removes the session files of killed daemons. Transmission always puts them in `/tmp`, and keeps them open while it runs, so the
-/// file of any other running daemon stays.
+/// Removes the session files of killed daemons. Transmission always puts its session file in `/tmp`, and keeps the file open while
+/// it runs. The script skips open files, so it does not affect daemons that are still running.
 const STRAYS: &str = r#"
 open=$(ls -l /proc/[0-9]*/fd 2>/dev/null | grep tr_session_id_)
 for file in /tmp/tr_session_id_*; do
@@ -91,7 +91,7 @@ impl Transmission {
         })
     }
 
-    /// Checks whether all daemons answer, and whether each of them has all files that any of them has.
+    /// Checks whether all daemons answer, whether they all have the same files, and whether no file is being published.
     fn healthy(&self) -> Result<(), String> {
         let look = async |node: &Node| {
             let mut link = self.swarm.access.open(node).await?;

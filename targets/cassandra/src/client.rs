@@ -28,7 +28,7 @@ const ALWAYS: &str = "sealed != true";
 pub(crate) struct Clients {
     pub(crate) access: Arc<Access>,
     pub(crate) consistency: Consistency,
-    /// The way in which replicas agree on a lightweight transaction.
+    /// The variant of Paxos that replicas use for lightweight transactions.
     pub(crate) paxos: PaxosVariant,
     /// The keyspace of all tables.
     pub(crate) space: Arc<str>,
@@ -81,8 +81,8 @@ impl CassandraClient {
         }
     }
 
-    /// Returns whether speculative retry is allowed: a node whose request to a replica is slow may also ask another replica. With
-    /// the consistency `one` it may not, because the other replica may lag behind.
+    /// Returns whether speculative retry is allowed, which lets a node ask a second replica when the first is slow. It is turned
+    /// off for the consistency `one`, because the second replica may lag behind.
     fn speculates(&self) -> bool {
         self.clients.consistency != Consistency::One
     }
@@ -109,7 +109,7 @@ impl CassandraClient {
         self.find_at(level, table, column, key).await
     }
 
-    /// Reads a column of a row that only plain writes change.
+    /// Reads a column without serial consistency. This is for rows that are changed only by plain writes.
     pub(crate) async fn find_plainly<T>(
         &self,
         table: &str,
@@ -143,7 +143,7 @@ impl CassandraClient {
         Ok(row.and_then(|(value,)| value))
     }
 
-    /// Changes a row, or creates it. Uses a lightweight transaction if the options ask for it, and otherwise a plain write.
+    /// Changes a row, or creates it. Uses a lightweight transaction if the consistency is `serial`, and otherwise a plain write.
     pub(crate) async fn change(
         &self,
         table: &str,

@@ -10,8 +10,8 @@ const BETWEEN: u16 = 7000;
 const SEEDS: usize = 2;
 
 /// The settings that are the same on all nodes. For each call, a server prefers its own replica, and then the others in the order
-/// of their tokens. It ignores how fast the others answered recently (no dynamic snitch). A server times out a call before its
-/// client does. The limits for memory and threads suit small machines.
+/// of their tokens. It ignores how fast the others answered recently (no dynamic snitch). A server's timeouts are shorter than
+/// the client's. The limits for memory and threads suit small machines.
 const SHARED: &str = "\
 cluster_name: schism
 partitioner: org.apache.cassandra.dht.Murmur3Partitioner

@@ -15,7 +15,7 @@ use scylla::{
 
 /// The time within which a server must accept a connection.
 const CONNECT: Duration = Duration::from_secs(1);
-/// The time within which a server must say which other nodes exist.
+/// The time within which a server must send the list of the other nodes.
 const TOLD: Duration = Duration::from_secs(2);
 /// The largest number of different statements that a client sends.
 const STATEMENTS: usize = 16;
@@ -70,8 +70,8 @@ impl Access {
             .connection_timeout(CONNECT)
             .metadata_request_clientside_timeout(TOLD)
             .fetch_schema_metadata(false)
-            // Do not wait until all nodes know a new table. For this, the driver would ask the other nodes, which the filter
-            // forbids.
+            // Do not wait until all nodes know a new table. The driver would have to ask the other nodes, and the host filter
+            // forbids that.
             .auto_await_schema_agreement(false)
             .driver_config_reporting(false)
             .tls_context(encryption(&self.login.tls)?);

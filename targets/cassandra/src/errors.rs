@@ -15,7 +15,7 @@ pub enum Why {
     Unsent,
     /// Too few replicas are up.
     Unavailable,
-    /// Too many changes wait for replicas that are down.
+    /// Too many writes are queued for replicas that are down.
     Overloaded,
     /// `Unavailable` or `Overloaded`, but perhaps after the replicas had agreed on the change.
     Late,
@@ -25,7 +25,7 @@ pub enum Why {
     Refused,
     /// Too few replicas answered in time.
     TimedOut,
-    /// Too many replicas failed, or the server does not know what they agreed on.
+    /// Too many replicas failed, or the server does not know what the replicas agreed on.
     Failed,
     /// There was no answer, or none that the driver understands.
     Unanswered,
@@ -82,15 +82,15 @@ pub(crate) fn of_change(error: &ExecutionError, way: Way) -> CallError {
     }
 }
 
-/// Returns the error of a call that only reads. Such a call certainly changed nothing itself. But a read at `SERIAL` may finish
-/// changes that other calls began.
+/// Returns the error of a call that only reads. A read certainly makes no change of its own, although a read at the consistency
+/// level `SERIAL` may finish changes that other calls began.
 pub(crate) fn of_read(error: &ExecutionError) -> CallError {
     CallError::unsent(look_up(why(error)).class, words(error))
 }
 
 fn look_up(why: Why) -> &'static Row {
     let row = ROWS.iter().find(|row| row.why == why);
-    row.expect("there is a row for each")
+    row.expect("`ROWS` has a row for every `Why`")
 }
 
 fn why(error: &ExecutionError) -> Why {

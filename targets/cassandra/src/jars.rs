@@ -1,4 +1,4 @@
-//! The jars that a Cassandra server needs.
+//! Describes the Java archives (jars) that a Cassandra server needs: their version, Maven project and checksums.
 
 use kit::Jars;
 

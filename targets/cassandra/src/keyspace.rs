@@ -12,16 +12,16 @@ use scylla::{
 
 use crate::errors::words;
 
-/// The largest number of replicas in a data centre.
+/// The largest replication factor in a data centre.
 const MOST: usize = 3;
 /// The time within which all nodes must learn of a new table.
 const HEARD: Duration = Duration::from_secs(20);
-/// The pause between two checks whether all nodes have learned of a new table.
+/// The polling interval while waiting for all nodes to learn of a new table.
 const PAUSE: Duration = Duration::from_millis(200);
-/// An empty table for checks of the cluster: a read of the whole table succeeds only if all nodes answer.
+/// An empty table for health checks: a full scan at consistency level `ALL` succeeds only if all nodes answer.
 const EMPTY: &str = "nodes";
 
-/// Runs a query that the server of a session answers without asking other nodes.
+/// Runs a query that the connected server answers without asking other nodes.
 async fn ask<R>(session: &CachingSession, text: &str) -> Result<Vec<R>, String>
 where
     R: for<'a> DeserializeRow<'a, 'a>,
@@ -40,13 +40,13 @@ async fn send(
     session.get_session().query_unpaged(statement, ()).await
 }
 
-/// Returns the version of the server of a session.
+/// Returns the version of the connected server.
 pub(crate) async fn version(session: &CachingSession) -> Result<String, String> {
     let version: Vec<(String,)> = ask(session, "SELECT release_version FROM system.local").await?;
     Ok(version.into_iter().map(|(version,)| version).collect())
 }
 
-/// Returns the number of other nodes that the server of a session knows.
+/// Returns the number of other nodes that the connected server knows.
 pub(crate) async fn others(session: &CachingSession) -> Result<usize, String> {
     let peers: Vec<Row> = ask(session, "SELECT peer FROM system.peers").await?;
     Ok(peers.len())
@@ -99,7 +99,7 @@ pub(crate) async fn table(
     kit::within(HEARD, agreed).await
 }
 
-/// Returns whether all nodes have the same tables, according to the server of a session.
+/// Returns whether all nodes have the same tables, according to the connected server.
 async fn agree(session: &CachingSession) -> Result<bool, String> {
     let own: Vec<Row> = ask(session, "SELECT schema_version FROM system.local").await?;
     let others: Vec<Row> = ask(session, "SELECT schema_version FROM system.peers").await?;
@@ -113,13 +113,13 @@ pub(crate) async fn remove(session: &CachingSession, space: &str) -> Result<(), 
     removed.map(drop).map_err(|e| words(&e))
 }
 
-/// Reads from all nodes through the server of a session. Returns an error if a node is down.
+/// Reads from all nodes through the connected server. Returns an error if a node is down.
 pub(crate) async fn whole(session: &CachingSession, space: &str) -> Result<(), String> {
     read_all(session, space, EMPTY).await
 }
 
-/// Reads all tables from all nodes, through the server of a session. Cassandra then gives each node the data that it lacks
-/// (Cassandra's documentation, Read repair). Otherwise the nodes would get this data some time later.
+/// Reads all tables from all nodes, through the connected server. Cassandra then gives each node the data that it lacks
+/// (Cassandra's documentation, Read repair). Without these reads, the nodes would get this data only later.
 pub(crate) async fn repair(session: &CachingSession, space: &str) -> Result<(), String> {
     let text =
         format!("SELECT table_name FROM system_schema.tables WHERE keyspace_name = '{space}'");

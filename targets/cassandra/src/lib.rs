@@ -1,7 +1,7 @@
-//! Tests Cassandra: a cluster that is started over SSH, or servers that other people run.
+//! Tests Cassandra, either on a cluster that schism starts over SSH or on servers that are already running.
 //!
 //! - [`Product`] is the entry point of `schism run cassandra`, and [`Options`] are its settings.
-//! - [`Cassandra`] manages the servers on their nodes: it installs, starts and kills them, and collects logs.
+//! - [`Cassandra`] manages the servers on their nodes: it installs, starts and kills the servers, and collects their logs.
 //! - [`CassandraClient`] makes the calls. The calls of each workload are in a file with the name of the workload.
 //! - [`errors`] says for each error whether the failed call may have taken effect.
 

@@ -12,8 +12,8 @@ pub struct Options {
     pub commitlog_sync: CommitlogSync,
     /// The way in which replicas agree on a lightweight transaction.
     pub paxos_variant: PaxosVariant,
-    /// The directory on the nodes that has the jars of another Cassandra version, either directly or in its subdirectory `lib`.
-    /// If the setting is empty, Maven downloads the jars.
+    /// The path, on each node, of a directory with the jars of another Cassandra version. The jars may also be in its
+    /// subdirectory `lib`. If the setting is empty, Maven downloads the jars.
     pub binaries: String,
 }
 
@@ -22,7 +22,7 @@ pub struct Options {
 #[serde(rename_all = "kebab-case")]
 pub enum Consistency {
     /// A majority of the replicas, which first agree on the order of all calls. Changes are lightweight transactions, and reads
-    /// use the level `SERIAL`. Counters support neither, and use [`Quorum`](Self::Quorum) instead.
+    /// use the level `SERIAL`. Counters support neither feature, and use [`Quorum`](Self::Quorum) instead.
     #[default]
     Serial,
     /// All replicas.

@@ -11,7 +11,7 @@ use crate::{
     connection::Access, others::Others, registers::Plain, system::SPACE,
 };
 
-/// The time within which a client must connect. A server that has just started is slow.
+/// The time within which a client must connect. It is generous, because a server that has just started is slow.
 const CONNECTS: std::time::Duration = std::time::Duration::from_secs(3);
 
 /// The target `cassandra`.
@@ -82,8 +82,8 @@ impl kit::Product for Product {
         let clients = Clients {
             access,
             consistency: options.consistency,
-            // The Paxos variant of these servers is unknown. `V1` is the safe choice: with `V1`, fewer errors count as a proof
-            // that nothing was changed.
+            // The Paxos variant of these servers is unknown. `V1` is the safe assumption, because it makes the client treat fewer
+            // errors as proof that a write had no effect.
             paxos: PaxosVariant::V1,
             space: servers.space.into(),
         };
@@ -134,8 +134,8 @@ fn serving(system: impl System + 'static, clients: Clients) -> Service {
                     .with_caveat("this paxos_variant is not linearizable, as its name says"),
             }
         }
-        // A read asks several replicas at slightly different moments. If elements are added meanwhile, it may return a new
-        // element but miss an earlier one. So sets are not linearizable.
+        // A read asks several replicas at slightly different moments. If elements are added to a set meanwhile, the read may
+        // return a new element but miss an earlier one. So sets are not linearizable.
         Consistency::All | Consistency::Quorum | Consistency::LocalQuorum => service
             .serves::<Registers, _, _>(plain)
             .with_caveat(

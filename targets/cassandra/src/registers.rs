@@ -29,8 +29,8 @@ impl Registers for CassandraClient {
     }
 }
 
-/// A client that only reads and writes registers. There is no compare-and-set, because it needs a lightweight transaction. Plain
-/// writes and lightweight transactions on the same row have no common order.
+/// A client that only reads and writes registers. It offers no compare-and-set, which would need a lightweight transaction.
+/// Cassandra does not order lightweight transactions relative to plain writes of the same row, so the two must not be mixed.
 pub(crate) struct Plain(pub(crate) Via<CassandraClient>);
 
 impl Client<Register> for Plain {

@@ -23,7 +23,7 @@ const STARTED: Duration = Duration::from_secs(240);
 /// The time within which a server must answer.
 const TOLD: Duration = Duration::from_secs(5);
 
-/// Creates the directory of a node. The script reads the configuration from its standard input.
+/// The script that creates the directory of a node. It reads the configuration from its standard input.
 const PREPARE: &str = r#"
 mkdir -p "$1/data" && cat >"$1/cassandra.yaml" && printf 'dc=schism\nrack=schism\n' >"$1/cassandra-rackdc.properties" &&
   printf %s "$2" >"$1/logback.xml""#;
@@ -37,8 +37,8 @@ const LOGGING: &str = r#"<configuration>
 </configuration>
 "#;
 
-/// Runs a server. The JVM options favour a quick start over peak speed, which only matters over longer times than a run takes.
-/// The server does not wait for unknown nodes to appear, because it knows all nodes.
+/// The script that runs a server. The JVM options favour a quick start over peak speed, because a run is too short to benefit
+/// from peak speed. The server skips the wait for gossip to settle, because it already knows all nodes.
 const RUN: &str = r#"
 cd "$2" || exit 1
 opened=
@@ -64,7 +64,7 @@ pub struct Cassandra {
 }
 
 impl Cassandra {
-    /// Returns the system with one server on each of these nodes. Does nothing on the nodes yet.
+    /// Returns the system with one server on each of these nodes. Does not touch the nodes yet.
     pub fn new(nodes: Vec<Node>, options: &Options) -> Self {
         let at = nodes.iter().map(|node| Server {
             node: node.clone(),
@@ -98,8 +98,8 @@ impl Cassandra {
         })
     }
 
-    /// Checks that every server can read from all nodes. With the consistency `one`, also gives each replica the changes that it
-    /// lacks. The calls of clients cannot cause this repair, because each of them asks only one replica.
+    /// Checks that every server can read from all nodes. At the consistency level `one`, also triggers a read repair, which
+    /// gives each replica the changes that it lacks. Clients cannot trigger it at that level, because they read only one replica.
     fn healthy(&self) -> Result<(), String> {
         let read = async |node: &Node| keyspace::whole(&self.access.open(node).await?, SPACE).await;
         all_well(kit::ask_all(&self.nodes, TOLD, read))?;
@@ -156,7 +156,7 @@ impl System for Cassandra {
         self.await_healthy(cluster, STARTED)
     }
 
-    /// Returns the time that a recovery may take. A killed server starts again, and then the other servers have to notice it.
+    /// Returns the time that a recovery may take. A killed server must restart, and the other servers must notice that it is back.
     fn recovers_within(&self) -> Duration {
         Duration::from_secs(180)
     }

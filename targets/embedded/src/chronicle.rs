@@ -30,7 +30,7 @@ impl Level {
 pub(crate) struct Chronicle(WallClock);
 
 impl Chronicle {
-    /// Returns a log whose messages have the time of this clock.
+    /// Returns a log that takes its timestamps from this clock.
     pub(crate) fn new(clock: WallClock) -> Self {
         Self(clock)
     }

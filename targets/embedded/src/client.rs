@@ -1,5 +1,5 @@
-//! A client of the embedded store. It has its own connection and makes no hidden retries. Its errors say exactly whether a call
-//! can have taken effect, because the checkers that judge a run depend on this.
+//! A client of the embedded store. It has its own connection and makes no hidden retries. Each error says whether the call may
+//! have taken effect. The checkers that judge a run depend on this information being exact.
 
 use std::time::Duration;
 
@@ -49,7 +49,7 @@ impl ClientError {
     pub fn is_definite(&self) -> bool {
         !matches!(self, Self::Lost(_))
     }
-    /// Returns a short class for statistics.
+    /// Returns a short name for the kind of error, for use in statistics.
     pub fn class(&self) -> &'static str {
         match self {
             Self::Mismatch => "cas-mismatch",
@@ -82,7 +82,7 @@ impl Client {
     pub async fn write(&mut self, key: &str, value: i64) -> Result<(), ClientError> {
         self.put(key, Value::Number(value)).await
     }
-    /// Writes `to` to a key if its value is `from`. Returns [`ClientError::Mismatch`] if it is not.
+    /// Writes `to` to a key if its value is `from`. Otherwise returns [`ClientError::Mismatch`].
     pub async fn cas(&mut self, key: &str, from: i64, to: i64) -> Result<(), ClientError> {
         let request = self
             .http
@@ -103,11 +103,13 @@ impl Client {
         let request = self.http.put(self.at(key)).json(&json!({ "value": value }));
         self.call(request, Op::Write(value)).await.map(drop)
     }
-    /// Returns all values of a key, and the context for a write that replaces them. Only a store that keeps conflicts can do this.
+    /// Returns all concurrent values of a key, and their context (a version vector). A write with this context replaces these
+    /// values. Works only if the store keeps conflicting writes side by side.
     pub(crate) async fn find(&self, key: &str) -> Result<Found, ClientError> {
         self.json(self.http.get(self.at(key))).await
     }
-    /// Writes a value in place of all writes that the context covers. Only a store that keeps conflicts can do this.
+    /// Writes a value that replaces all writes in the context `known`. Works only if the store keeps conflicting writes side by
+    /// side.
     pub(crate) async fn replace(
         &self,
         key: &str,
@@ -118,7 +120,7 @@ impl Client {
         let request = self.http.put(self.at(key)).json(&body);
         self.call(request, Op::Write(value)).await.map(drop)
     }
-    /// Returns the leader according to the node, and its term. Only a store with gossip can do this.
+    /// Asks the node who the leader is, and in which term. Works only if the store uses gossip.
     pub(crate) async fn leader(&self) -> Result<ElectionReturn, ClientError> {
         self.json(self.http.get(format!("{}/leader", self.base)))
             .await
@@ -203,7 +205,7 @@ pub(crate) fn plain_http() -> reqwest::Client {
         .connect_timeout(Duration::from_secs(2))
         .pool_max_idle_per_host(16)
         .build()
-        .expect("a client without TLS needs nothing from the system")
+        .expect("building an HTTP client without TLS cannot fail")
 }
 
 /// Returns the text of the innermost cause. The outer text of reqwest only names the URL.

@@ -1,6 +1,6 @@
 //! The wall clock of a node, which may be wrong. It is the machine's clock plus the offset in `clock.json`. So the clock of one
-//! node can be wrong although the machine's clock is right. Nodes use this clock for three things: their logs, the stamps that
-//! decide which write is the last, and the lease of a leader.
+//! node can be wrong although the machine's clock is right. Nodes use this clock for three things: their logs, the timestamps that
+//! decide which write wins, and the lease of a leader.
 
 use std::{
     io,

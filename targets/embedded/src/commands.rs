@@ -1,5 +1,5 @@
-//! The hidden commands `schism node embedded …`. They run the servers and the guard, which is the parent process of the servers.
-//! They also carry out faults on the nodes.
+//! The hidden commands `schism node embedded …`. They run the servers of the embedded store and their parent process, which is
+//! called the guard. The commands also inject faults into the nodes.
 //!
 //! ```text
 //! guard     --dir D --parent PID          serve  --dir D --parent PID NODE
@@ -10,7 +10,7 @@
 //! wrong-by  --dir D NODE                  round-trip|loss --dir D NODE TO
 //! ```
 //!
-//! If the cluster no longer exists, its faults are gone, too. The commands then report this and exit with zero. Only the
+//! If the cluster no longer exists, its faults are gone, too. The commands then say so and exit with zero. Only the
 //! commands that measure something (`reaches`, `dropped`, `wrong-by`, `round-trip`, `loss`) fail.
 
 use std::{
@@ -35,7 +35,7 @@ use crate::{
     server,
 };
 
-/// The longest time for a process to die or to stop.
+/// The longest time to wait for a process to die or to pause after a signal.
 const SIGNAL: Duration = Duration::from_secs(10);
 /// The number of messages that a round-trip measurement sends.
 const ROUND_TRIPS: usize = 5;
@@ -204,7 +204,7 @@ impl Arguments {
     }
 }
 
-/// Describes how wrong a clock is. The clock showed `shown` at some moment between `before` and `after` on the true clock. All
+/// Describes a clock's offset. The clock showed `shown` at some moment between `before` and `after` on the true clock. All
 /// arguments are in microseconds.
 fn wrong_by(before: i64, shown: i64, after: i64) -> String {
     let wrong = shown - i64::midpoint(before, after);
@@ -228,8 +228,8 @@ fn slow(word: &str) -> Result<(String, Slow), String> {
     parsed().ok_or_else(|| format!("not FROM=DELAY,JITTER,LOSS: {word:?}"))
 }
 
-/// Measures the link to another node. Returns the median time of several round trips, or the number of messages out of a hundred
-/// that were not answered.
+/// Measures the link to another node. For `round-trip`, returns the median time of several round trips. For `loss`, sends a
+/// hundred messages and returns how many were not answered.
 async fn measure(peers: Arc<Peers>, to: usize, what: &str) -> Result<String, String> {
     if what == "round-trip" {
         let mut took = Vec::new();

@@ -1,8 +1,8 @@
 //! The guard: the parent process of all servers of a cluster (`schism node embedded guard`). It makes sure that no server
-//! outlives schism. The guard and the servers have asked the kernel to kill them when their parent dies. So if schism ends in
-//! any way, the guard dies, and then the servers. The kernel uses SIGKILL, which also ends stopped processes. Commands such as
-//! `schism node embedded start` only run for a moment, and a server that they started would die with them. So they ask the guard
-//! to start it.
+//! outlives schism. The guard and the servers have asked the kernel to kill them when their parent dies. So no matter how schism
+//! ends, the guard dies, and then the servers do. The kernel uses SIGKILL, which also ends stopped processes. A command such as
+//! `schism node embedded start` only runs for a moment, and a server that was its child would die with it. So the command asks
+//! the guard to start the server.
 //!
 //! The guard takes requests through a Unix socket in the cluster's directory, one line per connection: `start NODE`, `reset`
 //! (kills all servers and removes their data), and `stop` (does the same, and then ends the guard). The guard answers `ok` or an

@@ -22,7 +22,7 @@ impl Place {
     }
 }
 
-/// Returns all nodes, in the order in which a key prefers them.
+/// Returns all nodes in the key's order of preference: the node with the highest hash of node and key comes first.
 pub(crate) fn preferred(key: &(impl Hash + ?Sized), nodes: usize) -> Vec<usize> {
     let weight = |node: &usize| {
         let mut hasher = DefaultHasher::new();
@@ -35,7 +35,7 @@ pub(crate) fn preferred(key: &(impl Hash + ?Sized), nodes: usize) -> Vec<usize> 
 }
 
 /// Returns the nodes that receive a call on a key. The key's homes are the first `homes` nodes in its order of preference. If a
-/// home does not answer, the next node that does answer replaces it. If no such node is left, the home itself is returned.
+/// home does not answer, the next unused node that does answer replaces it. If none is left, the home itself is returned.
 pub(crate) fn places(
     key: &str,
     nodes: usize,

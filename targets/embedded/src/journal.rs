@@ -1,9 +1,9 @@
-//! An append-only file of JSON lines. It holds the data that a server must still have after it was killed.
+//! An append-only file of JSON lines. A server of the embedded store uses it for the data that must survive a kill.
 //!
 //! A record counts as stored once write(2) has passed it to the kernel. There is no fsync(2). The page cache belongs to the
 //! kernel and not to the process, so no acknowledged record is lost when a server is killed. A power cut could lose the end of
-//! the file. But a power cut would hit all nodes at once, because they run on one machine, and schism simulates none for this
-//! store.
+//! the file, but schism does not simulate power cuts for this store. A real power cut would stop all nodes at once, because they
+//! run on one machine.
 
 use std::{
     fs::{self, File},

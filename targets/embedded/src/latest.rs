@@ -1,5 +1,5 @@
-//! The data of one node of the embedded store in the modes `quorum` and `multi-primary`, and the replication of this data to
-//! other nodes. The values can be of any type that knows how to [`Merge`].
+//! Stores one node's data and replicates it to the other nodes, in the embedded store's modes `quorum` and `multi-primary`. The
+//! values can be of any type that implements [`Merge`].
 //!
 //! A node sends each write to the others. A replica that missed a write receives it later by anti-entropy. Four times a second,
 //! each node compares a digest of its data with the digest of one other node. If the digests differ, the two nodes exchange
@@ -35,7 +35,7 @@ use crate::{
 
 /// The longest time that a node waits for other nodes to store a write.
 const PATIENCE: Duration = Duration::from_secs(1);
-/// The longest time for one message to a replica.
+/// The time limit for one message to a replica.
 pub(crate) const MESSAGE: Duration = Duration::from_millis(500);
 /// The pause between two rounds of anti-entropy.
 const ROUND: Duration = Duration::from_millis(250);
@@ -53,13 +53,13 @@ pub(crate) struct Latest<V> {
 struct Handed<V> {
     key: String,
     value: V,
-    /// The home for which the receiving replica is a substitute, if it is one.
+    /// The home that the receiving replica substitutes for, or `None` if the receiver is itself a home.
     instead_of: Option<usize>,
     stored: oneshot::Sender<()>,
 }
 
 impl<V: Merge> Latest<V> {
-    /// Opens the data in the directory of a node. Each key belongs to `homes` nodes.
+    /// Opens the data in the directory of a node. `homes` is the number of nodes that store each key.
     pub(crate) fn open(node_dir: &Path, peers: Arc<Peers>, homes: usize) -> io::Result<Self> {
         let (log, nodes) = (node_dir.join("log.jsonl"), peers.members().len());
         let replica = Replica::open(&log, peers.me, nodes, homes)?;
@@ -98,7 +98,7 @@ impl<V: Merge> Latest<V> {
         replica.merge([(&key.to_owned(), &value)])?;
         Ok(value)
     }
-    /// Keeps a hint that a home did not get the entry that this node has.
+    /// Records a hint: this node has an entry that one of the key's homes did not receive.
     pub(crate) fn remind(&self, hint: Hint) {
         self.lock().remind([hint]);
     }
@@ -124,8 +124,8 @@ impl<V: Merge> Latest<V> {
         }))
     }
 
-    /// Returns whether all other nodes answer and have the same entries as this node, and whether this node has handed over all
-    /// entries that it kept for others.
+    /// Returns whether this node has converged with the others. Every other node must answer and agree on the entries that it
+    /// shares with this node. This node must also have handed over all entries that it kept for others.
     pub(crate) async fn agrees(&self) -> bool {
         for to in self.peers.others().collect::<Vec<_>>() {
             let theirs = digest(&self.peers, to).await;
@@ -190,7 +190,7 @@ impl Latest<Stamped> {
     }
 }
 
-/// Sends writes to one replica. Each message contains all writes that wait at that moment. A lost write is not sent again,
+/// Sends writes to one replica. Each message contains all writes that are queued at that moment. A lost write is not sent again,
 /// because anti-entropy delivers it later. So no writes pile up here while the replica cannot be reached.
 async fn hand_over<V: Merge>(
     peers: Arc<Peers>,
@@ -231,8 +231,7 @@ async fn digest(peers: &Peers, of: usize) -> Option<u64> {
     serde_json::from_slice(&reply.await.ok()?.body).ok()
 }
 
-/// Makes all replicas equal in the end, whatever messages were lost. Each round contacts the next peer, so that every peer has
-/// its turn.
+/// Makes all replicas converge eventually, even if messages were lost. Each round contacts one peer, in round-robin order.
 async fn anti_entropy<V: Merge>(
     peers: Arc<Peers>,
     replica: Arc<Mutex<Replica<V>>>,

@@ -28,11 +28,11 @@ pub enum Mode {
     /// No leader: a read asks `r` replicas, and a write waits for `w`. There is no compare-and-set, since a replica may not know
     /// the latest value.
     Quorum {
-        /// The number of replicas that a read asks, including the node that received it.
+        /// The number of replicas that a read asks, including the node that received the read.
         r: usize,
-        /// The number of replicas that must have a write before it is acknowledged, including the node that received it.
+        /// The number of replicas that must have a write before it is acknowledged, including the node that received the write.
         w: usize,
-        /// What becomes of two writes at the same time.
+        /// How conflicts between concurrent writes are resolved.
         #[serde(default)]
         conflicts: Conflicts,
         /// Which nodes count as replicas.
@@ -59,7 +59,7 @@ pub enum Mode {
         #[serde(default)]
         reshard: Reshard,
     },
-    /// Nodes learn of each other, of failures and of messages by gossip. Each node chooses as its leader the first node that it
+    /// Nodes learn of each other, of failures and of messages by gossip. Each node follows a leader: the first node that it
     /// believes to be alive.
     Gossip,
 }
@@ -142,7 +142,7 @@ impl Mode {
     }
 }
 
-/// Returns the part of a mode's name for an option: nothing if the option has its default.
+/// Returns the suffix that an option adds to a mode's name. The suffix is empty if the option has its default value.
 fn unusual<T: Default + PartialEq + fmt::Display>(option: T) -> String {
     match option == T::default() {
         true => String::new(),
@@ -169,7 +169,8 @@ impl fmt::Display for Mode {
     }
 }
 
-/// The contents of `cluster.json`, which every process of a cluster needs. Only the owner can read it, because of the token.
+/// The contents of `cluster.json`, which every process of a cluster needs. Only the file's owner can read it, because it contains
+/// the secret token.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub(crate) struct Layout {
     /// The secret that proves that a request comes from a node of the cluster, or from schism.
@@ -186,7 +187,7 @@ pub(crate) struct Member {
 }
 
 impl Layout {
-    /// Returns a new layout without ports. The guard, which is the parent process of all servers, adds them.
+    /// Returns a new layout without ports. The ports are added later by the guard (the parent process of all servers).
     pub(crate) fn new(mode: Mode, nodes: usize) -> io::Result<Self> {
         let mut random = [0_u8; 16];
         File::open("/dev/urandom")?.read_exact(&mut random)?;

@@ -1,5 +1,5 @@
-//! The log of calls that one node keeps, and the state that results from these calls. The modes with one writer use it: `single`
-//! and `primary`.
+//! One node's log of calls, and the state that results from applying them. The embedded store uses this log in its two
+//! single-writer modes, `single` and `primary`.
 
 use std::{io, path::Path, time::Instant};
 
@@ -31,7 +31,7 @@ enum Record<E> {
     Keep(usize),
 }
 
-/// A log and its state. A file holds the log, so that it survives a kill.
+/// A log and its state. The log is stored in a file, so it survives when the process is killed.
 #[derive(Debug)]
 pub(crate) struct Ledger {
     entries: Vec<Entry>,
@@ -87,8 +87,8 @@ impl Ledger {
     }
 
     /// Returns the length of the common prefix of this log and another log. `others` contains the epochs of the other log. During
-    /// an epoch, only its primary creates entries. So if both logs have an epoch, their entries of this epoch are the same up to
-    /// the end of the shorter log.
+    /// an epoch, only its primary creates entries. So if both logs have an epoch, their entries of this epoch are the same, except
+    /// that one log may have more of them.
     pub(crate) fn common(&self, others: &[(u64, usize)]) -> usize {
         let mut common = 0;
         for (ours, theirs) in self.epochs.iter().zip(others) {
@@ -116,7 +116,7 @@ impl Ledger {
         self.replace(self.len(), vec![Entry { epoch, at, call }])
     }
 
-    /// Keeps the first `keep` entries of the log, and replaces all others with these entries.
+    /// Keeps the first `keep` entries of the log, and replaces the rest with `entries`.
     pub(crate) fn replace(&mut self, keep: usize, entries: Vec<Entry>) -> io::Result<()> {
         if keep < self.len() {
             self.journal.push(&Record::<Entry>::Keep(keep))?;

@@ -2,7 +2,7 @@
 //! loopback ports. It needs no root and no installation. The processes are killed and paused with real signals. Only partitions
 //! are simulated inside the store, because an ordinary user cannot change the packet filter.
 //!
-//! The store can replicate in the ways that textbooks describe. Each way is a [`Mode`]. A run shows which promises the mode
+//! The store implements several textbook replication schemes. Each scheme is a [`Mode`]. A run shows which promises the mode
 //! keeps, and which it breaks. These are the modes:
 //!
 //! | mode | who accepts a write | in the file |
@@ -11,15 +11,20 @@
 //! | [`Mode::Quorum`] | any node, once `w` nodes have it; [`Conflicts`] says which of two writes stays | `quorum.rs` |
 //! | [`Mode::Single`] | the one node that has the data | `single.rs` |
 //! | [`Mode::Primary`] | the primary, which another node replaces if it does not answer | `primary.rs` |
-//! | [`Mode::MultiPrimary`] | any node at once; the last write by wall clock wins | `multi_primary.rs` |
+//! | [`Mode::MultiPrimary`] | any node, immediately; the last write by wall clock wins | `multi_primary.rs` |
 //! | [`Mode::Sharded`] | the node that the key belongs to; transactions need several nodes, and keys can move | `sharded/` |
-//! | [`Mode::Gossip`] | any node at once; the others learn of it by gossip (SWIM) | `gossip/` |
+//! | [`Mode::Gossip`] | any node, immediately; the others learn of it by gossip (SWIM) | `gossip/` |
 //!
-//! All modes except `Gossip` serve registers. The modes `Consensus`, `Single` and `Primary` also serve transactions on lists and registers, a
-//! bank, sets, counters, ids, queues, logs and locks. There, each call is one command on the state. `Sharded` serves
-//! transactions and a bank, and `MultiPrimary` serves transactions. In the modes `Quorum` and `MultiPrimary`, a bank, sets and
-//! counters are values that clients read, change and write back, so updates can be lost. If a `Quorum` keeps conflicts, it serves
-//! only sets: clients can join two sets, but not two registers, counters or balances. `Gossip` serves broadcasts and elections.
+//! All modes except `Gossip` serve registers. The other workloads depend on the mode:
+//!
+//! - `Consensus`, `Single` and `Primary` serve transactions on lists and registers, a bank, sets, counters, ids, queues, logs and
+//!   locks. In these modes, each call is a single command of the state machine.
+//! - `Sharded` serves transactions and a bank, and `MultiPrimary` serves transactions.
+//! - `Quorum` and `MultiPrimary` serve a bank, sets and counters as plain values. Clients read such a value, change it and write
+//!   it back, so updates can be lost.
+//! - If `Quorum` is set to keep conflicting values, it serves nothing but sets. Clients can merge two sets, but not two registers,
+//!   counters or balances.
+//! - `Gossip` serves broadcasts and elections.
 //!
 //! ```text
 //! schism ──spawns──► guard ──spawns──► n1 … n5      each process dies (PDEATHSIG) when its parent does

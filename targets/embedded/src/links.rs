@@ -1,12 +1,12 @@
 //! Simulates network faults (cuts, delays and losses) on the links to one node of the embedded store. The cuts are in the file
 //! `cuts.json` in the node's directory. This file maps each fault to the peers whose messages the node does not receive. The node
 //! checks the file whenever a message arrives, which costs one call of stat(2). A cut is therefore in force as soon as it is in
-//! the file. It remains in force if the node is killed and started again, and it also applies to messages that arrived while the
+//! the file. The cut remains in force if the node is killed and started again, and also applies to messages that arrived while the
 //! node was paused.
 //!
 //! A message from a cut peer is dropped as a packet filter would drop it: read, counted, and never answered. This applies to
-//! requests, and also to the peer's answers to this node's requests, since they are packets from the peer too. Messages that this
-//! node *sends* still leave: a cut works in one direction.
+//! requests, and also to the peer's answers to this node's requests, since answers are packets from the peer too. A cut works in
+//! one direction only, so messages that this node *sends* still go out.
 //!
 //! The file `slow.json` in the same directory works in the same way for delayed and lost messages. A lost message is dropped,
 //! and a delayed message waits before it is processed. The delays of several faults add up.
@@ -29,7 +29,7 @@ use serde::{Deserialize, Serialize, de::DeserializeOwned};
 
 use crate::layout;
 
-/// The name of the node's clients in lists of peers.
+/// The name that stands for all clients of the node in a list of peers.
 pub(crate) const CLIENTS: &str = "clients";
 
 /// The peers whose messages are cut, by fault.
@@ -241,7 +241,7 @@ mod tests {
         let late: Vec<u128> = (0..1000)
             .map(|_| match links.fate("n2") {
                 Fate::After(late) => late.as_micros(),
-                Fate::Lost => panic!("nothing is lost"),
+                Fate::Lost => panic!("a message was lost on a link without loss"),
             })
             .collect();
         assert!(late.iter().all(|l| (30_000..=50_000).contains(l)));

@@ -1,6 +1,6 @@
-//! The store in which every node is a primary. A node performs each call on its own data, answers at once, and sends the new
-//! values to the others in the background. If two nodes changed the same key, the last write by wall clock wins, as with the
-//! timestamps of directory servers (Sun Java System Directory Server Enterprise Edition 6, "Multi-Master Replication").
+//! The mode of the embedded store in which every node is a primary. A node performs each call on its own data, answers at once,
+//! and sends the new values to the other nodes in the background. If two nodes changed the same key, the last write by wall clock
+//! wins, as in directory servers (Sun Java System Directory Server Enterprise Edition 6, "Multi-Master Replication").
 //!
 //! Every node can always answer, and in the end all nodes have the same values. But if two nodes change a key at the same time,
 //! one of the changes is lost. If clocks are wrong, the lost change can be the newer one.

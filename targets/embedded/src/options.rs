@@ -9,13 +9,13 @@ use serde::{Deserialize, Serialize};
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Reads {
-    /// The leader asks a majority, after the read arrived, whether it still leads.
+    /// After the read arrives, the leader asks a majority to confirm that it is still the leader.
     #[default]
     Log,
-    /// After a majority has confirmed the leader, the leader answers reads alone until another node could become the leader. It
-    /// measures this time with its wall clock. If the clock is wrong, the leader may return old values.
+    /// After a majority has confirmed the leader, the leader answers reads alone for as long as no other node can be elected.
+    /// The leader measures this period with its wall clock. If the clock is wrong, the leader may return old values.
     Lease,
-    /// A node does not check this. It answers reads with its own data, which may be old.
+    /// A node makes no check. It answers reads with its own data, which may be old.
     Local,
 }
 
@@ -24,23 +24,23 @@ pub enum Reads {
 #[serde(rename_all = "kebab-case")]
 pub enum Commits {
     /// A primary acknowledges a write as soon as it has the write itself. A failover loses the writes that no other node has
-    /// copied yet. Nodes that share a transaction perform their parts one after the other.
+    /// copied yet. If a transaction spans several nodes, they perform their parts one after the other.
     #[default]
     Asynchronous,
     /// A primary acknowledges a write as soon as a majority has it. A node needs the data of a majority to take over, so no
-    /// acknowledged write is lost. Nodes that share a transaction use two-phase commit: every node promises its part before any
-    /// node performs one.
+    /// acknowledged write is lost. A transaction that spans several nodes uses two-phase commit: every node promises to
+    /// perform its part, and only then do the nodes perform their parts.
     Synchronous,
 }
 
-/// What becomes of two writes of the same key at the same time.
+/// How two concurrent writes to the same key are resolved.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Conflicts {
-    /// The write with the later time on the wall clock of its node wins. The other one is lost.
+    /// Each write gets a timestamp from its node's wall clock. The write with the later timestamp wins, and the other is lost.
     #[default]
     LastWriteWins,
-    /// The store keeps both values until a client that has read them writes a joined value.
+    /// The store keeps both values until a client that has read them writes a merged value.
     Keep,
 }
 
@@ -51,8 +51,8 @@ pub enum Quorums {
     /// All nodes are replicas. If too few of them answer, calls are refused.
     #[default]
     Strict,
-    /// Each key has three replicas, its *homes*. If a home does not answer, another node replaces it, and hands over the writes
-    /// later.
+    /// Each key has three replicas, its *homes*. If a home does not answer, another node accepts writes in its place, and hands
+    /// them over to the home later.
     Sloppy,
 }
 
@@ -74,9 +74,10 @@ pub enum Reshard {
     /// Each key stays on its node.
     #[default]
     Never,
-    /// The busiest node gives keys to another one. It still accepts writes while it copies the keys, and these writes are lost.
+    /// The busiest node gives keys to another node. The old owner still accepts writes while it copies the keys, and these writes
+    /// are lost.
     Careless,
-    /// The busiest node gives keys to another one. Until the other node has the keys, calls on them have to wait.
+    /// The busiest node gives keys to another node. Calls on these keys wait until the new owner has them.
     Careful,
 }
 
@@ -90,8 +91,8 @@ pub enum Delivery {
     /// A message is leased to a consumer, and removed when the consumer acknowledges it. If the lease ends first, the message is
     /// delivered again.
     AtLeastOnce,
-    /// Messages are removed before they are delivered, several at once. If their consumer ends, those that it has not handled yet
-    /// are lost.
+    /// Messages are removed before they are delivered, several at once. If the consumer stops, the messages that it has not yet
+    /// handled are lost.
     AtMostOnce,
 }
 

@@ -37,7 +37,7 @@ pub(crate) struct Peers {
     chronicle: Option<Chronicle>,
 }
 
-/// The reason why there is no answer.
+/// The reason why a request got no answer.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum CallError {
     /// There was no connection, so nothing was sent.
@@ -101,7 +101,7 @@ impl Peers {
         let member = &self.layout.members[to];
         let exchange = async {
             let reply = self.exchange(member.port, path, body).await;
-            // A cut drops everything that comes from the peer: its answers, and also its refusals of connections.
+            // A cut link drops everything that comes from the peer: its answers, and also "connection refused" errors.
             if self.links.drops(&member.name) {
                 pending::<()>().await;
             }

@@ -4,12 +4,12 @@
 //!
 //! - *Asynchronous*: the primary acknowledges a write at once, and each node answers reads from its own copy, as in PostgreSQL's
 //!   documentation, "Log-Shipping Standby Servers". Replicas can return old values, and a failover loses the writes that no
-//!   other node had copied. A node that is cut off takes over, too. Then there are two primaries, and the log of one of them is
-//!   thrown away later.
+//!   other node had copied. A replica also takes over if it is merely cut off from the primary. Then there are two primaries,
+//!   and the log of one of them is thrown away later.
 //! - *Synchronous*: a majority must have a write before it is acknowledged. A majority must also agree before a node takes over,
 //!   and the new primary starts with the latest log of this majority (B. Liskov and J. Cowling, "Viewstamped Replication
 //!   Revisited", MIT-CSAIL-TR-2012-021). No acknowledged write is lost. But the primary answers reads without asking other
-//!   nodes. A primary that was replaced therefore returns old values until it learns of this.
+//!   nodes. So a former primary returns old values until it learns that it was replaced.
 //!
 //! Time is divided into epochs, each with one primary. The primary of epoch `e` is node `e mod n`. Nodes ignore the primary of
 //! an earlier epoch.
@@ -51,10 +51,11 @@ const TRIES: usize = 2;
 const LAG: Duration = Duration::from_millis(100);
 /// The longest time that a synchronous primary waits for a new entry before it answers a replica.
 const NO_NEWS: Duration = Duration::from_millis(100);
-/// If a replica has not asked for new entries for this long, the primary does not expect it to copy a write.
+/// The longest time that a replica may go without asking for new entries. After that, the primary does not expect it to copy
+/// writes.
 const SILENT: Duration = Duration::from_secs(1);
 
-/// A request from a replica. It asks for new entries of the primary's log, or for the consent to take over.
+/// A request from a replica. It asks for new entries of the primary's log, or for consent to take over.
 #[derive(Debug, Serialize, Deserialize)]
 pub(crate) struct Ask {
     by: usize,
@@ -62,7 +63,7 @@ pub(crate) struct Ask {
     epoch: u64,
     /// The epoch of the primary that last wrote to the node's log.
     follows: u64,
-    /// Each epoch in the node's log, with the number of entries up to its end.
+    /// Each epoch in the node's log, with the length of the log at the end of that epoch.
     has: Vec<(u64, usize)>,
 }
 
@@ -78,7 +79,7 @@ pub(crate) struct Copied {
     applied: usize,
 }
 
-/// The epochs that a node must still know after it was killed.
+/// The epoch numbers that a node saves on disk, so that they survive a restart.
 #[derive(Debug, Clone, Copy, Default, Serialize, Deserialize)]
 struct Epochs {
     /// The latest epoch of which the node has heard.
@@ -93,7 +94,7 @@ struct Replica {
     /// The number of entries in the log when this node became the primary. The node answers reads only after it has applied
     /// these entries.
     inherited: usize,
-    /// For each replica, the number of entries that it has of this primary's log, and the time of its last request.
+    /// For each replica, the number of entries that it has copied from this primary, and the time of its last request.
     copies: BTreeMap<usize, (usize, Instant)>,
     /// The clients that wait for an answer, by the number of their entry in the log.
     waiting: BTreeMap<usize, oneshot::Sender<Answer>>,
@@ -178,8 +179,8 @@ impl Primary {
                     false => Answer::Unavailable("no majority has the log yet".into()),
                 };
             }
-            // Refuse the write now if too few replicas can copy it. Once it is stored, it may take effect later, so it cannot be
-            // refused any more.
+            // Refuse the write now if too few replicas can copy it. Once the write is in the log, it may take effect later and
+            // can no longer be refused.
             let copying = replica.copies.values();
             let copying = copying.filter(|(_, asked)| asked.elapsed() < SILENT);
             if 1 + copying.count() < self.needed() {
@@ -214,8 +215,8 @@ impl Primary {
                 if !self.is_primary(&replica) || ask.epoch != answer.epoch {
                     return Ok(answer);
                 }
-                // Count the copy only if the replica has already accepted entries from this primary. Otherwise, an older log
-                // could replace the copy when the next node takes over.
+                // Count the replica's copy only if the replica already follows this primary. A node that takes over picks the
+                // log with the highest `follows`, so a copy with an outdated `follows` could lose to a log without the entries.
                 if ask.follows == ask.epoch {
                     let copy = (answer.keep, Instant::now());
                     replica.copies.insert(ask.by, copy);
@@ -226,12 +227,12 @@ impl Primary {
                     return Ok(answer);
                 }
             }
-            // Ignore whether there is a new entry or the deadline has passed: the next round checks both.
+            // Wait for a new entry or for the deadline. The result is not needed, because the next iteration checks both.
             let _: Result<_, _> = timeout_at(deadline, written.changed()).await;
         }
     }
 
-    /// Agrees that another node takes over, unless a later epoch has begun. Returns the entries that the other node lacks.
+    /// Agrees to let another node take over, unless a later epoch has begun. Returns the entries that the other node lacks.
     pub(crate) fn consent(&self, ask: &Ask) -> io::Result<Copied> {
         let mut replica = self.lock();
         self.hear(&mut replica, ask.epoch)?;
@@ -374,8 +375,8 @@ impl Primary {
         Ok(())
     }
 
-    /// Makes this node the primary of a new epoch if enough nodes answer. The node then starts with the most recent of their logs
-    /// and its own.
+    /// Makes this node the primary of a new epoch if enough nodes answer. The node compares their logs with its own, and
+    /// continues with the most recent log.
     async fn take_over(&self) -> io::Result<()> {
         let ask = {
             let mut replica = self.lock();

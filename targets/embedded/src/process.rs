@@ -1,5 +1,5 @@
-//! Identifies a process by its number and its start time, since the number alone may be reused. Signals go through a pidfd,
-//! which is opened before the start time is compared. A signal therefore never reaches another process that got the same number.
+//! Identifies a process by its PID and its start time, since the PID alone may be reused. Signals go through a pidfd,
+//! which is opened before the start time is compared. A signal therefore never reaches another process that got the same PID.
 
 use std::{
     fs, io,
@@ -128,14 +128,14 @@ fn wait(fd: &OwnedFd, within: Option<Duration>) -> io::Result<()> {
 /// Returns the state letter and the start time of a process.
 fn stat(pid: i32) -> Option<(char, u64)> {
     let text = fs::read_to_string(format!("/proc/{pid}/stat")).ok()?;
-    // The process chooses its own name, which is in parentheses. The kernel's fields follow the last parenthesis.
+    // The process's name is in parentheses, and may itself contain any character. So split at the last closing parenthesis.
     let mut fields = text.rsplit_once(") ")?.1.split(' ');
     let state = fields.next()?.chars().next()?;
     Some((state, fields.nth(18)?.parse().ok()?))
 }
 
 /// Makes this process die when the thread that created it dies, even while this process is stopped. Fails if the parent process
-/// is already gone. Call this from the main thread, since the setting ends with the thread that made it.
+/// is already gone. Call this from the main thread, since the kernel drops the setting when the calling thread exits.
 pub(crate) fn die_with(parent: i32) -> io::Result<()> {
     set_parent_process_death_signal(Some(Signal::KILL))?;
     match getppid().map(Pid::as_raw_pid) {

@@ -1,18 +1,18 @@
 //! The leaderless mode of the embedded store. The node that receives a call coordinates it. To write a value, the coordinator
 //! stores it, sends it to all other nodes, and answers once `w` replicas have it. To read a value, the coordinator asks all
-//! nodes, waits for the answers of `r` replicas, itself included, and merges their values. Before it returns the result, it sends
-//! the result to those of the `r` replicas that were behind (read repair). Source: G. DeCandia et al., "Dynamo: Amazon's highly
+//! nodes, waits for the answers of `r` replicas, itself included, and merges their values. Before it answers the client, it sends
+//! the merged value to each replica whose answer was stale (read repair). Source: G. DeCandia et al., "Dynamo: Amazon's highly
 //! available key-value store", SOSP 2007.
 //!
-//! With `r + w > n` and correct clocks, no read is stale as long as there are no faults. With `r = w = 1`, or with wrong clocks,
-//! reads can be stale.
+//! With `r + w > n` and correct clocks, every read in a fault-free run returns the newest value. With `r = w = 1`, or with wrong
+//! clocks, reads can be stale.
 //!
-//! [`Conflicts`](crate::Conflicts) decides how concurrent writes are resolved. Either each value has the time of its
-//! coordinator's wall clock, and the latest one wins ([`Stamped`]), or the store keeps both ([`Siblings`]).
+//! [`Conflicts`](crate::Conflicts) decides how concurrent writes are resolved. With [`Stamped`], each value gets a timestamp
+//! from its coordinator's wall clock, and the latest value wins. With [`Siblings`], the store keeps all concurrent values.
 //!
-//! With *sloppy* quorums ([`Quorums`](crate::Quorums), section 4.6 of the paper), each key has three replicas, its *homes*, and
-//! the coordinator only asks these. If a home does not answer, another node replaces it, and hands over the writes when the home
-//! is back. So both sides of a partition accept writes, and reads can be stale although `r + w > n`.
+//! With *sloppy* quorums ([`Quorums`](crate::Quorums), section 4.6 of the paper), each key is stored on three nodes, called its
+//! *homes*. The coordinator asks only the homes. If a home does not answer, another node stands in for it, and hands over the
+//! writes when the home is back. So both sides of a partition accept writes, and reads can be stale although `r + w > n`.
 
 use std::{io, path::Path, sync::Arc};
 
@@ -56,8 +56,8 @@ impl Quorum<Stamped> {
 }
 
 impl Quorum<Siblings> {
-    /// Performs a client's call. A write without a context replaces no earlier write, because the context lists the writes that
-    /// the client has seen.
+    /// Performs a client's call. A write replaces only the writes in its context, which lists what the client has seen. A plain
+    /// `Op::Write` has no context, so it replaces nothing.
     pub(crate) async fn perform(&self, request: Request) -> Answer {
         match request.op {
             Op::Read => match self.read(&request.key).await {
@@ -98,7 +98,7 @@ impl<V: Merge> Quorum<V> {
         })
     }
 
-    /// Returns the place of this node among the places of a key, if it has one, and the places of the other nodes.
+    /// Returns the nodes that receive calls on a key, in two parts: this node (if it is one of them), and the other nodes.
     fn places(&self, key: &str) -> (Option<Place>, Vec<Place>) {
         let peers = &self.latest.peers;
         let all = places(key, peers.members().len(), self.homes, |node| {
@@ -109,12 +109,12 @@ impl<V: Merge> Quorum<V> {
         (here.first().copied(), others)
     }
 
-    /// Changes the value of a key. The coordinator always stores the new value, even if the key does not belong to it: with
-    /// [`Siblings`], it must remember its own writes.
+    /// Changes the value of a key. The coordinator always stores the new value, even if it is not a home of the key. This is
+    /// because a coordinator must remember its own writes when the store uses [`Siblings`].
     async fn write(&self, key: &str, change: impl FnOnce(Option<&V>) -> V + Send) -> Answer {
         let (here, others) = self.places(key);
-        // Refuse the write now if too few replicas answer. Once it is stored, it may take effect later, so it cannot be refused
-        // any more.
+        // Refuse the write now if too few replicas answer. Once the value is stored, the write may take effect at any time, so
+        // it is too late to refuse.
         let own = usize::from(here.is_some());
         let answering = others.iter().filter(|p| self.latest.peers.answers(p.node));
         if own + answering.count() < self.w {

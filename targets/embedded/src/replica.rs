@@ -1,5 +1,5 @@
-//! The keys and values of one node of the embedded store in the modes `quorum` and `multi-primary`, which have no log. The
-//! entries are kept in memory, and in a [`Journal`] to survive a restart.
+//! The keys and values of one node of the embedded store in the modes `quorum` and `multi-primary`, which have no replicated
+//! log. The entries are kept in memory, and also in a [`Journal`] so that they survive a restart.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -24,7 +24,8 @@ pub(crate) trait Merge:
 /// The keys and their values.
 pub(crate) type Entries<V> = BTreeMap<String, V>;
 
-/// A note that a home of a key (a node that should store the key) did not get an entry: the position of the home, and the key.
+/// A note for hinted handoff. The *homes* of a key are the nodes that should store it. A hint records that a home missed an entry,
+/// and consists of the index of that home and the key.
 pub(crate) type Hint = (usize, String);
 
 /// The entries of one node.
@@ -57,7 +58,8 @@ impl<V: Merge> Replica<V> {
         for (key, value) in records {
             replica.take(&key, &value);
         }
-        // The journal has no hints. So hand over every entry that belongs to other nodes, though some may already have it.
+        // The journal does not store hints. So hand over every entry that belongs only to other nodes, even though some of them
+        // may already have it.
         let keys: Vec<String> = replica.entries.keys().cloned().collect();
         for key in keys {
             let homes = replica.homes_of(&key);
@@ -129,7 +131,7 @@ impl<V: Merge> Replica<V> {
         });
     }
 
-    /// Returns the entries that belong to both this node and another one, except those that `known` has, too.
+    /// Returns the entries that belong to both this node and another one, except those with the same value in `known`.
     fn differing(&self, with: usize, known: &Entries<V>) -> Entries<V> {
         let entries = self.entries.iter();
         let entries = entries.filter(|(key, value)| {
@@ -224,7 +226,7 @@ mod tests {
         let sent = replica.hinted(home);
         assert_eq!(sent, Entries::from([(key.clone(), stamped(1, 0))]));
         assert!(replica.hinted(order[1]).is_empty());
-        assert!(replica.shared(home).is_empty(), "it is not a home");
+        assert!(replica.shared(home).is_empty(), "this node is not a home");
 
         replica.merge([(&key, &stamped(2, 0))]).unwrap();
         replica.handed_over(home, &sent);

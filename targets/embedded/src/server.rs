@@ -2,8 +2,8 @@
 //! of paths:
 //!
 //! - `/kv/KEY` for clients: `GET`, `PUT {"value": 1}`, `POST /kv/KEY/cas {"from": 1, "to": 2}`; and `POST /command`. If the store
-//!   keeps conflicts, `GET` returns `{"values": [1, 2], "context": …}`, and `PUT` takes this context, too. `GET /leader` asks a
-//!   node in gossip mode for the leader;
+//!   keeps conflicting values, `GET` returns `{"values": [1, 2], "context": …}`, and `PUT` accepts this context along with the
+//!   value. In gossip mode, `GET /leader` asks the node who the leader is;
 //! - `/peer/…` for the other nodes, which must send the cluster's token;
 //! - `/admin/…` for schism, also with the token. Simulated network cuts do not affect these paths.
 
@@ -126,7 +126,7 @@ impl Store {
         }
     }
 
-    /// Performs a call that another node forwarded to this node as the leader.
+    /// Performs a forwarded call. The sender is another node, which believes that this node is the leader.
     async fn perform_forwarded(&self, call: Call) -> Answer {
         match self {
             Self::Consensus(store) => store.perform_forwarded(call).await,
@@ -146,8 +146,8 @@ impl Store {
         }
     }
 
-    /// Returns whether this node reaches all others and has the same data. Always returns `true` in modes whose guarantees do not
-    /// depend on such agreement.
+    /// Returns whether this node can reach all other nodes and has the same data as they do. Always returns `true` in modes whose
+    /// guarantees do not depend on this agreement.
     async fn agrees(&self) -> bool {
         match self {
             Self::Quorum(store) => store.latest.agrees().await,
@@ -188,9 +188,9 @@ pub(crate) async fn serve(dir: &Path, node: &str) -> Result<(), String> {
         .map_err(|e| e.to_string())
 }
 
-/// Returns a socket that is bound to this loopback port; 0 chooses a free port. Several sockets of one user can share the port.
-/// The guard, which is the parent process of the servers, uses this: it holds each port with a socket that never listens. While
-/// a server is dead, no other program can take its port, and connections to the port are refused.
+/// Returns a socket that is bound to this loopback port; 0 chooses a free port. Other sockets of the same user can bind to the
+/// port, too. This lets the servers' parent process (the guard) hold each port with a socket that never listens. So while a server
+/// is dead, no other program can take its port, and connections to the port are refused.
 pub(crate) fn reserve(port: u16) -> io::Result<TcpSocket> {
     let socket = TcpSocket::new_v4()?;
     socket.set_reuseaddr(true)?;
@@ -231,7 +231,7 @@ fn router(server: Arc<Server>) -> Router {
         .with_state(server)
 }
 
-/// Receives every request before it is handled, and decides whether it is rejected, delivered, delayed or lost.
+/// Intercepts every request before its handler runs, and decides whether the request is rejected, delivered, delayed or lost.
 async fn receive(State(server): State<Arc<Server>>, request: HttpRequest, next: Next) -> Response {
     let fate = {
         let header = |name| request.headers().get(name).and_then(|v| v.to_str().ok());

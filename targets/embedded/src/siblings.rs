@@ -1,11 +1,12 @@
 //! Keeps concurrent writes to a key side by side: a write replaces only the values that its writer has read. If several clients
 //! write a key at the same time, the store cannot know which value is right. It keeps all of them as *siblings*. A read returns
-//! all siblings, together with a *context* that says which writes the reader now knows. When the reader writes a merged value
-//! with this context, it replaces exactly these writes.
+//! all siblings, together with a *context* that says which writes the reader has now seen. When the reader writes a merged value
+//! with this context, the new value replaces exactly these writes.
 //!
-//! The store counts the writes of each node, so a context is a version vector: for each node, the number of its writes that the
-//! client knows. A vector for each value would not be enough: the second of two clients that write through one node would seem to
-//! know the value of the first, and would replace it. So each value also has a number of its own among the writes of its node.
+//! The store counts the writes that each node receives. A context is a version vector: it says how many of each node's writes the
+//! client has seen. Storing only a version vector with each value would not be enough. If two clients wrote through the same
+//! node, the second value would get a higher count than the first. The second value would then replace the first, even if its
+//! writer had never seen the first. So each value also has its own sequence number among the writes of its node.
 //!
 //! These are *dotted version vectors* (N. Preguiça, C. Baquero, P. S. Almeida, V. Fonte, R. Gonçalves, "Efficient causality
 //! tracking in distributed storage systems with dotted version vectors", PODC 2012). This file has their compact form, the *DVVSet*,
@@ -17,7 +18,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::{replica::Merge, value::Value};
 
-/// The writes that a client knows: for each node, the number of its writes, from the first on.
+/// The writes that a client has seen, as a count for each node. A count of 3 stands for the first three writes of that node.
 pub(crate) type Context = BTreeMap<usize, u64>;
 
 /// The result of a read.
@@ -36,7 +37,7 @@ pub(crate) struct Siblings(BTreeMap<usize, Written>);
 struct Written {
     /// How many writes, counted from the first one, have been replaced by later writes.
     replaced: u64,
-    /// The values of all writes after these.
+    /// The values of the remaining writes, which have not been replaced.
     values: Vec<Value>,
 }
 
@@ -72,8 +73,8 @@ impl Siblings {
         }
     }
 
-    /// Adds a value that this node received, and removes the writes that its client knows. The node must never forget its own
-    /// writes, because two different writes with the same number would make other nodes lose one of them.
+    /// Adds a value that this node received, and removes the writes that the writing client has seen. The node must never forget
+    /// its own writes. Otherwise it would give two different writes the same number, and other nodes would lose one of the two.
     pub(crate) fn write(&mut self, node: usize, value: Value, known: &Context) {
         let known = known.iter().map(|(node, count)| {
             let written = Written {
@@ -133,7 +134,7 @@ mod tests {
         assert_eq!(numbers(&merged(&at_0, &at_1)), [4, 3]);
     }
 
-    /// Two clients add elements to a set through three nodes, as `clients/joining.rs` does.
+    /// A model in which two clients add elements to a set through three nodes, as `clients/joining.rs` does.
     #[derive(Clone, Default)]
     struct World {
         nodes: [Siblings; 3],
@@ -150,7 +151,7 @@ mod tests {
     }
 
     impl World {
-        /// A client adds an element to the set that it read before, and writes the set through a node. Then it reads there again.
+        /// Lets a client add an element to the set that it last read, write the set through `node`, and read it back.
         fn add(&self, client: usize, node: usize) -> Self {
             let mut next = self.clone();
             next.added += 1;
@@ -163,7 +164,7 @@ mod tests {
             next
         }
 
-        /// A node receives the data of the next one.
+        /// Merges the data of the next node into `node`.
         fn hear(&self, node: usize) -> Self {
             let mut next = self.clone();
             next.nodes[node].merge(&self.nodes[(node + 1) % 3]);
@@ -181,7 +182,7 @@ mod tests {
             assert_eq!(merged(&all, a), all, "idempotent");
         }
 
-        /// Checks this state, and all states that up to `steps` steps lead to.
+        /// Checks this state, and every state that can be reached from it in at most `steps` steps.
         fn check_all(&self, steps: usize) {
             self.check();
             if steps == 0 {

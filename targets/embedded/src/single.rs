@@ -1,6 +1,6 @@
-//! The single-node mode of the embedded store. The first node has all data, and the others forward their calls to it. This is the
-//! simplest of the primary-based protocols (M. van Steen and A. S. Tanenbaum, "Distributed Systems", 3rd edition, chapter 7),
-//! without replicas.
+//! The single-node mode of the embedded store. The first node has all data, and the others forward their calls to it. There are no
+//! replicas. This is the simplest of the primary-based protocols (M. van Steen and A. S. Tanenbaum, "Distributed Systems", 3rd
+//! edition, chapter 7).
 //!
 //! The first node performs one call after the other, so all results are linearizable. While this node is down or cut off,
 //! nothing works.
@@ -30,7 +30,7 @@ pub(crate) struct Single {
 }
 
 impl Single {
-    /// Starts the node with the data in its directory.
+    /// Starts a node, and loads any data that is stored in `node_dir`.
     pub(crate) fn open(node_dir: &Path, peers: Arc<Peers>) -> io::Result<Self> {
         let mut ledger = Ledger::open(&node_dir.join("log.jsonl"))?;
         ledger.apply(ledger.len());

@@ -1,5 +1,5 @@
-//! Starts and controls a cluster of the embedded store, as a system under test. The cluster belongs to this process, and ends
-//! when its [`Embedded`] is dropped.
+//! Starts and controls a cluster of the embedded store, schism's built-in system under test. The cluster belongs to this process,
+//! and ends when its [`Embedded`] is dropped. The servers are children of a supervisor process called the guard.
 
 use std::{
     fs,
@@ -26,15 +26,15 @@ use crate::{
     sharded::distribution,
 };
 
-/// The time within which the guard, the parent process of the servers, must become ready.
+/// The time within which the guard must become ready.
 const READY: Duration = Duration::from_secs(10);
 
 /// The configuration of a cluster.
 #[derive(Debug, Clone)]
 pub struct EmbeddedConfig {
-    /// The directory for its state, which must be empty or not exist yet. Only its owner can read it.
+    /// The directory for the cluster's state. It must be empty or not exist yet. Only its owner can read it.
     pub dir: PathBuf,
-    /// The program whose `node embedded …` calls [`node_main`](crate::node_main): schism's own binary.
+    /// The path of schism's own binary. Its subcommand `node embedded …` calls [`node_main`](crate::node_main).
     pub exe: PathBuf,
     /// The number of nodes: `n1`, `n2`, …
     pub nodes: usize,
@@ -157,8 +157,8 @@ impl Embedded {
 impl Drop for Embedded {
     fn drop(&mut self) {
         if let Some((identity, waiting)) = self.guard.take() {
-            // Ask the guard to stop, so that the servers are gone when this returns. If that fails, kill the guard: the servers
-            // die with it.
+            // Ask the guard to stop, so that the servers are gone when `drop` returns. If the request fails, kill the guard: the
+            // servers die with it.
             if guard::tell(&self.dir, "stop").is_err() {
                 let _: io::Result<()> = identity.kill(READY);
             }
@@ -180,7 +180,8 @@ fn prepare(dir: &Path, mode: Mode, nodes: usize) -> io::Result<PathBuf> {
     Ok(dir)
 }
 
-/// Starts the guard on a thread of its own. The guard dies with this thread, so the thread does nothing but wait for the guard.
+/// Starts the guard from a dedicated thread. The kernel kills the guard when the thread that spawned it ends (`PDEATHSIG`), so
+/// that thread stays alive and waits for the guard to exit.
 fn spawn_guard(exe: &Path, dir: &Path) -> Result<(Identity, JoinHandle<()>), String> {
     let (tell, told) = mpsc::channel();
     let (exe, dir) = (exe.to_owned(), dir.to_owned());
@@ -256,7 +257,7 @@ impl System for Embedded {
                 loop {
                     let read = tokio::time::timeout(within, client.read("health")).await;
                     let reason = match read {
-                        // A node in a mode without registers answers `Unsupported`, which also shows that it serves.
+                        // A node in a mode without registers answers `Unsupported`, which also shows that the node is up.
                         Ok(Ok(_) | Err(ClientError::Unsupported)) => return Ok(()),
                         Ok(Err(e)) => e.to_string(),
                         Err(_) => "no answer".to_owned(),
@@ -353,8 +354,8 @@ impl Processes for Embedded {
 }
 
 impl Primaries for Embedded {
-    /// Returns the nodes that lead. With consensus, a majority has confirmed the leader. In the other modes, a node only believes
-    /// that it leads, so there may be two.
+    /// Returns the current leaders. With consensus, a majority has confirmed the leader. In the other modes, each node reports
+    /// only its own belief, so there may be two leaders.
     fn primaries(&self, _: &Cluster) -> Result<Vec<Node>, Error> {
         let each = self.ask_each("/admin/leads");
         let leaders = self.nodes.iter().zip(each);

@@ -1,4 +1,5 @@
-//! Connects the embedded store to the runner, which makes the calls of a run.
+//! Connects schism's embedded store to the runner, which makes the calls of a run. For each mode of the store, this file lists the
+//! workloads that the store serves and the consistency that it promises.
 
 use std::{collections::BTreeMap, net::Ipv4Addr, pin::Pin, time::Duration};
 
@@ -45,8 +46,8 @@ impl Embedded {
                 target.delivers(reading(service, reads), delivery)
             }
             Mode::Single => target.serves_commands(service),
-            // A primary that was replaced, but does not know it yet, returns old values. Nothing else can go wrong, because all
-            // nodes agree on the order of the writes.
+            // After a failover, the old primary returns stale values until it learns of the failover. Nothing else can go wrong,
+            // because all nodes agree on the order of the writes.
             Mode::Primary {
                 commits: Commits::Synchronous,
             } => target
@@ -134,8 +135,8 @@ fn reading(service: Service, reads: Reads) -> Service {
 type Opening<C> = Pin<Box<dyn Future<Output = Result<Via<C>, String>> + Send>>;
 
 impl EmbeddedTarget {
-    /// Serves the workloads whose calls are commands. For each of them, promises as much as a store with a single copy of the
-    /// data can.
+    /// Serves the workloads whose calls the store executes as atomic commands. For each workload, promises the guarantees of a
+    /// store with a single copy of the data.
     fn serves_commands(&self, service: Service) -> Service {
         self.serves_transactions(service)
             .serves::<Sets, _, _>(self.opens::<Client>())
@@ -146,8 +147,8 @@ impl EmbeddedTarget {
             .promising::<Queues>("exactly-once")
             .serves::<Logs, _, _>(self.opens::<Consumer>())
             .serves::<Locks, _, _>(self.opens::<Owner>())
-            // A lock is a lease. After a pause two clients may believe that they own it, and the fencing tokens decide which of
-            // them may write.
+            // A lock is a lease. After a pause, two clients may both believe that they own the lock. The fencing tokens decide
+            // which client may write.
             .promising::<Locks>("fenced")
     }
 
@@ -158,8 +159,8 @@ impl EmbeddedTarget {
             Delivery::AtLeastOnce => service
                 .serves::<Queues, _, _>(self.opens::<Acknowledging>())
                 .promising::<Queues>("at-least-once"),
-            // The workload has no consistency level for at-most-once delivery, so a run expects what users would: that no message
-            // is lost.
+            // The workload has no consistency level for at-most-once delivery, so a run keeps the default expectation that no
+            // message is lost.
             Delivery::AtMostOnce => {
                 let (target, group) = (self.clone(), Group::default());
                 let opens = move |node| {
@@ -201,7 +202,7 @@ impl EmbeddedTarget {
             .serves::<Counters, _, _>(self.opens::<Unguarded>())
     }
 
-    /// Returns a function that opens clients of some kind, each bound to a node.
+    /// Returns a function that opens a client of type `C` for a given node.
     fn opens<C: From<Client>>(&self) -> impl Fn(Node) -> Opening<C> + Clone + use<C> {
         let target = self.clone();
         move |node| {

@@ -4,8 +4,8 @@
 //! |---|---|---|
 //! | 200 | done; `{"value": …}` for a read, or the answer of a command | yes |
 //! | 400, 401, 404, 405, 413, 415, 422 | not understood or not allowed | no |
-//! | 412 | compare-and-set: the key had another value than the expected one | no |
-//! | 501 | this mode cannot do it | no |
+//! | 412 | compare-and-set: the key did not have the expected value | no |
+//! | 501 | not supported in this replication mode | no |
 //! | 503 | refused before anything was applied or proposed | no |
 //! | anything else, or no answer | proposed or applied, but the result was lost | unknown |
 
@@ -75,15 +75,15 @@ pub(crate) enum Answer {
     Json(String),
     /// A write or a compare-and-set took effect.
     Done,
-    /// A compare-and-set did not take effect, because it found another value than the expected one.
+    /// A compare-and-set did not take effect, because the key did not have the expected value.
     Mismatch,
-    /// This mode does not support the operation.
+    /// The store's replication mode does not support the operation.
     Unsupported,
     /// The node refused the operation before anything was applied or proposed.
     Unavailable(String),
     /// The node did not understand the operation. Nothing happened.
     Rejected(String),
-    /// The operation may or may not have taken effect, or may still do so.
+    /// The operation may or may not have taken effect. It may also take effect later.
     Lost(String),
 }
 

@@ -42,7 +42,7 @@ impl Access {
         Gateway::new(&node.address, self.port(node))
     }
 
-    /// Sends the same request to all these members at the same time. The function blocks, but each answer takes at most a second.
+    /// Sends the same request to all these members at the same time. Blocks, but waits at most a second for each answer.
     pub(crate) fn ask_all(
         &self,
         nodes: &[Node],
@@ -55,8 +55,8 @@ impl Access {
         })
     }
 
-    /// Returns the members that claim to lead in the newest term that any of them reports. An isolated old leader also claims to
-    /// lead, until it learns of a newer term.
+    /// Returns the members that claim to be the leader. If the claims are for different terms, only the newest term counts,
+    /// because an isolated old leader keeps its claim until it learns of a newer term.
     pub(crate) fn leaders(&self, nodes: &[Node]) -> Vec<Node> {
         let asked = self.ask_all(nodes, "maintenance/status", &json!({}));
         let claims = asked.into_iter();

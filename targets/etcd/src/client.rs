@@ -18,7 +18,7 @@ use crate::{
 #[derive(Debug, Clone, Copy, Default)]
 pub struct EtcdTarget {
     /// Whether a member may answer reads from its own state, without asking the leader. This setting applies to registers, sets
-    /// and transactions that only read. etcd documents that these reads can be stale.
+    /// and read-only transactions. etcd documents that these reads can be stale.
     pub serializable: bool,
 }
 
@@ -74,7 +74,7 @@ impl EtcdClient {
         serializable: bool,
         node: Node,
     ) -> Result<Via<Self>, String> {
-        // Fail now if the member does not serve, and not at the first call.
+        // If the member does not accept connections, fail now rather than at the first call.
         let tcp = tokio::net::TcpStream::connect((node.address.as_str(), access.port(&node)));
         tcp.await.map_err(|e| e.to_string())?;
         Ok(Via(Self {

@@ -42,8 +42,8 @@ impl Election for EtcdClient {
 }
 
 impl EtcdClient {
-    /// Returns the lease and the name with which this client stands for election. If its last lease has ended, the client
-    /// becomes a new candidate.
+    /// Returns the lease and the name with which this client stands for election. If the previous lease has expired, the
+    /// client gets a new lease and a new name.
     async fn stand(&mut self) -> Result<Candidate, EtcdError> {
         if let Some(candidate) = self.candidate.clone()
             && self.keep(&candidate.lease).await?

@@ -38,10 +38,10 @@ pub enum GatewayError {
 /// An error of a call. A call may need several requests.
 #[derive(Debug, thiserror::Error)]
 pub enum EtcdError {
-    /// The request that reads, or that makes the change, failed.
+    /// The main request of the call failed: either the read or the change itself.
     #[error(transparent)]
     Request(#[from] GatewayError),
-    /// An earlier request failed, so nothing was changed.
+    /// A request before the main request failed, so nothing was changed.
     #[error("nothing was changed: {0}")]
     Before(GatewayError),
     /// Another client changed a key between the read and the change, so etcd did nothing.
@@ -55,7 +55,7 @@ pub enum EtcdError {
 /// The message from etcd if a lease has ended.
 const LEASE_NOT_FOUND: &str = "etcdserver: requested lease not found";
 
-/// Returns whether a change may have happened if etcd answered with this message. Also returns the class of the error for
+/// Decides from etcd's error message whether a change may have happened. Also returns the class of the error for
 /// statistics.
 fn judge(words: &str) -> (Certainty, &'static str) {
     match words {
@@ -74,8 +74,8 @@ fn judge(words: &str) -> (Certainty, &'static str) {
         "etcdserver: permission denied" => (DidNotHappen, "permission-denied"),
         // apply.go, Put and checkRequestPut: checked before the request is applied, with the same result on all members.
         LEASE_NOT_FOUND => (DidNotHappen, "rejected"),
-        // apply.go, quotaApplierV3: applies the change, and then reports that there was no space. api/v3rpc/quota.go reports the
-        // same before anything is proposed. A client cannot tell the two apart.
+        // apply.go, quotaApplierV3: applies the change, and then reports that there was no space. api/v3rpc/quota.go returns the
+        // same error before anything is proposed. A client cannot tell the two cases apart.
         "etcdserver: mvcc: database space exceeded" => (MayHaveHappened, "no-space"),
         // v3_server.go, parseProposeCtxErr: the request was proposed, but not applied in time. Some messages continue with a
         // reason.

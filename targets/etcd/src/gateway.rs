@@ -10,11 +10,11 @@ use serde_json::Value;
 pub use crate::errors::GatewayError;
 use crate::requests;
 
-/// The time limit for opening a connection. Without the limit, a client would wait long for a node that is cut off, because such
-/// a node does not even refuse connections.
+/// The time limit for opening a connection. A node that is cut off does not even refuse connections, so without this limit a
+/// client would wait a long time.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(1);
 
-/// A connection to one member, which no other client uses.
+/// A connection to one etcd member. Each client has its own connection.
 #[derive(Debug)]
 pub struct Gateway {
     http: reqwest::Client,
@@ -60,7 +60,7 @@ impl Gateway {
         answer(status, &text)
     }
 
-    /// Sends several messages in one request. Returns the answer, to which the member may add messages at any time.
+    /// Sends several messages in one request. Returns the response stream, on which the member may send messages at any time.
     pub async fn open(&self, path: &str, messages: &[Value]) -> Result<Messages, GatewayError> {
         let body = messages.iter().map(Value::to_string).collect();
         let response = self.send(path, body).await?;
@@ -184,7 +184,7 @@ mod tests {
             judged(503, &refusal),
             (Certainty::DidNotHappen, "no-leader")
         );
-        // HTTP 202 only means that the request was accepted, so it is no refusal, whatever its body says.
+        // HTTP 202 only means that the request was accepted, so this response is not a refusal, whatever its body says.
         assert_eq!(judged(202, &refusal), maybe);
         assert_eq!(judged(202, ""), maybe);
         assert_eq!(judged(502, "<html>bad gateway"), maybe);

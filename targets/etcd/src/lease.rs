@@ -1,5 +1,5 @@
-//! Creates, renews and ends leases. etcd deletes the keys of a lease that is not renewed in time. No lease is renewed in the
-//! background, so a client that makes no calls loses its keys.
+//! Creates, renews and ends etcd leases. If a lease is not renewed in time, etcd deletes its keys. schism never renews a lease in
+//! the background, so a client that makes no calls loses its keys.
 
 use std::time::Duration;
 

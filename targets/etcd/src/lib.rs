@@ -1,4 +1,4 @@
-//! Tests etcd. It is installed from Debian's package, started over SSH, and called through its own HTTP/JSON gateway.
+//! Tests etcd. schism installs etcd from Debian's package, starts it over SSH, and calls it through its HTTP/JSON gateway.
 //!
 //! - [`Product`] is the entry point of `schism run etcd`.
 //! - [`Etcd`] manages the members on their nodes: it installs, starts, kills and pauses them, finds the leader, and collects logs.

@@ -1,6 +1,6 @@
 //! The lock workload on etcd. A lock is a key with a lease. The client that creates the key has the lock, and the revision that
-//! created the key is the fencing token. A client that makes no calls for longer than [`LEASE`](crate::LEASE) loses its locks
-//! without being notified.
+//! created the key is the fencing token. Each write under a lock renews its lease. A client that does not write for longer than
+//! [`LEASE`](crate::LEASE) loses the lock without being notified.
 //!
 //! The resource that a lock protects is another key, which holds a list of tokens. The resource does not know about leases. If a
 //! client continues after its lock has passed to another client, only tokens can protect the resource: a write is refused if the
@@ -17,7 +17,7 @@ use crate::{
     requests::{get, is_absent, is_unchanged, put, put_leased},
 };
 
-/// The locks that a client acquired, with their leases.
+/// The locks that a client acquired, each with the id of its lease.
 pub(crate) type Leases = BTreeMap<Key, String>;
 
 /// The time limit for renewing a lease, so that a slow renewal does not delay the call.
@@ -56,7 +56,8 @@ impl Lock for EtcdClient {
 
     async fn write(&mut self, lock: &Key, token: i64, fenced: bool) -> Result<bool, EtcdError> {
         if let Some(lease) = self.leases.get(lock).cloned() {
-            // The result is ignored on purpose: the client could also lose the lock between this renewal and the write.
+            // The result is ignored on purpose. Even a successful renewal proves nothing, because the client can still lose the
+            // lock before the write.
             let _ = timeout(SIGN, self.keep(&lease)).await;
         }
         let path = self.resource(lock);

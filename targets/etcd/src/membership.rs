@@ -1,6 +1,6 @@
-//! Removes and adds members of an etcd cluster while the other members keep serving. etcd identifies a member by an ID that it
-//! assigns when the member is added. A member that was removed can never use its old ID or its old data again, so it returns
-//! without them.
+//! Removes and adds members of an etcd cluster while the other members keep serving. etcd assigns each member an ID when the
+//! member is added. A removed member can never use its old ID or its old data again, so it rejoins with a new ID and an empty
+//! data directory.
 
 use std::time::Duration;
 
@@ -11,8 +11,9 @@ use crate::{
     system::{Etcd, peer_url},
 };
 
-/// Shell functions for the list of members. `$1` has the endpoints of the other members. `listed` sets `ids` to the IDs of the
-/// member with the name `$2` or the peer address `$3`, and succeeds if there is one. `again` waits before the next attempt.
+/// Shell functions for the list of members. `$1` holds the endpoints of the other members. `list` fetches the list. `listed`
+/// sets `ids` to the IDs of the members that have the name `$2` or the peer address `$3`, and succeeds if it finds any. `again`
+/// waits before the next attempt.
 const LISTED: &str = r#"
 export ETCDCTL_API=3 ETCDCTL_ENDPOINTS=$1
 list() { all=$(etcdctl member list --command-timeout=2s) || return 2; }
@@ -30,8 +31,8 @@ again() {
 }
 n=0
 "#;
-/// Removes a member. The answer to the request does not count: only the list of members shows whether the member is gone. A member
-/// that was added but never started has no name, so the script also finds it by its address.
+/// Removes a member. The script ignores etcd's answer to the request, because only the list of members shows whether the member is
+/// gone. A member that was added but never started has no name, so the script also searches by peer address.
 const REMOVE: &str = r#"
 while :; do
   if list; then
@@ -56,9 +57,9 @@ const MEMBERS: &str = r#"
 list || exit 1
 echo "$all" | while IFS=', ' read -r id status name rest; do echo "$name"; done
 "#;
-/// Starts a member that was added, with an empty data directory. The script replaces [`MEMBERS_NOW`] by the current members,
-/// because etcd refuses a new member whose list of members is out of date. After the arguments of [`LISTED`], the script gets
-/// the member's own endpoint, its data directory, and the commands that kill and start it.
+/// Starts a newly added member with an empty data directory. The script takes the arguments of [`LISTED`], followed by the
+/// member's own endpoint, its data directory, and the commands that kill and start the member. In the start command, the script
+/// replaces [`MEMBERS_NOW`] with the current members, because etcd refuses a new member whose list of members is out of date.
 const JOIN: &str = r#"
 takes_part() { ETCDCTL_ENDPOINTS=$own etcdctl endpoint health --command-timeout=1s >/dev/null 2>&1; }
 # The directory itself may have a filesystem of ours on it.
@@ -90,7 +91,7 @@ impl Membership for Etcd {
     }
     fn join(&self, member: &Node) -> Command {
         let line =
-            |command: Command| quote(command.argv).expect("our own words have no NUL in them");
+            |command: Command| quote(command.argv).expect("our arguments contain no NUL bytes");
         let start = self.started_as(member, "existing", MEMBERS_NOW).start();
         let others = self.nodes().iter().filter(|node| *node != member);
         let others: Vec<Node> = others.cloned().collect();

@@ -11,7 +11,7 @@ use crate::{
     requests::{get, get_all, number},
 };
 
-/// The access to members that other people run.
+/// A handle to etcd members that schism did not start.
 pub(crate) struct Others {
     pub(crate) access: Access,
     pub(crate) nodes: Vec<Node>,
@@ -53,8 +53,8 @@ impl Attachment for Others {
 }
 
 impl Others {
-    /// Removes all keys of the run, and repeats this until none is left. Requests that clients no longer wait for may still
-    /// arrive and create new keys.
+    /// Removes all keys of the run, and repeats this until none is left. One pass may not be enough, because a request can
+    /// still arrive and create a key after its client has given up.
     async fn remove_all(&self, node: &Node) -> Result<(), GatewayError> {
         let gateway = self.access.gateway(node)?;
         let mut all = get_all(&self.access.space, false);

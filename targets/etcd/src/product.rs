@@ -80,11 +80,11 @@ fn serving(
         .serves::<Locks, _, _>(opens!(Locks))
         .serves::<Elections, _, _>(opens!(Elections))
         .serves::<Watches, _, _>(opens!(Watches))
-        // After a pause, a client may believe that it still has a lock whose lease has ended. The fencing tokens keep such a
-        // client from writing.
+        // After a pause, a client may believe that it still holds a lock, although its lease has expired. Fencing tokens keep
+        // that client from writing.
         .promising::<Locks>("fenced");
     // etcd documentation, "API guarantees": transactions are strictly serializable. Everything except watches is linearizable,
-    // unless a read asks for less.
+    // unless a read asks for a weaker guarantee.
     match serializable {
         false => service
             .promising::<ListAppend>("strict-serializable")

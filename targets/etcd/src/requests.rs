@@ -1,4 +1,4 @@
-//! Builds the requests to etcd's gateway and reads its answers, as JSON. Keys and values are base64, and numbers are strings.
+//! Builds the requests to etcd's HTTP/JSON gateway and parses its answers. Keys and values are base64, and numbers are strings.
 //! Fields that are zero, false or empty are left out, as in proto3's JSON mapping.
 
 use base64::{Engine as _, engine::general_purpose::STANDARD};
@@ -73,7 +73,7 @@ pub(crate) fn is_absent(key: &str) -> Value {
     json!({ "key": encoded(key), "target": "CREATE", "result": "EQUAL", "create_revision": "0" })
 }
 
-/// Builds the condition that this revision was the last to change a key. Revision 0 means that the key does not exist.
+/// Builds the condition that a key was last changed at `revision`. Revision 0 means that the key does not exist.
 pub(crate) fn is_unchanged(key: &str, revision: i64) -> Value {
     let revision = revision.to_string();
     json!({ "key": encoded(key), "target": "MOD", "result": "EQUAL", "mod_revision": revision })
@@ -140,7 +140,7 @@ pub(crate) fn number(of: &Value, field: &str) -> i64 {
     text.and_then(|text| text.parse().ok()).unwrap_or(0)
 }
 
-/// Returns the truth value in a field. A field that is missing means false.
+/// Returns the boolean in a field. A field that is missing means false.
 pub(crate) fn is_true(of: &Value, field: &str) -> bool {
     of.get(field).and_then(Value::as_bool).unwrap_or(false)
 }

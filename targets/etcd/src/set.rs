@@ -1,4 +1,4 @@
-//! The set workload on etcd. Each element is a key under the name of its set.
+//! The set workload on etcd. Each element is stored as a key of its own, which ends in `SET/ELEMENT`.
 
 use kit::{Key, Set};
 

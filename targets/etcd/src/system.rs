@@ -28,8 +28,8 @@ pub(crate) fn peer_url(node: &Node) -> String {
     format!("http://{}:{PEER_PORT}", node.address)
 }
 
-/// Returns the version in the output of `etcd --version` if it is older than 3.4. Such an etcd lacks options and paths that
-/// schism uses.
+/// Returns the version in the output of `etcd --version` if that version is older than 3.4. Older versions lack options and
+/// API paths that schism uses.
 fn too_old(said: &str) -> Option<&str> {
     let version = said.lines().next()?.strip_prefix("etcd Version: ")?;
     let mut numbers = version
@@ -76,7 +76,7 @@ impl Etcd {
     }
 
     /// Returns the daemon of a member. `cluster` is the initial state of the cluster (`new` or `existing`), and `members` lists
-    /// all its members. etcd ignores both arguments if the member already has data.
+    /// all members of the cluster. etcd ignores both arguments if the member already has data.
     pub(crate) fn started_as(&self, node: &Node, cluster: &str, members: &str) -> Daemon {
         let client = format!("http://{}:{CLIENT_PORT}", node.address);
         let (name, own) = (node.name.as_str(), peer_url(node));
@@ -101,8 +101,8 @@ impl Etcd {
             cluster,
             "--initial-cluster-token",
             "schism",
-            // These are half of etcd's defaults. The nodes are close to each other and faults last for seconds, so a new leader
-            // should be elected within one second.
+            // These two times are half of etcd's defaults. Faults last only seconds, so a new leader should be elected within one
+            // second. Such short times work because the nodes are close to each other.
             "--heartbeat-interval",
             "50",
             "--election-timeout",
@@ -245,7 +245,7 @@ impl Primaries for Etcd {
     }
 }
 
-/// Returns the term in which a member leads, according to its own status.
+/// Returns the member's Raft term if its own status says that it is the leader, and `None` otherwise.
 pub(crate) fn leads_in_term(status: &Value) -> Option<u64> {
     let leader = status.get("leader")?.as_str()?;
     let own = status.get("header")?.get("member_id")?.as_str()?;

@@ -1,6 +1,6 @@
 //! The transaction workloads on etcd. Each list and each register is a key with a JSON value.
 //!
-//! etcd has requests with conditions, but no transactions that read first and then decide. So one request reads all keys, and a
+//! etcd has conditional requests, but no interactive transactions. So one request reads all keys of the transaction, and a
 //! second one makes the changes, on the condition that none of the keys has changed. If the condition holds, the values that
 //! were read were still current when the changes were made. If a key was changed, etcd does nothing, and the call fails. The
 //! client does not repeat the call.
@@ -104,7 +104,7 @@ impl EtcdClient {
 }
 
 fn text(held: &Held) -> String {
-    serde_json::to_string(held).expect("numbers are JSON")
+    serde_json::to_string(held).expect("numbers and lists are serializable")
 }
 
 #[cfg(test)]

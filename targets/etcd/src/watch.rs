@@ -2,9 +2,10 @@
 //! is the revision that made the change.
 //!
 //! A client watches all its keys with a single request, whose answer is a stream. If the connection is lost, the client sends a
-//! new request. For each key, this request begins at the first revision that the client has not seen. Until the member answers,
-//! the client sees no new changes. The same is true for users of etcd's own clients. The client returns changes exactly as etcd
-//! sends them, so the checker can find a change that comes twice or too late.
+//! new request. For each key, this request begins at the first revision that the client has not seen. Until the etcd member
+//! answers, the client sees no new changes; etcd's own client libraries behave the same way.
+//!
+//! The client returns changes exactly as etcd sends them, so the checker can find a change that arrives twice or too late.
 
 use std::{collections::BTreeMap, time::Duration};
 
@@ -20,11 +21,11 @@ use crate::{
     requests::{encoded, entry, is_true, number, revision},
 };
 
-/// The time that a poll waits for the first change. This can take long for a watch that begins at an old revision, because etcd
-/// serves such watches only ten times a second.
+/// The longest time that a poll waits for the first change. If a watch begins at an old revision, its first change can be slow to
+/// arrive, because etcd serves such watches only ten times a second.
 const PATIENCE: Duration = Duration::from_millis(250);
 
-/// The time limit for the beginning of etcd's answer.
+/// The time within which etcd must begin to answer a watch request.
 const OPENING: Duration = Duration::from_secs(1);
 
 /// The time without messages after which the client sends a new request. A connection may be lost without either side knowing.
@@ -39,7 +40,7 @@ pub(crate) struct Watcher {
     next: BTreeMap<Key, i64>,
     /// The stream of answers, with the time of its last message; `None` if the connection was lost.
     answer: Option<(Messages, Instant)>,
-    /// An error that the next poll returns, because the last poll returned changes instead.
+    /// A deferred error. If a poll receives changes and then an error, it returns the changes, and the next poll returns the error.
     trouble: Option<EtcdError>,
 }
 
@@ -93,7 +94,7 @@ impl EtcdClient {
         while let Some((answer, heard)) = &mut self.watcher.answer
             && Instant::now() < end
         {
-            // If there are changes already, take what else has arrived, but do not wait for more.
+            // If there are changes already, take any further messages that have arrived, but do not wait for more.
             let until = match changes.is_empty() {
                 true => end,
                 false => Instant::now(),

@@ -9,11 +9,11 @@ use kit::{Node, Server};
 
 use crate::{accounts::Identity, rpc::Rpc};
 
-/// The JSON-RPC endpoint of each node, and the account from which it pays.
+/// The JSON-RPC endpoint of each node, and the account from which the node's clients pay.
 #[derive(Debug)]
 pub(crate) struct Access {
     nodes: BTreeMap<String, Rpc>,
-    /// The accounts by the names of the nodes. They are known once the nodes have created them.
+    /// The paying account of each node, by node name. The map is empty until the nodes have created their accounts.
     payers: Mutex<BTreeMap<String, String>>,
 }
 

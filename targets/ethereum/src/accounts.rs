@@ -11,12 +11,12 @@ use control::{Command, Node, Password};
 
 use crate::program::Program;
 
-/// The time limit for creating the accounts of a node. This takes three seconds, but much more on a busy machine.
+/// The time limit for creating the accounts of a node. Creating them takes three seconds, or much longer on a busy machine.
 const CREATED: Duration = Duration::from_secs(120);
 
-/// Creates the accounts of a node in the directory `$2`, and the key by which other nodes know it. The script reads the key of the
-/// shared account from its standard input, which is empty if there is none. It prints the address of the account that seals, the
-/// address of the account that pays, and the node's public key.
+/// A script that creates a node's accounts in the directory `$2`, along with the key that identifies the node to its peers. If all
+/// nodes pay from one shared account, the script reads that account's key from standard input. Otherwise, the input is empty.
+/// The script prints the address of the account that seals, the address of the account that pays, and the node's public key.
 const CREATE: &str = r#"
 program "$1" && umask 077 && mkdir -p "$2" && cd "$2" && cat >wallet || exit 1
 export HOME="$2"

@@ -1,5 +1,5 @@
-//! Follows the chain of a node. A client reads only the blocks that it does not know yet. If the node has replaced the last
-//! blocks of its chain by others, the client does the same.
+//! Keeps a client's copy of an Ethereum node's blockchain up to date. The client reads only the blocks that it does not know
+//! yet. If the node has replaced its latest blocks (a reorganization), the client replaces them too.
 //!
 //! Each block names the hash of the block before it. So the client always has a chain that the node had at one moment, even if
 //! the node replaces blocks while the client reads.
@@ -41,8 +41,8 @@ fn number<'de, D: Deserializer<'de>>(from: D) -> Result<usize, D::Error> {
     number.ok_or_else(|| de::Error::custom("not a block number"))
 }
 
-/// All blocks that the clients have ever read, by their hashes. A hash belongs to only one block, so clients of different nodes can
-/// share them.
+/// All blocks that the clients have ever read, by their hashes. A hash identifies the same block on every node, so clients of
+/// different nodes can share this cache.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Blocks(Arc<Mutex<BTreeMap<String, Arc<Block>>>>);
 
@@ -82,7 +82,7 @@ pub(crate) struct Chain {
 }
 
 impl Chain {
-    /// Creates an empty chain, for which blocks are kept in `known`.
+    /// Creates an empty chain that uses `known` as its cache of blocks.
     pub(crate) fn new(known: Blocks) -> Self {
         Self {
             known,
@@ -142,7 +142,7 @@ impl Chain {
 mod tests {
     use super::*;
 
-    /// Creates a block with one payment, which has the same name as the block.
+    /// Creates a block with one payment. The payment has the same hash as the block.
     fn block(number: usize, hash: &str, parent: &str) -> Arc<Block> {
         let told = json!({
             "number": format!("{number:#x}"), "hash": hash, "parentHash": parent,

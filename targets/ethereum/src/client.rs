@@ -1,4 +1,4 @@
-//! A client of one Ethereum node. It pays from an account of the node, and the node signs each payment. The calls of each
+//! A client of one Ethereum node. It sends payments from one of the node's accounts, and the node signs them. The calls of each
 //! workload are in a separate file.
 
 use std::{sync::Arc, time::Duration};
@@ -18,14 +18,15 @@ const PAUSE: Duration = Duration::from_millis(100);
 /// The gas limit of a payment. The payment itself costs 21000 gas, and each byte of data at most 16 (Ethereum Yellow Paper,
 /// appendix G).
 const GAS: &str = "0x7530";
-/// The gas price. It is the same for all payments, so no payment can replace another one in a pool.
+/// The gas price. A pending payment can only be replaced by one with a higher price. All payments have this price, so none of
+/// them can replace another.
 const PRICE: &str = "0x77359400";
 
 /// The settings with which clients are opened.
 #[derive(Debug, Clone)]
 pub(crate) struct Clients {
     pub(crate) access: Arc<Access>,
-    /// How many blocks must follow a payment before it counts.
+    /// How many blocks must follow a payment before it counts as confirmed.
     pub(crate) confirmations: usize,
     pub(crate) known: Blocks,
 }
@@ -65,8 +66,8 @@ impl Session for EthereumClient {
 }
 
 impl EthereumClient {
-    /// Pays an amount to an account, with some data as hexadecimal digits after `0x`. Returns once the payment has enough
-    /// confirmations.
+    /// Pays an amount to an account, and attaches `data`, which is `0x` followed by hexadecimal digits. Returns once the payment
+    /// has enough confirmations.
     pub(crate) async fn pay(&mut self, to: &str, amount: i64, data: &str) -> Result<(), CallError> {
         // The node gives the payment its nonce: the lowest number that no other payment of the account has on this node.
         let payment = json!([{

@@ -1,4 +1,4 @@
-//! Creates the configuration of the chain and of the nodes.
+//! Creates the genesis block of a private Ethereum chain, and the network settings of its geth nodes.
 
 use std::{collections::BTreeMap, time::SystemTime};
 
@@ -16,8 +16,8 @@ const PERIOD: u32 = 1;
 /// The money that every account has at first: more than a run can spend.
 const RICH: &str = "0xffffffffffffffffffff";
 
-/// Returns the genesis block, which names the accounts that may seal (sign) blocks (EIP-225). The next block will be sealed at
-/// the time `begins`.
+/// Returns the genesis block, which names the accounts that may seal (sign) blocks (EIP-225). Its timestamp is `begins`, so
+/// the nodes seal no block before that time.
 pub(crate) fn genesis(all: &[Identity], begins: SystemTime) -> String {
     let begins = begins.duration_since(SystemTime::UNIX_EPOCH);
     let begins = begins.unwrap_or_default().as_secs();
@@ -50,15 +50,15 @@ pub(crate) fn genesis(all: &[Identity], begins: SystemTime) -> String {
         "timestamp": format!("{begins:#x}"),
         "difficulty": "1",
         "gasLimit": "30000000",
-        // 32 free bytes, the signers, and 65 bytes for a signature that the first block does not have.
+        // The field holds 32 unused bytes, the signers, and 65 bytes for a signature. The genesis block has zeros as its signature.
         "extraData": format!("0x{}{}{}", "0".repeat(64), signers.concat(), "0".repeat(130)),
         "alloc": balances,
     });
     genesis.to_string()
 }
 
-/// Returns the settings of a node for which geth has no command line options: the address at which it listens, and the other
-/// nodes.
+/// Returns a node's configuration file, with the address at which the node listens and the list of its peers. Geth has no command
+/// line options for these settings.
 pub(crate) fn network(node: &Node, all: &[Identity]) -> String {
     let others = all.iter().filter(|other| other.node.name != node.name);
     let others = others.map(|other| {

@@ -1,5 +1,5 @@
-//! The counter workload on Ethereum. Each counter is an account, and its value is the account's balance at the last block with
-//! enough confirmations.
+//! The counter workload on Ethereum. Each counter is an account, and its value is the account's balance at the newest block
+//! that has enough confirmations.
 
 use kit::{CallError, Counter, Key};
 use serde_json::json;

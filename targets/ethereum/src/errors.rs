@@ -13,13 +13,13 @@ pub enum Why {
     Unconnected,
     /// The request was sent, perhaps only in part, but there was no complete answer.
     Unanswered,
-    /// The answer does not have the format of a node's answers.
+    /// The answer is not in the format that an Ethereum node uses.
     Strange,
     /// The node answered with an error whose text begins with these words.
     Refused(&'static str),
 }
 
-/// An error, and its meaning for the payment that it ended.
+/// A row of the error table: an error, and whether the payment may have been made despite the error.
 pub type Row = kit::ErrorRow<Why>;
 
 const NOT_SENT: &str = "reqwest, Error::is_connect: the request was not sent";
@@ -45,7 +45,7 @@ pub const ROWS: &[Row] = &[
     refused("txpool is full", "pool-full", FULL),
 ];
 
-/// Creates the row of an error with which a node refuses a payment.
+/// Creates the row for an error that means that the node refused the payment.
 const fn refused(text: &'static str, class: &'static str, source: &'static str) -> Row {
     Row::new(Refused(text), DidNotHappen, class, source)
 }
@@ -60,7 +60,7 @@ pub(crate) fn of_payment(error: &RpcError) -> CallError {
     }
 }
 
-/// Returns the error of a request that came after the node had accepted a payment.
+/// Returns the error of a request that failed after the node had accepted the payment. The payment may still be made.
 pub(crate) fn after_payment(error: &RpcError) -> CallError {
     CallError {
         certainty: MayHaveHappened,
@@ -73,8 +73,9 @@ pub(crate) fn of_read(error: &RpcError) -> CallError {
     CallError::unsent(judge(error).1, error.to_string())
 }
 
-/// Returns the error for a payment that its node has forgotten. This happens if another payment with the same nonce, the number
-/// that orders the payments of an account, is in the chain. The chain may still be replaced by one that has the forgotten payment.
+/// Returns the error for a payment that its node has forgotten. A node forgets a payment if the chain has another payment with the
+/// same nonce. (The nonce is the sequence number of a payment within its account.) The outcome is unknown, because the chain may
+/// still be replaced by one that has the forgotten payment.
 pub(crate) fn forgotten() -> CallError {
     CallError {
         certainty: MayHaveHappened,

@@ -8,7 +8,7 @@ use crate::rpc::{Rpc, RpcError};
 /// What one node says about its chain.
 #[derive(Debug, Clone)]
 pub(crate) struct View {
-    /// The number of nodes to which this one is connected.
+    /// The number of peers to which the node is connected.
     peers: usize,
     /// The number of the last block.
     head: usize,
@@ -34,9 +34,9 @@ pub(crate) async fn look(node: &Rpc, mark: Option<usize>) -> Result<View, RpcErr
     })
 }
 
-/// Watches the chains of all nodes grow. The first check records the height of the longest chain as the *mark*. The nodes agree
-/// once they all have the same block at the mark, and enough blocks after it. By then, payments that a node had removed from its
-/// chain are in the chain again, and are confirmed.
+/// A watcher of the growth of all nodes' chains. The first check records the height of the longest chain as the *mark*. The nodes
+/// agree once they all have the same block at the mark, and enough blocks after it. A node that abandons a fork removes the fork's
+/// payments from its chain. The blocks after the mark give these payments time to be included again and confirmed.
 #[derive(Debug)]
 pub(crate) struct Growth {
     /// The number of the block that the nodes must have in common.

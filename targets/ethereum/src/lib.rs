@@ -1,8 +1,8 @@
-//! Tests Ethereum: a private chain of geth nodes, all of which seal blocks. They use the protocol clique (EIP-225), in which only
-//! known accounts may seal, and which needs no mining.
+//! Tests Ethereum: a private chain of geth nodes, all of which seal (create and sign) blocks. The nodes use the Clique protocol
+//! (EIP-225), which needs no mining because only known accounts may seal blocks.
 //!
 //! - [`Product`] is the entry point of `schism run ethereum`, and [`Options`] are its settings.
-//! - [`Ethereum`] manages the nodes: it builds, starts and kills them, and collects logs.
+//! - [`Ethereum`] manages the nodes: it builds geth, starts and kills the nodes, and collects logs.
 //! - [`EthereumClient`] sends payments and waits until they are confirmed. It makes the calls of the workloads `set` and
 //!   `counter`.
 //! - [`errors`] says for each error whether the failed call may have taken effect.

@@ -6,13 +6,13 @@ use serde::{Deserialize, Serialize};
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Options {
-    /// The number of blocks that must follow the block of a payment before the payment counts.
+    /// The number of blocks that must follow a payment's block before the payment counts as confirmed.
     pub confirmations: u8,
     /// The accounts from which the nodes pay.
     pub accounts: Accounts,
     /// What a node writes to its disk for each block (`--gcmode`).
     pub gcmode: Gcmode,
-    /// The directory on the nodes that has `geth`, directly or in its `bin`. If it is empty, schism builds geth.
+    /// The directory on the nodes that contains `geth` or `bin/geth`. If this setting is empty, schism builds geth.
     pub binaries: String,
 }
 
@@ -42,10 +42,10 @@ pub enum Accounts {
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Gcmode {
-    /// The block and all balances after it. A killed node continues where it was.
+    /// The block, and all balances as of that block. A killed node resumes where it stopped.
     #[default]
     Archive,
-    /// Only the block. The balances are written when a node ends normally, and about once an hour. This is the default of geth.
+    /// Only the block. The balances are written about once an hour, and when a node exits normally. This is geth's default.
     Full,
 }
 

@@ -1,4 +1,4 @@
-//! Finds the program `geth` on a node, or builds it with Go.
+//! Finds the Ethereum client `geth` on a node, or builds it with Go.
 
 use std::time::Duration;
 
@@ -7,12 +7,12 @@ use control::Command;
 /// The last version of geth that produces (seals) blocks by itself. Later ones need a second program for that, a consensus
 /// client.
 const VERSION: &str = "1.13.15";
-/// The directory on the nodes with the versions that schism has built.
+/// The directory in which each node keeps the versions of geth that schism has built.
 const KEPT: &str = "/opt/schism-ethereum";
-/// The longest time that a build may take. It needs about five minutes of processor time.
+/// The timeout for building geth. A build needs about five minutes of processor time.
 const BUILT: Duration = Duration::from_secs(1800);
 
-/// Defines the shell function `program`, which sets `geth` to the path of the program. Its argument is the directory to search.
+/// Defines the shell function `program`, which looks for geth in the directory `$1` and sets `$geth` to the path it finds.
 const PROGRAM: &str = r#"
 program() {
   for geth in "$1/bin/geth" "$1/geth"; do [ -x "$geth" ] && return 0; done
@@ -21,18 +21,18 @@ program() {
 }
 "#;
 
-/// The directory that has `geth`.
+/// The directory that contains `geth`, if the user named one.
 #[derive(Debug, Clone)]
 pub(crate) struct Program(Option<String>);
 
 impl Program {
-    /// Returns the program in the directory `binaries`. If `binaries` is empty, this is the program that schism builds.
+    /// Returns the program in the directory `binaries`. If `binaries` is empty, returns the program that schism builds.
     pub(crate) fn or_in(binaries: &str) -> Self {
         Self((!binaries.is_empty()).then(|| binaries.to_owned()))
     }
 
-    /// Creates a command from a shell script. The script can call `program "$1"`, and then use `$geth`. Its own arguments begin
-    /// with `$2`.
+    /// Creates a command from a shell script. The script can call `program "$1"`, and then use `$geth`. It receives `args` as
+    /// `$2`, `$3` and so on.
     pub(crate) fn script(&self, script: &str, args: &[&str]) -> Command {
         let built = || format!("{KEPT}/{VERSION}");
         let directory = self.0.clone().unwrap_or_else(built);

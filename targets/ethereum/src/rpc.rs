@@ -6,7 +6,8 @@ use kit::{Node, Server};
 use reqwest::Client;
 use serde_json::{Value, json};
 
-/// The time limit for opening a connection. A node that is cut off does not even refuse connections.
+/// The time limit for opening a connection. Without a limit, connecting to a node that is cut off would hang, because the node
+/// cannot even refuse the connection.
 const CONNECT: Duration = Duration::from_secs(1);
 /// The time limit for an answer.
 const ANSWER: Duration = Duration::from_millis(2500);

@@ -1,5 +1,5 @@
-//! The set workload on Ethereum. Each element is stored in the data field of a payment, and the chain holds the set. Only
-//! confirmed payments are in the set: those whose block is followed by enough other blocks.
+//! The set workload on Ethereum. Each element is stored in the data field of a payment. The set consists of the confirmed
+//! payments on the blockchain. A payment is confirmed when enough other blocks follow its block.
 
 use kit::{CallError, Key, Set};
 

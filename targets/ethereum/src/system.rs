@@ -34,10 +34,10 @@ const TOLD: Duration = Duration::from_secs(3);
 /// others forever (go-ethereum, issue 18402).
 const QUIET: [Duration; 2] = [Duration::from_secs(10), Duration::from_secs(40)];
 
-/// Writes the first block of the chain, and the settings of the network.
+/// Writes the genesis block of the chain, and the settings of the network.
 const PREPARE: &str = r#"cd "$1" && printf %s "$2" >genesis.json && printf %s "$3" >network.toml"#;
 
-/// Runs a node. If there is no chain, perhaps because a fault removed it, the script first creates one with the first block.
+/// Runs a node. If there is no chain, perhaps because a fault removed it, the script first creates one from the genesis block.
 const RUN: &str = r#"
 program "$1" && cd "$2" || exit 1
 export HOME="$2"
@@ -139,7 +139,8 @@ impl System for Ethereum {
         kit::clear(cluster, self, &self.nodes)?;
         let began = Instant::now();
         let identities = self.identities(cluster)?;
-        // A machine that creates accounts slowly also starts the nodes slowly.
+        // A machine that creates accounts slowly also starts the nodes slowly. So the time that the accounts took sets the delay
+        // before the first block is sealed.
         let quiet = began.elapsed().clamp(QUIET[0], QUIET[1]);
         self.access.pay_from(&identities);
         let genesis = configuration::genesis(&identities, SystemTime::now() + quiet);

@@ -1,5 +1,6 @@
-//! Creates the configuration of HBase, `hbase-site.xml`. It contains the user's options, and short time limits. The defaults of
-//! HBase would leave some faults unnoticed for minutes. Settings of HDFS that are not here come from the files of HDFS itself.
+//! Creates the configuration of HBase, `hbase-site.xml`. It contains the user's options, and short time limits. With its
+//! default limits, HBase would not notice some faults for minutes. Any HDFS setting that is not listed here comes from the
+//! configuration files of HDFS.
 
 use control::Node;
 
@@ -12,24 +13,25 @@ pub(crate) const REST: u16 = 8080;
 const SHARED: &[(&str, &str)] = &[
     ("hbase.cluster.distributed", "true"),
     // A region server counts as dead after 10 seconds without a heartbeat, instead of 90. Other servers then take over its
-    // regions, and wait less for HDFS to give them the log of the dead server.
+    // regions. The waits for HDFS to hand over the dead server's write-ahead log are shortened, too.
     ("zookeeper.session.timeout", "10000"),
     ("hbase.regionserver.msginterval", "1000"),
     ("hbase.lease.recovery.first.pause", "1000"),
     ("hbase.lease.recovery.dfs.timeout", "5000"),
-    // Give regions to a server that has started again soon, instead of after 5 minutes. Faults would otherwise affect servers
-    // without regions.
+    // Rebalance every 10 seconds instead of every 5 minutes, so that a restarted server soon gets regions again. Otherwise, later
+    // faults would hit servers that have no regions.
     ("hbase.balancer.period", "10000"),
     // Look for work every second instead of every ten, so that the cluster starts quickly.
     ("hbase.server.thread.wakefrequency", "1000"),
     ("hbase.master.wait.on.regionservers.timeout", "1000"),
     ("hbase.master.wait.on.regionservers.interval", "500"),
-    // Wait for a NameNode that is down, up to a minute, as for one that is starting.
+    // If the NameNode is down, wait for it for up to a minute, just as when it is still starting.
     ("dfs.client.retry.policy.enabled", "true"),
     ("dfs.client.retry.policy.spec", "500,120"),
-    // Look for a block again after it could not be read. The configuration of HDFS forbids this for its own clients.
+    // Retry if a block could not be read. schism's HDFS target turns these retries off for its own clients.
     ("dfs.client.max.block.acquire.failures", "3"),
-    // The log of a region server is a file with a single block, which HDFS has small by default here.
+    // The write-ahead log of a region server is a file with a single block. Use a larger block for it than the 1 MiB that schism's
+    // HDFS target sets.
     ("hbase.regionserver.hlog.blocksize", "16777216"),
     // Nobody looks at the servers' web pages.
     ("hbase.master.info.port", "-1"),
@@ -39,8 +41,8 @@ const SHARED: &[(&str, &str)] = &[
 
 /// The settings of REST servers only. A REST server is a client of the region servers.
 const CLIENT: &[(&str, &str)] = &[
-    // Do not send a request again after an error. The first attempt may have taken effect, and then a second one could overwrite
-    // a later change, or claim that a comparison failed.
+    // Do not send a request again after an error. The first attempt may have taken effect. A second attempt could then overwrite
+    // a later change, or report that a compare-and-set failed although the first attempt succeeded.
     ("hbase.client.retries.number", "0"),
     // Give up before schism's own clients do.
     ("hbase.rpc.timeout", "2000"),
@@ -51,9 +53,9 @@ const CLIENT: &[(&str, &str)] = &[
     ("zookeeper.recovery.retry.intervalmill", "200"),
 ];
 
-/// The settings of HDFS that HBase needs. They are the defaults of HDFS, while the target for HDFS has others: after a restart, the
-/// NameNode waits until the DataNodes have reported what they have. Without this, it would believe that a log of changes is empty,
-/// because a log that is still open exists only on the DataNodes.
+/// The settings of HDFS that HBase needs. They restore the defaults of HDFS, which schism's HDFS target overrides. With these
+/// settings, a restarted NameNode waits until the DataNodes have reported their blocks. Otherwise, the NameNode would believe that
+/// a write-ahead log is empty, because a log that is still open exists only on the DataNodes.
 pub(crate) const WAITING: &[(&str, &str)] = &[
     ("dfs.namenode.safemode.threshold-pct", "0.999f"),
     ("dfs.namenode.safemode.min.datanodes", "0"),
@@ -68,8 +70,8 @@ pub(crate) struct Texts {
     pub(crate) rest: String,
 }
 
-/// Returns the configuration of the servers on a node. HBase has temporary files in `home`. The
-/// first of all nodes has the NameNode, ZooKeeper and the master.
+/// Returns the configuration of the servers on a node. HBase keeps its temporary files under `home`. The first node in `all` runs
+/// the NameNode, ZooKeeper and the master.
 pub(crate) fn texts(node: &Node, all: &[Node], options: &Options, home: &str) -> Texts {
     let first = all.first().map_or("", |first| &first.address);
     let own = [

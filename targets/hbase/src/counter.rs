@@ -1,4 +1,4 @@
-//! The counter workload on HBase, with a row for each counter. HBase itself adds to the number in the row.
+//! The counter workload on HBase, with a row for each counter. Additions use HBase's own increment operation.
 
 use kit::{CallError, Counter, Key};
 
@@ -14,7 +14,7 @@ fn row(counter: &Key) -> Row {
 }
 
 impl Counter for HbaseClient {
-    /// Adds an amount. The REST server does not tell the sum.
+    /// Adds an amount. The REST server does not return the new sum.
     async fn add(&mut self, counter: &Key, amount: i64) -> Result<Option<i64>, CallError> {
         let added = self.rest.increment(&row(counter), VALUE, amount).await;
         added.map(|()| None).map_err(|e| of_change(&e))

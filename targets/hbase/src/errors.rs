@@ -1,4 +1,4 @@
-//! Decides whether a call that ended with an error may have taken effect.
+//! Decides whether an HBase call that ended with an error may have taken effect.
 //!
 //! A REST server sends each request to one region server, and never sends it again. So if that one attempt was refused, nothing was
 //! changed.
@@ -18,7 +18,8 @@ pub enum Why {
     Unanswered,
     /// The answer is not one that the REST server should give.
     Strange,
-    /// The REST server got a Java exception that begins with this text: the class, and perhaps a part of the message.
+    /// The REST server got a Java exception that begins with this text. The text is the class name, optionally followed by the
+    /// start of the message.
     Thrown(&'static str),
 }
 

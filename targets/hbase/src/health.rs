@@ -1,4 +1,4 @@
-//! Checks whether a cluster is complete, by asking its REST servers.
+//! Checks the health of an HBase cluster through its REST servers: all region servers must be live, and all tables must work.
 
 use futures::future::join_all;
 use kit::Node;
@@ -9,7 +9,8 @@ use crate::{
     rows::Row,
 };
 
-/// Checks that the master knows a live region server on each of these nodes. A server that is gone still counts for some seconds.
+/// Checks that the master lists a live region server on each of these nodes. A server stays on that list for a few seconds after
+/// it dies.
 pub(crate) async fn of_region_servers(rest: &Rest, nodes: &[Node]) -> Result<(), String> {
     let status = rest.get("/status/cluster").await;
     let status = status.and_then(|answer| answer.json());

@@ -37,7 +37,8 @@ impl kit::Product for Product {
         let hbase = Hbase::new(nodes, &options)?;
         let rest = hbase.rest.clone();
         let open = move |node| HbaseClient::open(rest.clone(), node);
-        // "ACID properties of HBase", Visibility: what was acknowledged is immediately visible to all clients.
+        // HBase promises that an acknowledged change is immediately visible to all clients ("ACID properties of HBase", section
+        // Visibility).
         let service = Service::new(hbase)
             .serves::<Registers, _, _>(open.clone())
             .serves::<Sets, _, _>(open.clone())

@@ -1,4 +1,4 @@
-//! The register workload on HBase, with a row for each register. The row has the value as a decimal number.
+//! The register workload on HBase, with a row for each register. The row stores the register's value as decimal text.
 
 use kit::{CallError, Key, Registers};
 

@@ -12,8 +12,8 @@ use serde_json::Value;
 
 use crate::configuration::REST;
 
-/// The time limit for opening a connection. Without the limit, a client would wait long for a node that is cut off, because such
-/// a node does not even refuse connections.
+/// The time limit for opening a connection. Without the limit, a client would wait a long time for a node that is cut off, because
+/// such a node does not even refuse connections.
 const CONNECT: Duration = Duration::from_secs(1);
 /// The time limit for an answer. A REST server gives up after two seconds.
 const ANSWER: Duration = Duration::from_secs(3);
@@ -22,7 +22,7 @@ const CREATED: Duration = Duration::from_secs(60);
 
 const JSON: &str = "application/json";
 
-/// The exceptions that only say that another one ended a request.
+/// The Java exceptions that merely wrap the real cause of a failed request.
 const WRAPPERS: [&str; 3] = [
     "RetriesExhaustedException",
     "RetriesExhaustedWithDetailsException",
@@ -128,12 +128,12 @@ impl Rest {
         }
     }
 
-    /// Asks for something. The path begins with a slash.
+    /// Sends a GET request. The path begins with a slash.
     pub(crate) async fn get(&self, path: &str) -> Result<Answer, RestError> {
         self.send(Method::GET, path, None, ANSWER).await
     }
 
-    /// Requests a change.
+    /// Sends a PUT request with a JSON body.
     pub(crate) async fn put(&self, path: &str, body: &Value) -> Result<Answer, RestError> {
         self.send(Method::PUT, path, Some(body), ANSWER).await
     }

@@ -1,5 +1,5 @@
-//! Reads and changes rows over REST. Requests and answers are JSON, in which keys, columns and values are in base64. Everything is
-//! in one column family.
+//! Reads and changes HBase rows over the REST API. Requests and answers are JSON, with keys, columns and values in base64. All
+//! columns belong to one column family.
 
 use std::{collections::BTreeMap, fmt::Display};
 
@@ -14,13 +14,13 @@ use crate::rest::{Answer, Rest, RestError};
 const TABLES: u64 = 6;
 /// The name of the column family.
 const FAMILY: &str = "f";
-/// The column that a client writes to a row that seems to be absent.
+/// The name of a marker column. If a row seems to be absent, the client writes this column so that the row exists.
 const MARK: &str = "mark";
 
 /// The columns of a row, with their values.
 pub(crate) type Columns = BTreeMap<String, Vec<u8>>;
 
-/// The place of a row.
+/// The address of a row: its table and its key.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Row {
     table: String,
@@ -28,7 +28,8 @@ pub(crate) struct Row {
 }
 
 impl Row {
-    /// Returns the row of something of this kind with this name. The name decides which table has the row.
+    /// Returns the row that stores an object, such as the row `register-7` for the kind `register` and the name 7. The name
+    /// determines the table.
     pub(crate) fn new(kind: &str, name: impl Display) -> Self {
         let name = name.to_string();
         let sum: u64 = name.bytes().map(u64::from).sum();
@@ -71,7 +72,8 @@ fn tables() -> impl Iterator<Item = String> {
 }
 
 impl Rest {
-    /// Creates the tables that do not exist yet. The first one is created alone, because it shows whether the master is ready.
+    /// Creates the tables that do not exist yet. The first table is created before the others, to test whether the master is
+    /// ready.
     pub(crate) async fn create_tables(&self) -> Result<(), RestError> {
         let create = async |table: String| self.create_table(&table, FAMILY).await;
         create(table(0)).await?;
@@ -81,9 +83,9 @@ impl Rest {
 
     /// Returns the columns of a row, all from the same moment.
     ///
-    /// A REST server also answers "not found" if it did not find the region, because it ignores some exceptions
-    /// (`rest/RowResultGenerator.java`). So the client writes a mark to a row that seems to be absent, and reads the row again. The
-    /// row then exists, and a second "not found" is an error.
+    /// The answer "not found" does not prove that the row is absent. The REST server ignores some exceptions, so it gives the same
+    /// answer if it cannot find the region (`rest/RowResultGenerator.java`). After "not found", the client therefore writes the
+    /// column `MARK` and reads the row again. Now the row must exist, so a second "not found" is an error.
     pub(crate) async fn row(&self, row: &Row) -> Result<Columns, RestError> {
         let answer = self.get(&row.path()).await?;
         if answer.status != StatusCode::NOT_FOUND {
@@ -104,7 +106,7 @@ impl Rest {
         self.put(&row.path(), &cells).await?.done()
     }
 
-    /// Writes the value `to` to a column if its value is `from`. Returns whether it was.
+    /// Writes the value `to` to a column if its current value is `from`. Returns whether the value was written.
     pub(crate) async fn replace(
         &self,
         row: &Row,
@@ -112,7 +114,7 @@ impl Rest {
         from: String,
         to: String,
     ) -> Result<bool, RestError> {
-        // The last cell is the expected one.
+        // The server takes the last cell as the expected value.
         let cells = row.cells(&[(column, to), (column, from)]);
         let path = format!("{}?check=put", row.path());
         let answer = self.put(&path, &cells).await?;
@@ -135,7 +137,7 @@ impl Rest {
     }
 }
 
-/// Returns the columns in an answer, without the mark of clients.
+/// Returns the columns in an answer, except for the column `MARK`.
 fn columns(answer: &Answer) -> Result<Columns, RestError> {
     read(&answer.json()?).ok_or_else(|| answer.error())
 }

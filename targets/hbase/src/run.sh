@@ -1,12 +1,12 @@
-# Defines how to run the HBase servers of a node. The script supervise.sh of HDFS is appended to this file, and starts them. `$jars`
-# is the class path of HBase. The arguments are the directory of the jars, the directories of HBase and HDFS, the names of the HBase
-# servers, and the command that runs the HDFS server.
+# Defines how to run the HBase servers of a node. The script supervise.sh of the HDFS target is appended to this file, and starts
+# the servers. `$jars` is the class path of HBase. The arguments are the directory of the jars, the directories of HBase and HDFS,
+# the names of the HBase servers, and the command that runs the HDFS server.
 home=$2 hdfs=$3 servers=$4
 shift 4
 cd "$home" || exit 1
 
 # Runs a class of HBase with its configuration from the directory $1, and with $2 MB of memory. The --add-opens and --add-exports
-# options give HBase access to JDK internals that it needs. The other options make it start quickly.
+# options give HBase access to JDK internals that it needs. The other options make the JVM start quickly.
 hbase() {
   configuration=$1 megabytes=$2
   shift 2

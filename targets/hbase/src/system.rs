@@ -15,12 +15,13 @@ use crate::{Options, configuration, configuration::REST, health, jars::JARS, res
 const HOME: &str = "/var/lib/schism-hbase";
 const LOG: &str = "/var/log/schism-hbase.log";
 const PID_FILE: &str = "/run/schism-hbase.pid";
-/// The time within which a cluster must start. It needs about a minute, but several on a busy machine.
+/// The time within which a cluster must start. Starting takes about a minute, or several minutes on a busy machine.
 const STARTED: Duration = Duration::from_secs(480);
-/// The time within which a server must answer. A REST server needs up to two seconds to learn that others do not answer.
+/// The time within which a server must answer. A REST server needs up to two seconds to notice that the servers behind it are not
+/// responding.
 const TOLD: Duration = Duration::from_secs(6);
 
-/// Creates the directory of a node. The arguments are the directory, and the texts of the files in it.
+/// A script that creates the directory of a node. Its arguments are the directory and the contents of three configuration files.
 const PREPARE: &str = r#"
 mkdir -p "$1/data" "$1/rest" && printf %s "$2" >"$1/log4j.properties" && printf %s "$3" >"$1/hbase-site.xml" &&
   printf %s "$4" >"$1/rest/hbase-site.xml""#;
@@ -115,7 +116,8 @@ impl System for Hbase {
         self.hdfs.sync(cluster)
     }
 
-    /// Returns the time that a recovery may take. Killed servers start again, and others take over the regions of dead ones.
+    /// Returns the time that a recovery may take. During a recovery, killed servers restart, and live servers take over the
+    /// regions of dead servers.
     fn recovers_within(&self) -> Duration {
         Duration::from_secs(300)
     }
@@ -132,9 +134,9 @@ impl System for Hbase {
 }
 
 impl Daemons for Hbase {
-    /// Returns the daemon with all servers of a node, so that faults affect all of them.
+    /// Returns a single daemon that runs all servers of a node, so that a fault affects all of them.
     fn daemon(&self, node: &Node) -> Daemon {
-        // A node that is asked to end ends its servers in this order.
+        // On a graceful shutdown, the servers are stopped in this order.
         let servers = match self.is_first(node) {
             true => "rest master zookeeper",
             false => "rest region",

@@ -4,8 +4,8 @@
 /// The last part of the daemon's shell script. `supervise.sh` says what the earlier part must define.
 pub const SUPERVISE: &str = include_str!("supervise.sh");
 
-/// Writes the methods of `impl control::System` that are the same for all such systems. The implementing type needs the fields
-/// `nodes`, `java` and `hdfs`. The system's master must run on the same node as the NameNode.
+/// Generates the methods of `impl control::System` that are the same for all systems built on HDFS. The implementing type needs
+/// the fields `nodes`, `java` and `hdfs`. The system's master must run on the same node as the NameNode.
 ///
 /// A file that uses this macro must import the types and traits of `control` that the methods name.
 #[macro_export]

@@ -1,5 +1,5 @@
 //! A client of HDFS. To change a file, the client writes a new file under a temporary name, and then renames it. So readers see
-//! the whole change or nothing of it. The calls of each workload are in a separate file.
+//! either the whole change or none of it. The calls of each workload are in a separate module.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -24,7 +24,7 @@ const SPACE: &str = "/schism";
 #[derive(Debug, Clone)]
 pub struct Clients {
     pub(crate) web: Web,
-    /// How many new files the clients have written so far. This count is the temporary name of the next file.
+    /// The number of new files that the clients have written so far. This count is the temporary name of the next file.
     files: Arc<AtomicU64>,
 }
 
@@ -85,7 +85,7 @@ impl HdfsClient {
         Ok(())
     }
 
-    /// Returns the names in a folder. There are none if the folder does not exist.
+    /// Returns the names in a folder, or an empty list if the folder does not exist.
     pub async fn names(&self, folder: &str) -> Result<Vec<String>, CallError> {
         self.web.names(folder).await.map_err(|e| before_change(&e))
     }
@@ -130,7 +130,7 @@ pub(crate) fn path(name: impl Display) -> String {
     format!("{SPACE}/{name}")
 }
 
-/// Creates the error for a file with a text that no client wrote.
+/// Creates the error for a file whose text was not written by any client.
 pub(crate) fn foreign(path: &str, text: &str) -> CallError {
     let text: String = text.chars().take(100).collect();
     CallError::unsent("bad-content", format!("{path} contains {text:?}"))

@@ -6,13 +6,13 @@ use control::Node;
 
 use crate::Options;
 
-/// The port at which DataNodes and clients in Java reach the NameNode.
+/// The port at which DataNodes and Java clients reach the NameNode.
 const RPC: u16 = 8020;
 
 /// The settings that are the same on all nodes, grouped by their purpose.
 const SHARED: &[(&str, &str)] = &[
-    // A DataNode counts as dead after 12 seconds without a heartbeat, instead of 10 minutes. The NameNode avoids it after 3
-    // seconds.
+    // A DataNode counts as dead after 12 seconds without a heartbeat, instead of 10 minutes. After 3 seconds without a
+    // heartbeat, the NameNode already avoids that DataNode for reads and writes.
     ("dfs.heartbeat.interval", "1"),
     ("dfs.namenode.heartbeat.recheck-interval", "1000"),
     ("dfs.namenode.stale.datanode.interval", "3000"),
@@ -29,8 +29,8 @@ const SHARED: &[(&str, &str)] = &[
         "dfs.client.block.write.replace-datanode-on-failure.policy",
         "NEVER",
     ),
-    // To serve a client of WebHDFS, a DataNode may have to ask other DataNodes. With these limits, it gives up before the client
-    // does.
+    // To serve a client of WebHDFS, a DataNode may have to ask other DataNodes. With these limits, the DataNode gives up before
+    // the client times out.
     ("dfs.client.socket-timeout", "2000"),
     ("dfs.datanode.socket.write.timeout", "2000"),
     ("dfs.client.max.block.acquire.failures", "0"),

@@ -63,7 +63,7 @@ pub const ROWS: &[Row] = &[
     Row::new(Thrown(ABSENT), DidNotHappen, "absent", RENAMING),
 ];
 
-/// Returns the error of a call whose change was requested.
+/// Converts the error of the rename that makes a change visible. The call may have taken effect, depending on the error.
 pub(crate) fn of_change(error: &WebError) -> CallError {
     let (certainty, class) = judge(error);
     CallError {
@@ -73,7 +73,7 @@ pub(crate) fn of_change(error: &WebError) -> CallError {
     }
 }
 
-/// Returns the error of a call that only reads, or that had not requested its change yet.
+/// Converts the error of a read, or of a request that only prepares a change. The call certainly had no effect.
 pub(crate) fn before_change(error: &WebError) -> CallError {
     CallError::unsent(judge(error).1, error.to_string())
 }

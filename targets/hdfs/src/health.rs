@@ -1,4 +1,4 @@
-//! Checks whether an HDFS cluster is complete, by asking its servers.
+//! Checks whether all servers of an HDFS cluster are up and ready for clients, by asking the NameNode and the DataNodes.
 
 use serde_json::{Map, Value};
 
@@ -8,7 +8,7 @@ use crate::web::{Web, WebError};
 const FILES: u32 = 12;
 
 /// Checks that the NameNode accepts changes, and that `datanodes` DataNodes are live and not stale. A dead DataNode
-/// still counts for some seconds, until the NameNode notices that it is gone.
+/// still counts as live for a few seconds, until the NameNode notices that it is gone.
 pub(crate) async fn of_namenode(web: &Web, datanodes: usize) -> Result<(), String> {
     let state = web.namenode_says("FSNamesystemState").await;
     whole(&state.map_err(|e| e.to_string())?, datanodes)
@@ -28,7 +28,7 @@ pub(crate) async fn of_datanode(web: &Web, at: &str) -> Result<bool, String> {
 /// Checks that the NameNode knows of blocks on this many DataNodes.
 ///
 /// After a restart of the NameNode, a DataNode registers about a second before it reports its blocks. In between, the NameNode
-/// counts it as live and not as stale, but cannot send readers to it.
+/// counts the DataNode as live and not as stale, but cannot send readers to it.
 pub(crate) async fn of_block_reports(web: &Web, storing: usize) -> Result<(), String> {
     let info = web.namenode_says("NameNodeInfo").await;
     match with_blocks(&info.map_err(|e| e.to_string())?["LiveNodes"]) {
@@ -48,7 +48,7 @@ fn with_blocks(listed: &Value) -> usize {
         .count()
 }
 
-/// Returns whether the NameNode says that it leads.
+/// Returns whether the NameNode says that it is the active NameNode.
 pub(crate) async fn leads(web: &Web) -> Result<bool, String> {
     let status = web.namenode_says("NameNodeStatus").await;
     Ok(status.map_err(|e| e.to_string())?["State"] == "active")

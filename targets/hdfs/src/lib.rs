@@ -1,6 +1,6 @@
 //! Tests HDFS: a NameNode and its DataNodes, which are started over SSH and called over WebHDFS.
 //!
-//! - [`Product`] is the entry point of `schism run hdfs`, and [`Options`] are its settings.
+//! - [`Product`] is the entry point of `schism run hdfs`, and [`Options`] holds the settings.
 //! - [`Hdfs`] manages the servers on their nodes: it installs, starts and kills them, and collects logs.
 //! - [`HdfsClient`] makes the calls. The calls of each workload are in a file named after the workload.
 //! - [`errors`] says for each error whether the failed call may have taken effect.

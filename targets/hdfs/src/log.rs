@@ -13,10 +13,10 @@ use crate::{
     web::Content,
 };
 
-/// The largest number of messages of a log that one poll returns.
+/// The maximum number of messages that one poll returns from each log.
 const MOST: i64 = 20;
-/// The time after which a poll stops reading more messages of a log. Each message takes two requests, so a consumer that is far
-/// behind would otherwise time out on a slow cluster, and start at the same offset again and again.
+/// The time after which a poll stops reading more messages of a log. Each message takes two requests. Without this limit, a
+/// consumer that is far behind would time out on a slow cluster, and restart at the same offset again and again.
 const READING: Duration = Duration::from_millis(200);
 
 fn folder(log: &Key) -> String {

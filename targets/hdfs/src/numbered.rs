@@ -1,5 +1,5 @@
 //! Creates files with the names 0, 1, 2 and so on. A client renames its new file to the first number that is free. HDFS refuses
-//! the rename if another client has taken the number before, so each number is used only once. Delta Lake commits to its tables
+//! the rename if another client has already taken the number, so each number is used only once. Delta Lake commits to its tables
 //! in the same way.
 
 use kit::CallError;
@@ -11,7 +11,7 @@ use crate::{
 };
 
 impl HdfsClient {
-    /// Writes a file with this text to a folder under the next free number, and returns the number.
+    /// Writes `text` to a new file in `folder`. The name of the file is the next free number. Returns that number.
     pub(crate) async fn append(&mut self, folder: &str, text: String) -> Result<i64, CallError> {
         let mut number = match self.free.get(folder) {
             Some(number) => *number,

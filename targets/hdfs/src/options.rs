@@ -1,4 +1,4 @@
-//! The settings of the servers.
+//! The options that a user can set for the HDFS servers under test.
 
 use serde::{Deserialize, Serialize};
 
@@ -15,8 +15,8 @@ pub struct Options {
     /// The number of DataNodes that store each file (`dfs.replication`); 0 means three. If there are fewer DataNodes, all of
     /// them store each file.
     pub replicas: u8,
-    /// The directory on the nodes that has the jars of another version. The jars may be in the directory itself, in its `libs`,
-    /// or where Hadoop's own archive has them. If the setting is empty, Maven downloads the jars.
+    /// The directory on the nodes that has the jars of another Hadoop version. The jars may be in the directory itself, in its
+    /// subdirectory `libs`, or laid out as in Hadoop's release archive. If the setting is empty, Maven downloads the jars.
     pub binaries: String,
 }
 

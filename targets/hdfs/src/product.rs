@@ -53,8 +53,8 @@ impl kit::Product for Product {
                 async move { client.await.map(Plain) }
             }
         };
-        // Hadoop documentation, "The Hadoop FileSystem API Definition": all clients immediately see what was closed, created or
-        // renamed.
+        // HDFS promises that all clients see the change as soon as a file is closed, created or renamed (Hadoop documentation,
+        // "The Hadoop FileSystem API Definition").
         let service = Service::new(hdfs)
             .connecting_within(CONNECTS)
             .serves::<Sets, _, _>(open.clone())

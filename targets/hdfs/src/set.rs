@@ -36,7 +36,7 @@ impl Set for HdfsClient {
 }
 
 impl HdfsClient {
-    /// Returns the element in a file, unless its content is lost.
+    /// Returns the element in a file; `None` if the file does not exist or has lost its content.
     async fn element(&self, folder: &str, name: &str) -> Result<Option<i64>, CallError> {
         let path = format!("{folder}/{name}");
         match self.text(&path).await? {

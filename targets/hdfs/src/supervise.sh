@@ -1,6 +1,6 @@
-# Runs an HDFS server, and supervises the servers that use it on the same node, such as those of HBase. The arguments are the
-# command of the HDFS server, and `$servers` has the names of the other servers. This file is appended to a script that defines
-# the function `server NAME`, which runs one of the other servers.
+# Runs an HDFS server, and supervises other servers on the same node that depend on HDFS, such as those of HBase. The arguments are
+# the command line of the HDFS server. `$servers` has the names of the other servers. This file is appended to a script that
+# defines the function `server NAME`, which runs one of the other servers.
 
 # Starts the server $1 in the background, and stores its process ID in a variable named after the server.
 start() {

@@ -23,13 +23,13 @@ const STARTED: Duration = Duration::from_secs(180);
 /// The time within which the NameNode must answer.
 const TOLD: Duration = Duration::from_secs(3);
 
-/// Creates the directory of a node. The script reads the configuration from its standard input. It also creates the folders for
-/// the servers' web pages. The jars do not contain these folders, and the servers do not start without them.
+/// The script that creates the directory of a node. It reads the configuration from its standard input. It also creates the
+/// folders for the servers' web pages. The jars do not contain these folders, and the servers do not start without them.
 const PREPARE: &str = r#"
 mkdir -p "$1/data" "$1/webapps/hdfs" "$1/webapps/datanode" && cat >"$1/hdfs-site.xml" && cp "$1/hdfs-site.xml" "$1/core-site.xml" &&
   printf %s "$2" >"$1/log4j.properties""#;
 
-/// The configuration of the log. The log goes to standard output, and has no lines about single files and requests.
+/// The configuration of the log. The log goes to standard output, and has no lines about individual files or requests.
 pub const LOGGING: &str = "\
 log4j.rootLogger=INFO,out
 log4j.appender.out=org.apache.log4j.ConsoleAppender
@@ -43,7 +43,7 @@ log4j.logger.http.requests=WARN
 ";
 
 /// Runs a server. If the NameNode has no data, perhaps because a fault removed it, the script first formats an empty filesystem.
-/// The JVM options favour a quick start over peak speed, which only matters over longer times than a run takes.
+/// The JVM options favour a quick start over peak speed, because a run is too short to benefit from peak speed.
 const RUN: &str = r#"
 cd "$2" || exit 1
 hadoop() {
@@ -66,7 +66,7 @@ pub struct Hdfs {
 }
 
 impl Hdfs {
-    /// Returns the system with a NameNode on the first of these nodes, and a DataNode on each of the others. Does nothing on the
+    /// Returns the system with a NameNode on the first of these nodes, and a DataNode on each of the others. Does not touch the
     /// nodes yet.
     pub fn new(nodes: Vec<Node>, options: &Options) -> Result<Self, String> {
         let namenode = nodes.first().map_or("", |first| &first.address);
@@ -170,7 +170,7 @@ impl System for Hdfs {
         self.sync(cluster)
     }
 
-    /// Returns the time that a recovery may take. A killed server starts again, and then the DataNodes report their blocks.
+    /// Returns the time that a recovery may take. A killed server must restart, and then the DataNodes must report their blocks.
     fn recovers_within(&self) -> Duration {
         Duration::from_secs(120)
     }

@@ -7,8 +7,8 @@ use std::{fmt, time::Duration};
 use reqwest::{Client, Method, Response, StatusCode, Url, header::LOCATION};
 use serde_json::Value;
 
-/// The time limit for opening a connection. Without the limit, a client would wait long for a node that is cut off, because such
-/// a node does not even refuse connections.
+/// The time limit for opening a connection. Without the limit, a client would wait a long time for a node that is cut off,
+/// because such a node does not even refuse connections.
 const CONNECT: Duration = Duration::from_secs(1);
 /// The time limit for an answer of the NameNode.
 const TOLD: Duration = Duration::from_millis(1500);
@@ -24,7 +24,7 @@ pub(crate) enum WebError {
     Unanswered(String),
     /// The server answered with a Java exception of this class.
     Thrown { exception: String, message: String },
-    /// The answer is not one that WebHDFS gives.
+    /// The answer is not a valid WebHDFS answer.
     Strange { status: u16, body: String },
 }
 
@@ -77,7 +77,7 @@ pub(crate) enum Content {
     Text(String),
 }
 
-/// A connection to the NameNode, and to the DataNodes that it names.
+/// A connection to the NameNode, and to the DataNodes to which the NameNode redirects.
 #[derive(Debug, Clone)]
 pub(crate) struct Web {
     http: Client,
@@ -103,12 +103,12 @@ impl Web {
         })
     }
 
-    /// Returns the attributes of an object in the NameNode's own statistics.
+    /// Returns the attributes of the JMX bean `name` in the NameNode's statistics.
     pub(crate) async fn namenode_says(&self, name: &str) -> Result<Value, WebError> {
         self.statistics(&self.namenode, "NameNode", name).await
     }
 
-    /// Returns the attributes of an object in the statistics of the DataNode at this address.
+    /// Returns the attributes of the JMX bean `name` in the statistics of the DataNode at this address.
     pub(crate) async fn datanode_says(&self, at: &str, name: &str) -> Result<Value, WebError> {
         self.statistics(&format!("http://{at}"), "DataNode", name)
             .await
@@ -117,7 +117,7 @@ impl Web {
     async fn statistics(&self, server: &str, of: &str, name: &str) -> Result<Value, WebError> {
         let url = url(&format!("{server}/jmx?qry=Hadoop:service={of},name={name}"))?;
         let mut all = json(self.send(Method::GET, url, None, TOLD).await?).await?;
-        // A server that is starting does not have all objects yet.
+        // A server that is starting does not have all beans yet.
         let object = all.pointer_mut("/beans/0").map(Value::take);
         Ok(object.unwrap_or_default())
     }
@@ -152,8 +152,8 @@ impl Web {
             .map(drop)
     }
 
-    /// Renames a file. If another file already has the new name, `overwrite` decides: the other file is replaced, or the request
-    /// fails with [`EXISTS`].
+    /// Renames a file. If the destination already exists and `overwrite` is true, the destination is replaced. If it exists and
+    /// `overwrite` is false, the request fails with [`EXISTS`].
     pub(crate) async fn rename(
         &self,
         from: &str,
@@ -186,8 +186,8 @@ impl Web {
         text(self.send(Method::GET, at, None, MOVED).await?).await
     }
 
-    /// Returns whether the NameNode knows that all replicas of a block of this file are damaged. If fewer replicas are known to
-    /// be damaged than the file should have, a DataNode that is down may still have a good replica.
+    /// Returns whether the NameNode knows that all replicas of a block of this file are damaged. The number of damaged replicas
+    /// must reach the replication factor. Otherwise a DataNode that is down may still have a good replica.
     async fn is_lost(&self, path: &str) -> Result<bool, WebError> {
         let asked = self.ask(Method::GET, path, "op=GET_BLOCK_LOCATIONS");
         let answer = json(asked.await?).await?;
@@ -224,9 +224,9 @@ impl Web {
     }
 }
 
-/// The exception of HDFS if there is no such file.
+/// The exception that HDFS throws if a file does not exist.
 pub(crate) const ABSENT: &str = "FileNotFoundException";
-/// The exception of HDFS if there is such a file already.
+/// The exception that HDFS throws if a file already exists.
 pub(crate) const EXISTS: &str = "FileAlreadyExistsException";
 
 fn url(text: &str) -> Result<Url, WebError> {

@@ -1,5 +1,5 @@
-// Accesses the folder of a job in HDFS. The clients, the launcher and the tasks share this folder. src/client.rs describes its
-// files.
+// Accesses the folder of a data-processing job in HDFS. The folder is shared by schism's clients, the launcher that submits the
+// job, and the job's tasks. src/client.rs describes the files in the folder.
 import java.io.FileNotFoundException;
 import java.io.IOException;
 import java.io.InputStream;
@@ -13,7 +13,7 @@ import java.util.UUID;
 import java.util.concurrent.locks.LockSupport;
 import java.util.regex.Pattern;
 
-/** A folder that is reached over WebHDFS, because Storm has no client of HDFS among its jars. */
+/** A folder that is reached over WebHDFS, because Storm's jars include no HDFS client. */
 public record Folder(String namenode, String path) implements Serializable {
   private static final Pattern NAME = Pattern.compile("\"pathSuffix\":\"([^\"]*)\"");
   /** The time that a task spends on each record. It gives faults a chance to hit the task. */
@@ -34,7 +34,7 @@ public record Folder(String namenode, String path) implements Serializable {
     return "hdfs://" + namenode + ":8020" + path + "/" + name;
   }
 
-  /** Returns the names in this folder. There are none if it does not exist. */
+  /** Returns the names of the entries in this folder, or an empty list if the folder does not exist. */
   List<String> names() throws IOException {
     try {
       return NAME.matcher(ask("GET", "LISTSTATUS")).results().map(name -> name.group(1)).toList();
@@ -52,13 +52,16 @@ public record Folder(String namenode, String path) implements Serializable {
     return child(source()).ask("GET", "OPEN").lines().toList();
   }
 
-  /** Creates an empty folder as a mark. The NameNode does this in one step, and has it on disk when it answers. */
+  /** Creates an empty subfolder as a marker. The NameNode creates it atomically, and saves the change to disk before answering. */
   void mark(String name) throws IOException {
     String answer = child(name).ask("PUT", "MKDIRS");
     if (!answer.contains("true")) throw new IOException("HDFS did not create " + name + ": " + answer);
   }
 
-  /** Spends the time for one record. Before its first record, a process marks the job as running and waits for its submission. */
+  /**
+   * Sleeps to simulate the work on one record. The first call in each process also marks the job as running, and waits until the
+   * client has submitted the job by writing the file `input`.
+   */
   void work() throws IOException {
     if (!begun) mark(Launcher.RUNNING);
     do {
@@ -67,7 +70,7 @@ public record Folder(String namenode, String path) implements Serializable {
     begun = true;
   }
 
-  /** Counts a record by a side effect, like an insert into a database. A task that runs again counts it again. */
+  /** Counts a record through a side effect, like an insert into a database. If a task is rerun, the record is counted again. */
   void count(String record) throws IOException {
     mark("output/" + record + "@" + UUID.randomUUID());
   }
@@ -76,7 +79,7 @@ public record Folder(String namenode, String path) implements Serializable {
     return http(method, "http://" + namenode + ":9870/webhdfs/v1" + path + "?op=" + op, null);
   }
 
-  /** Sends a request, with a body of JSON unless `json` is null. */
+  /** Sends a request, with a JSON body unless `json` is null. */
   static String http(String method, String url, String json) throws IOException {
     HttpURLConnection request = (HttpURLConnection) URI.create(url).toURL().openConnection();
     request.setRequestMethod(method);

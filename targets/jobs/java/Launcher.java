@@ -1,5 +1,5 @@
-// Watches HDFS for new jobs, submits each of them once, and marks how it ended. It runs on the first node, and keeps all that it
-// knows in HDFS, so faults may kill it at any time.
+// Watches HDFS for new jobs, submits each job once, and records how the job ended. The launcher runs on the first node. It keeps
+// all its state in HDFS, so a fault can safely kill it at any time.
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashSet;
@@ -23,7 +23,7 @@ abstract class Launcher {
     variant = args[1];
   }
 
-  /** Returns the folder with the folders of all jobs. */
+  /** Returns the folder that has one subfolder for each job. */
   Folder jobs() {
     return new Folder(master, "/schism/jobs");
   }
@@ -37,7 +37,7 @@ abstract class Launcher {
   /** Returns the state of a job: RUNNING, SUCCEEDED or FAILED. */
   abstract String state(Folder job, String id) throws Exception;
 
-  /** Follows all jobs forever. The file `workers` tells schism whether the cluster is complete. */
+  /** Tracks all jobs forever. Writes the number of live workers to `workers`, which tells schism whether all workers are up. */
   void run() throws InterruptedException {
     Set<String> ended = new HashSet<>();
     for (; ; Thread.sleep(500)) {
@@ -62,8 +62,8 @@ abstract class Launcher {
       String state = state(job, id.get().substring(3));
       if (!state.equals(RUNNING)) job.mark(state);
     } else if (marks.contains("submitting")) {
-      // An earlier submission was interrupted, and may have reached the system. A second one could count records twice, which
-      // would not be the system's fault.
+      // An earlier submission was interrupted, and may have reached the system. Submitting the job again could count records
+      // twice, and the system would be blamed unfairly. So mark the job as failed.
       job.mark(FAILED);
     } else if (marks.contains("input") || marks.contains("early")) {
       job.mark("submitting");

@@ -16,7 +16,7 @@ import org.apache.hadoop.yarn.api.records.NodeState;
 import org.apache.hadoop.yarn.client.api.YarnClient;
 import org.apache.hadoop.yarn.conf.YarnConfiguration;
 
-/** A launcher that uses the clients of MapReduce and YARN. */
+/** A launcher that submits and watches jobs through the client libraries of MapReduce and YARN. */
 public class OnMapReduce extends Launcher {
   /** The settings that tell a task where the folder of its job is. */
   private static final String NAMENODE = "schism.namenode", FOLDER = "schism.folder";

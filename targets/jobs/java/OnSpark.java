@@ -15,7 +15,7 @@ import org.apache.spark.api.java.JavaRDD;
 import org.apache.spark.api.java.JavaSparkContext;
 import scala.Tuple2;
 
-/** A launcher that uses the REST interface of the master. */
+/** A launcher that submits jobs through the REST interface of the Spark master. */
 public class OnSpark extends Launcher {
   private static final ObjectMapper JSON = new ObjectMapper();
 
@@ -56,14 +56,17 @@ public class OnSpark extends Launcher {
     return answer.path("submissionId").asText();
   }
 
-  /** Checks the master's list of active drivers. The ID is ignored, because a driver that restarts elsewhere gets a new one. */
+  /**
+   * Returns the state of the job, based on its `done` mark and the master's list of active drivers. `id` is ignored, because a
+   * driver that restarts elsewhere gets a new ID.
+   */
   String state(Folder job, String id) throws IOException {
     JsonNode cluster = ask("GET", ":8080/json/", null);
     if (job.names().contains("done")) return SUCCEEDED;
     return cluster.path("status").asText().equals("ALIVE") && cluster.path("activedrivers").isEmpty() ? FAILED : RUNNING;
   }
 
-  /** The program of the job. It marks the job as done when Spark has returned from the action. */
+  /** The program of the job. It marks the job as done after Spark has finished processing the records. */
   public static class Driver {
     public static void main(String[] args) throws Exception {
       Folder job = new Folder(args[0], args[1]);

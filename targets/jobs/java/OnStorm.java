@@ -1,4 +1,4 @@
-// Counts records with Storm. Each job is a topology, which is removed when Storm has acknowledged all records.
+// Runs record-counting jobs on Apache Storm. Each job is a topology, which is removed when Storm has acknowledged all records.
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.HashSet;
@@ -23,7 +23,7 @@ import org.apache.storm.tuple.Values;
 import org.apache.storm.utils.NimbusClient;
 import org.apache.storm.utils.Utils;
 
-/** A launcher that uses the client of Nimbus. */
+/** A launcher that submits jobs to Nimbus, Storm's master daemon. */
 public class OnStorm extends Launcher {
   private final Map<String, Object> settings = Utils.readStormConfig();
 
@@ -61,7 +61,7 @@ public class OnStorm extends Launcher {
     return SUCCEEDED;
   }
 
-  /** Removes the topologies of all jobs that are done or were given up, so that their workers become free. */
+  /** Removes the topologies of all jobs that are marked as done or failed, so that their workers become free. */
   private void removeTopologies() throws Exception {
     KillOptions now = new KillOptions();
     now.set_wait_secs(0);
@@ -74,7 +74,7 @@ public class OnStorm extends Launcher {
     }
   }
 
-  /** The source of the records. It sends a record again if Storm reports a failure, and all records if it is restarted. */
+  /** The source of the records. It resends a record that Storm reports as failed. After a restart, it resends all records. */
   public static class Records extends BaseRichSpout {
     private final Folder job;
     private final Queue<Object> unsent = new ArrayDeque<>();

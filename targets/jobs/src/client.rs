@@ -1,15 +1,16 @@
-//! A client that submits jobs and reads their output, both through HDFS. The folder of a job has these entries:
+//! A client that submits data-processing jobs and reads their output, both through HDFS. A separate process, the *launcher*, hands
+//! each submitted job to the system under test. The HDFS folder of a job has these entries:
 //!
 //! | entry | written by | meaning |
 //! |---|---|---|
 //! | `input` | the client | the records, one per line; the job is submitted once this file exists |
-//! | `early` | the client | the same records before the run: the first job starts with them, but its tasks wait for `input` |
+//! | `early` | the client | the same records, written before the run to start the first job; its tasks wait for `input` |
 //! | `submitting`, `id-…` | the launcher | the launcher is handing the job to the system, or has done so |
 //! | `running` | a task | the work on the records has begun |
-//! | `output/part-…` | the job | lines with a record and its count; they are valid once `output/_SUCCESS` exists |
-//! | `output/RECORD@…` | a task | a record that was counted by a side effect |
+//! | `output/part-…` | the job | lines that each hold a record and its count; valid once `output/_SUCCESS` exists |
+//! | `output/RECORD@…` | a task | a file that the task creates as a side effect, to count `RECORD` once |
 //! | `done` | the job | Spark or Storm has told the job that all its work is done |
-//! | `succeeded`, `failed` | the launcher | the end of the job |
+//! | `succeeded`, `failed` | the launcher | the job has ended with this result |
 
 use hdfs::{Clients, HdfsClient};
 use kit::{CallError, Certainty, Job, JobState, Key, Session, Via};
@@ -32,7 +33,7 @@ impl Session for JobClient {
 }
 
 impl Job for JobClient {
-    /// Starts the first job early, and fails as long as none of its tasks has begun. The run retries until this succeeds.
+    /// Starts the first job before the run. Returns an error until one of the job's tasks has begun, so the caller keeps retrying.
     async fn warm_up(&mut self, job: &Key, records: u32) -> Result<(), CallError> {
         let entries = self.0.names(&folder(job)).await?;
         if !has(&entries, "early") {
@@ -72,7 +73,7 @@ impl Job for JobClient {
     }
 }
 
-/// The record that stands for output that cannot be parsed. No input has it, so the checker reports it.
+/// A placeholder record for unparsable output. No input contains this value, so the checker reports it as an anomaly.
 const GARBLED: i64 = -1;
 
 fn folder(job: &Key) -> String {

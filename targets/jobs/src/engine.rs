@@ -24,9 +24,10 @@ pub(crate) struct Engine {
     pub(crate) jars: Jars,
     /// The name and the source of the Java class with the launcher and the job.
     pub(crate) class: (&'static str, &'static str),
-    /// A script that defines the shell function `server NAME`, which runs a server. `run.sh` lists the variables that it can use.
+    /// A script that defines the shell function `server NAME`, which runs a server. `run.sh` lists the variables that the
+    /// script can use.
     pub(crate) script: &'static str,
-    /// The names of the servers on the first node, in the order in which they end. Each other node has the server `worker`.
+    /// The names of the servers on the first node, in the order in which they are stopped. Every other node runs `worker`.
     pub(crate) masters: &'static str,
     /// Returns the names and texts of a node's configuration files.
     pub(crate) files: fn(&Place<'_>) -> Vec<(&'static str, String)>,
@@ -44,8 +45,8 @@ pub(crate) struct Place<'a> {
     pub(crate) log: &'a str,
 }
 
-/// The settings with which jobs use HDFS. They give up on a DataNode after seconds instead of minutes, and do not look for a
-/// spare one.
+/// The HDFS client settings for jobs. With these settings, a job gives up on a DataNode after seconds instead of minutes, and
+/// does not look for a replacement.
 pub(crate) const HDFS_CLIENT: &[(&str, &str)] = &[
     (
         "dfs.client.block.write.replace-datanode-on-failure.policy",
@@ -64,7 +65,7 @@ pub(crate) const HDFS_CLIENT: &[(&str, &str)] = &[
 ];
 
 impl Engine {
-    /// Returns the system on these nodes. `variant` names the variant of the job, and is passed to the launcher.
+    /// Builds the target for these nodes. `variant` names the variant of the job, and is passed to the launcher.
     pub(crate) fn service(
         &'static self,
         nodes: Vec<Node>,
@@ -82,7 +83,7 @@ impl Engine {
             .serves::<Jobs, _, _>(move |_| JobClient::open(clients.clone())))
     }
 
-    /// Returns Spark or MapReduce on these nodes.
+    /// Builds a Spark or MapReduce target for these nodes.
     pub(crate) fn batch(
         &'static self,
         options: &BatchOptions,

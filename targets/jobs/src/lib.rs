@@ -1,5 +1,5 @@
-//! Tests systems that run jobs: [`Spark`], [`MapReduce`] on YARN, and [`Storm`]. All three get the same job, which counts
-//! records, and keep its input and output in HDFS.
+//! Tests systems that run jobs: [`Spark`], [`MapReduce`] on YARN, and [`Storm`]. All three run the same job, which counts
+//! records. The job's input and output are in HDFS.
 //!
 //! A client submits a job by putting its input into HDFS (`client.rs`). A launcher on the first node sees the input, and hands the
 //! job to the system (`java/`). `system.rs` runs the servers, and each system has a file with its own settings.

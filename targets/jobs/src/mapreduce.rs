@@ -71,7 +71,7 @@ const SHARED: &[(&str, &str)] = &[
         "yarn.scheduler.capacity.per-node-heartbeat.multiple-assignments-enabled",
         "false",
     ),
-    // An application master that dies starts again, and a ResourceManager that starts again remembers it.
+    // An application master is restarted if it dies. A restarted ResourceManager remembers the running applications.
     ("yarn.resourcemanager.recovery.enabled", "true"),
     ("yarn.resourcemanager.am.max-attempts", "20"),
     ("mapreduce.am.max-attempts", "20"),
@@ -80,7 +80,8 @@ const SHARED: &[(&str, &str)] = &[
         "false",
     ),
     // Dead nodes and tasks are noticed after seconds instead of ten minutes. An application master commits only if the
-    // ResourceManager has answered within ten seconds, so it must not be replaced sooner than that.
+    // ResourceManager has answered within the last ten seconds. After losing contact, an application master may thus still
+    // commit for ten seconds, and must not be replaced during that time.
     ("yarn.nm.liveness-monitor.expiry-interval-ms", "12000"),
     ("yarn.am.liveness-monitor.expiry-interval-ms", "40000"),
     (
@@ -149,7 +150,7 @@ fn files(
     ];
     let mut files = names.map(|name| (name, settings.clone())).to_vec();
     files.push(("log4j.properties", hdfs::LOGGING.to_owned()));
-    // Application masters and tasks write to the log of their node, which the run keeps.
+    // Application masters and tasks write to their node's log file, which is saved with the run.
     let to_file = format!("FileAppender\nlog4j.appender.out.File={log}");
     files.push((
         "container-log4j.properties",

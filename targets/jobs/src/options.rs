@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Output {
-    /// The job commits its files at its end, and readers wait for the file `_SUCCESS`.
+    /// The job commits its files when it finishes, and readers wait for the file `_SUCCESS`.
     #[default]
     Committed,
     /// Each task writes its records by itself, as if to a database.
@@ -14,7 +14,7 @@ pub enum Output {
 }
 
 impl Output {
-    /// Returns the name of the value, as configurations and the launcher know it.
+    /// Returns the name of this value, as used in configuration files and by the Java program that launches jobs.
     pub(crate) fn word(self) -> &'static str {
         match self {
             Self::Committed => "committed",
@@ -35,7 +35,7 @@ pub(crate) const BINARIES: (&str, &str) = (
 pub struct BatchOptions {
     /// The way in which a job publishes its result.
     pub output: Output,
-    /// The directory on the nodes with the jars of another version. If it is empty, Maven downloads the jars.
+    /// The directory on the nodes that contains the jars of another version. If the setting is empty, Maven downloads the jars.
     pub binaries: String,
 }
 
@@ -49,7 +49,7 @@ impl BatchOptions {
         BINARIES,
     ];
 
-    /// Returns the word for these options in the names of runs.
+    /// Returns the word that these options add to the name of a run, such as `direct`; `None` for the default output.
     pub(crate) fn variant(&self) -> Option<String> {
         (self.output != Output::default()).then(|| self.output.word().to_owned())
     }
@@ -59,9 +59,9 @@ impl BatchOptions {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct StormOptions {
-    /// Whether Storm follows each record until it was counted (`topology.acker.executors`).
+    /// Whether Storm tracks each record until the record has been counted (`topology.acker.executors`).
     pub ackers: bool,
-    /// The directory on the nodes with the jars of another version. If it is empty, Maven downloads the jars.
+    /// The directory on the nodes that contains the jars of another version. If the setting is empty, Maven downloads the jars.
     pub binaries: String,
 }
 

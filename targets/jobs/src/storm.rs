@@ -34,7 +34,7 @@ impl kit::Product for Storm {
                 "ackers is false: Storm acknowledges a record when it is sent, and never sends it again",
             ),
         };
-        // Storm's documentation, "Guaranteeing Message Processing".
+        // Storm's documentation makes this promise in "Guaranteeing Message Processing".
         Ok(service.promising::<Jobs>("at-least-once"))
     }
 

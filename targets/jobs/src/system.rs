@@ -1,6 +1,6 @@
-//! Runs a system for jobs (Spark, MapReduce or Storm), and the HDFS that stores its data. The first node has the NameNode, the
-//! master and the launcher. Each other node has a DataNode and a worker. A fault hits all servers of a node, with the drivers and
-//! tasks that they have started.
+//! Runs a job engine (Spark, MapReduce or Storm), and the HDFS that stores its data. The first node has the NameNode, the master
+//! and the launcher, which submits the jobs. Every other node has a DataNode and a worker. A fault hits all servers of a node,
+//! together with the drivers and tasks that they have started.
 
 use std::time::Duration;
 
@@ -16,16 +16,17 @@ use crate::engine::{Engine, Place};
 /// The time within which a cluster must start, or finish a job after the last fault.
 const PATIENCE: Duration = Duration::from_secs(300);
 
-/// The Java classes that all systems share.
+/// The Java classes that all engines share.
 const SHARED: [(&str, &str); 2] = [
     ("Folder", include_str!("../java/Folder.java")),
     ("Launcher", include_str!("../java/Launcher.java")),
 ];
 
-/// Prints the number of live workers, which the launcher writes twice a second. Removes the old number first.
+/// Prints the number of live workers. The launcher writes this number to a file twice a second. The script removes the file
+/// first, so that it never prints a stale number.
 const WORKERS: &str = r#"rm -f "$1/workers"; sleep 1; cat "$1/workers" 2>/dev/null; true"#;
 
-/// A system for jobs on its nodes.
+/// A job engine and its HDFS on a set of nodes.
 pub(crate) struct JobCluster {
     engine: &'static Engine,
     nodes: Vec<Node>,
@@ -43,7 +44,7 @@ impl JobCluster {
         binaries: &str,
         variant: &'static str,
     ) -> Result<Self, String> {
-        // HDFS must sync each file when it is closed. Otherwise, the system for jobs would be blamed for data that HDFS lost.
+        // HDFS must sync each file when it is closed. Otherwise, the job engine would be blamed for data that HDFS lost.
         let safe = hdfs::Options {
             synconclose: true,
             ..hdfs::Options::default()
@@ -99,7 +100,7 @@ impl JobCluster {
         kit::await_healthy(system, first, &self.log, within, well, runs)
     }
 
-    /// Checks that HDFS is complete, and that the master knows a worker on every other node.
+    /// Checks that HDFS is healthy, and that the master sees a live worker on each node except the first.
     fn healthy(&self, cluster: &Cluster) -> Result<(), String> {
         let ask = Command::script(WORKERS, [self.home.clone()])
             .root()

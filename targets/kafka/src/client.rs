@@ -24,10 +24,10 @@ use crate::{
     topics::Made,
 };
 
-/// The longest time that the producer waits until it has a server to send a message to.
+/// The time limit for the producer to find a server for a message.
 const QUEUED: Duration = Duration::from_secs(1);
-/// The time limit for an acknowledgement. Until then, the producer may send the message again. Such a retry may write the message
-/// twice, because Kafka recognizes retries only with `acks=all`.
+/// The time limit for an acknowledgement. Within this time, the producer may send the message again. Kafka deduplicates retries
+/// only with `acks=all`. With other settings, a retry may write the message twice.
 const ACKNOWLEDGED: Duration = Duration::from_secs(3);
 
 /// The settings with which clients are opened.
@@ -35,7 +35,7 @@ const ACKNOWLEDGED: Duration = Duration::from_secs(3);
 pub(crate) struct Clients {
     pub(crate) access: Arc<Access>,
     pub(crate) options: Options,
-    /// The number of servers, if it is known without asking them.
+    /// The number of servers, if it is known without asking the cluster.
     pub(crate) servers: Option<usize>,
     /// The prefix of all names of topics and groups.
     pub(crate) space: Arc<str>,

@@ -7,11 +7,14 @@ use crate::{Options, PORT};
 /// The port at which the servers elect a controller. The controller decides which server leads each partition.
 const CONTROLLERS: u16 = 9093;
 
-/// The settings that are the same on all nodes. The internal topics have few partitions, because each one costs files and time. A
-/// lost server is noticed after three seconds instead of nine. A lagging replica is noticed after five seconds instead of thirty.
-/// A transaction that has timed out is aborted within one second instead of ten. A lost consumer is noticed after five seconds
-/// instead of 45. If a client does not acknowledge a message from a queue, another client gets it after two seconds instead of
-/// thirty.
+/// The settings that are the same on all nodes. The internal topics have few partitions, because each partition costs files and
+/// time. The timeouts are shorter than Kafka's defaults:
+///
+/// - A lost server is noticed after 3 seconds instead of 9.
+/// - A lagging replica is noticed after 5 seconds instead of 30.
+/// - A transaction that has timed out is aborted within 1 second instead of 10.
+/// - A lost consumer is noticed after 5 seconds instead of 45.
+/// - If a client does not acknowledge a message from a queue, another client gets the message after 2 seconds instead of 30.
 const SHARED: &str = "\
 process.roles=broker,controller
 controller.listener.names=CONTROLLER
@@ -51,7 +54,7 @@ pub(crate) fn number(all: &[Node], node: &Node) -> usize {
     at.map_or(0, |at| at + 1)
 }
 
-/// Returns an address in the form that can be followed by a port. An IPv6 address needs brackets for this.
+/// Formats an address as the host part of `host:port`: an IPv6 address is put in brackets.
 pub(crate) fn host(address: &str) -> String {
     match address.contains(':') {
         true => format!("[{address}]"),
@@ -85,7 +88,8 @@ pub(crate) fn text(node: &Node, all: &[Node], options: &Options, data: &str) -> 
     ] {
         text.push_str(&format!("{topics}.replication.factor={replicas}\n"));
     }
-    // Internal topics keep the default number of in-sync replicas, even if the user chose another number for the run's topics.
+    // The internal topics for transactions and share groups keep schism's default minimum of in-sync replicas, even if the user
+    // chose another minimum for the run's topics.
     let (_, safe) = Options::default().replicas_on(all.len());
     text.push_str(&format!(
         "min.insync.replicas={in_sync}\ntransaction.state.log.min.isr={safe}\nshare.coordinator.state.topic.min.isr={safe}\n"

@@ -32,8 +32,8 @@ impl Access {
         }
     }
 
-    /// Opens a connection. The server on this node is the only bootstrap server: the client learns from it which servers exist
-    /// and which are the leaders. Then the client sends messages to the leaders.
+    /// Opens a connection. The server on this node is the only bootstrap server. It tells the client which servers exist and which
+    /// of them lead the partitions. The client then sends its messages to these leaders.
     pub(crate) async fn open(&self, node: &Node) -> Result<Connection, String> {
         let server = self.servers.get(&node.name).ok_or("no such node")?;
         let address = format!("{}:{}", host(&server.node.address), server.port);

@@ -1,4 +1,4 @@
-//! Decides whether a call that ended with an error may have taken effect.
+//! Decides whether a call to Kafka that ended with an error may have taken effect.
 
 use Certainty::{DidNotHappen, MayHaveHappened};
 use Why::{Aborted, Code, Open, Unacknowledged, Unsent};
@@ -14,9 +14,9 @@ pub enum Why {
     Unacknowledged,
     /// A server answered with this error.
     Code(ErrorCode),
-    /// The transaction was aborted, and the server that coordinates it confirmed this.
+    /// The transaction was aborted, and its coordinator confirmed the abort.
     Aborted,
-    /// The transaction was neither certainly committed nor certainly aborted.
+    /// It is unknown whether the transaction was committed or aborted.
     Open,
 }
 
@@ -34,8 +34,8 @@ const OPEN: &str = "clients/producer/KafkaProducer.java, commitTransaction: afte
     of completing";
 const LOCK: &str = "core/server/share/SharePartition.java, acknowledge: a message that this client no longer holds stays in the queue";
 
-/// The errors whose meaning is known. After any other error, a change may have happened: an earlier attempt may have written the
-/// message.
+/// The errors whose meaning is known. After any other error, the call may have taken effect, because the driver retries, and an
+/// earlier attempt may have written the message.
 pub const ROWS: &[Row] = &[
     Row::new(Unsent, DidNotHappen, "not-sent", UNSENT),
     Row::new(

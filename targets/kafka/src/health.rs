@@ -1,4 +1,5 @@
-//! Checks whether a Kafka cluster is complete, and finds the leaders of its partitions. Each server reports the state that it knows.
+//! Checks whether a Kafka cluster is healthy, and finds the leaders of its partitions. The information comes from the metadata that
+//! the servers report. Each server has its own view of the cluster.
 
 use krafka::{BrokerInfo, Kafka as Connection, TopicInfo};
 
@@ -10,7 +11,7 @@ pub(crate) struct View {
 }
 
 impl View {
-    /// Returns the state that a server reports. The connection must be new, because an old one may return an earlier state.
+    /// Returns the state that a server reports. The connection must be new, because an old one may return stale metadata.
     pub(crate) async fn of(connection: &Connection) -> Result<Self, String> {
         let consumer = connection.consumer_without_group().metrics_push(false);
         let told = async { consumer.build().await?.fetch_metadata(None).await };
@@ -21,7 +22,7 @@ impl View {
         })
     }
 
-    /// Checks the cluster. Returns an error if a server is missing, or if a partition has no leader or lacks a replica.
+    /// Checks the cluster. Returns an error if a server is missing, a partition has no leader, or a replica is out of sync.
     pub(crate) fn check(&self, servers: usize) -> Result<(), String> {
         let there = self.servers.len();
         if there < servers {

@@ -2,7 +2,7 @@
 
 use kit::Jars;
 
-/// The jars of a Kafka server, and of the logging library that the server needs to write log messages.
+/// The jars of a Kafka server and of its logging library. Without that library, the server cannot write log messages.
 pub(crate) static JARS: Jars = Jars {
     system: "Kafka",
     kept: "/opt/schism-kafka",

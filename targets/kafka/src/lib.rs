@@ -1,4 +1,4 @@
-//! Tests Kafka: one server or a cluster that is started over SSH, or servers that other people run.
+//! Tests Kafka. Schism either starts one or more servers over SSH, or connects to servers that are already running.
 //!
 //! - [`Product`] is the entry point of `schism run kafka`, and [`Options`] are its settings.
 //! - [`Kafka`] manages the servers on their nodes: it installs, starts and kills them, finds the leader, and collects logs.

@@ -16,7 +16,7 @@ impl Log for KafkaClient {
     const LACKS: &'static [&'static str] = &[];
 
     async fn create(&mut self) -> Result<(), CallError> {
-        // A cluster needs some time for its first transaction.
+        // A cluster is slow to set up its first transaction, so create the transactional producer now, before the calls begin.
         if self.transacts() {
             let producer = self.transactional().await;
             self.transactions = Some(producer.map_err(|mut error| {
@@ -98,7 +98,7 @@ impl KafkaClient {
         received.map_err(|e| of_read(&e))
     }
 
-    /// Sorts messages by log.
+    /// Groups messages by log.
     pub(crate) fn by_log(
         &self,
         records: &[ConsumerRecord],

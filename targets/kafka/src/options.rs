@@ -12,20 +12,20 @@ const MOST: usize = 3;
 pub struct Options {
     /// The replicas that must have a message before it is acknowledged.
     pub acks: Acks,
-    /// The number of replicas that must have a message with `acks=all` (`min.insync.replicas`). If there are fewer servers, each of
-    /// them must have it.
+    /// The number of replicas that must have a message with `acks=all` (`min.insync.replicas`). If the cluster has fewer servers
+    /// than this number, every server must have the message.
     pub min_insync_replicas: u8,
     /// The messages that consumers receive (`isolation.level`).
     pub isolation_level: Isolation,
-    /// Whether producers of the log workload send some of their messages in transactions. They never do unless `acks` is `all`.
+    /// Whether producers of the log workload send some of their messages in transactions. Applies only if `acks` is `all`.
     pub transactions: bool,
     /// The version of the protocol for transactions (`transaction.version`). If the setting is missing, the servers use the newest
     /// version that they have.
     pub transaction_version: Option<u8>,
-    /// The directory on the nodes with the jars of another Kafka version. They may also be in its subdirectory `libs`. If the
+    /// The directory on the nodes that contains the jars of another Kafka version, directly or in its subdirectory `libs`. If the
     /// setting is empty, Maven downloads the jars.
     pub binaries: String,
-    /// How clients log in to servers that other people run.
+    /// The SASL mechanism for logging in to existing servers, which schism does not manage.
     pub mechanism: Mechanism,
 }
 

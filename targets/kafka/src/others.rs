@@ -15,13 +15,13 @@ use krafka::{
 
 use crate::{connection::Access, features, queue::SETTINGS};
 
-/// The pause between two attempts to remove the group. The first attempt may fail because the last members are still leaving.
+/// The pause between attempts to remove a consumer group. The first attempt may fail because the last members are still leaving.
 const PAUSE: Duration = Duration::from_millis(500);
 
-/// The access to servers that other people run.
+/// A handle to Kafka servers that schism did not start.
 pub(crate) struct Others {
     pub(crate) access: Arc<Access>,
-    /// The prefix of all names. It is also the name of the group that consumes queues.
+    /// The prefix of the run's topic and group names. It is also the name of the group that consumes queues.
     pub(crate) space: String,
 }
 
@@ -105,7 +105,7 @@ async fn remove_group(admin: &AdminClient, group: &str) -> Result<(), String> {
     }
 }
 
-/// Returns whether the group can be removed later, because its last members are still leaving or its coordinator is busy.
+/// Returns whether a failed removal of a group is worth retrying: the last members are still leaving, or the coordinator is busy.
 fn is_early(error: &KrafkaError) -> bool {
     let occupied = matches!(
         error,

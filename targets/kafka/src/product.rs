@@ -1,4 +1,4 @@
-//! The entry point of `schism run kafka`.
+//! The entry point of `schism run kafka`: declares the target's options, its workloads, and the caveats of each configuration.
 
 use std::{sync::Arc, time::Duration};
 
@@ -10,7 +10,7 @@ use crate::{
     Acks, Isolation, Kafka, Mechanism, Options, client::Clients, connection::Access, others::Others,
 };
 
-/// The prefix of all names of topics, on servers that schism started.
+/// The prefix of all topic names on servers that schism started.
 const SPACE: &str = "schism";
 /// The timeout for a client to connect and to find out which servers are the leaders.
 const CONNECTS: Duration = Duration::from_secs(3);
@@ -122,7 +122,7 @@ impl kit::Product for Product {
     }
 }
 
-/// Returns the workloads that the system serves, and the guarantee that it gives for each.
+/// Returns the workloads that Kafka supports with the options in `clients`, and the caveats of these options.
 fn serving(system: impl System + 'static, clients: Clients) -> Service {
     let options = clients.options.clone();
     let log = clients.clone();
@@ -149,7 +149,7 @@ fn serving(system: impl System + 'static, clients: Clients) -> Service {
             "acks=1 acknowledges what only the leader has: messages are lost with it, as Kafka documents, and a retried message \
              may be stored twice",
         ),
-        // With `acks=0`, producers get no offsets back. The offsets are the unique ids, so that workload is not served.
+        // With `acks=0`, producers get no offsets back. The unique-ids workload uses offsets as ids, so it is not offered.
         Acks::Nobody => service.with_caveat("with acks=0, a message counts as acknowledged even if no server got it, as Kafka documents"),
     }
 }

@@ -26,16 +26,16 @@ use crate::{
 const PATIENCE: Duration = Duration::from_secs(2);
 /// The time within which the first group of a cluster must get its first message.
 const FIRST: Duration = Duration::from_secs(15);
-/// A queue that no workload uses. It tests the group before the workload begins.
+/// A queue that no workload uses. Before the workload begins, a message is sent through this queue to test the group.
 const UNUSED: Key = Key::Int(-1);
 /// The time for which a poll waits for a message.
 const WAIT: Duration = Duration::from_millis(200);
-/// The time for which a server waits for a message. It must answer before the poll ends. Otherwise a late message would be reserved
-/// for this client, which no longer waits for it.
+/// The time for which the server waits for a message before it answers a poll. The server must answer before the client's poll ends
+/// (`WAIT`). Otherwise the server could reserve a late message for a client that has stopped waiting.
 const HELD: Duration = Duration::from_millis(100);
 
 /// The settings of the run's share group that differ from the server's defaults. The group starts at the earliest offset, and a
-/// message is delivered as often as Kafka allows before it is discarded.
+/// message is discarded only after the largest number of deliveries that Kafka allows.
 pub(crate) const SETTINGS: [(&str, &str); 2] = [
     ("share.auto.offset.reset", "earliest"),
     ("share.delivery.count.limit", "10"),
@@ -88,7 +88,7 @@ impl Queue for KafkaClient {
 
     /// Takes a message. If anything fails before the acknowledgement is sent, the message stays in the queue. Returns `None`
     /// only if all messages of the queue were acknowledged. A message that was taken but not acknowledged may come back: if the
-    /// client that took it is gone, the queue delivers the message again.
+    /// client that took it is gone, Kafka delivers the message again.
     async fn dequeue(&mut self, queue: &Key) -> Result<Option<i64>, CallError> {
         let topic = self.topic(format_args!("queue-{queue}"));
         self.ensure(&topic).await?;

@@ -13,7 +13,7 @@ pub(crate) const WAIT: Duration = Duration::from_millis(100);
 /// The time limit for a poll. A poll may have to connect to other servers first.
 pub(crate) const POLLED: Duration = Duration::from_secs(3);
 
-/// The position up to which a client has read.
+/// A client's consumer, with the client's position in each topic.
 pub(crate) struct Reader {
     isolation: IsolationLevel,
     consumer: Option<Consumer>,
@@ -34,7 +34,7 @@ impl Reader {
         }
     }
 
-    /// Starts to read these topics, from their starts or from the last position.
+    /// Starts to read these topics, each from its beginning if `from_start` is set, and otherwise from the last position.
     pub(crate) fn assign(&mut self, topics: Vec<String>, from_start: bool) {
         if from_start {
             self.next.retain(|topic, _| !topics.contains(topic));
@@ -54,7 +54,7 @@ impl Reader {
         self.next.get(topic).copied().unwrap_or(0)
     }
 
-    /// Continues at an earlier message of a topic.
+    /// Rewinds a topic to an earlier offset.
     pub(crate) fn go_back(&mut self, topic: &str, offset: i64) {
         self.next.insert(topic.to_owned(), offset);
         self.consumer = None;

@@ -1,5 +1,5 @@
-//! The set workload on Kafka, with one topic for the elements of all sets. To read a set, a client reads the topic to its end,
-//! and remembers all elements.
+//! The set workload on Kafka, with one topic for the elements of all sets. To read a set, a client reads the topic to its end.
+//! The client remembers the elements that it has read, so its next read continues where the last one stopped.
 
 use std::collections::BTreeMap;
 

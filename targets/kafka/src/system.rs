@@ -1,5 +1,5 @@
-//! Runs Kafka on its nodes, with one server on each. Every server stores messages. The servers also elect a controller among
-//! themselves, which decides which server leads each partition.
+//! Runs a Kafka cluster, with one server on each node. Every server stores messages. The servers also elect one of themselves as
+//! the controller, which chooses the leader of each partition.
 
 use std::{sync::Arc, time::Duration};
 
@@ -25,8 +25,7 @@ const TOLD: Duration = Duration::from_secs(3);
 /// Creates the directory of a node. The script reads the configuration from its standard input.
 const PREPARE: &str = r#"mkdir -p "$1" && cat >"$1/server.properties""#;
 
-/// The configuration of the log. The log goes to standard error. It does not contain the server's settings, which would take
-/// thousands of lines.
+/// The Log4j configuration. The server logs to standard error, and leaves out its settings, which would take thousands of lines.
 const LOGGING: &str = "\
 status=error
 appender.stderr.type=Console
@@ -40,9 +39,9 @@ logger.settings.level=warn
 rootLogger.appenderRef.stderr.ref=stderr
 ";
 
-/// Runs a server. If there is no data, perhaps because a fault removed it, the script first formats the storage with the
-/// cluster's ID, and with the transaction version if the user chose one. The JVM options favour a quick start over peak speed,
-/// which only matters over longer times than a run takes.
+/// Runs a server. If there is no data, perhaps because a fault removed it, the script first formats the storage. Formatting sets
+/// the cluster's ID, and the transaction version if the user chose one. The JVM options favour a quick start over peak speed,
+/// because a run is too short for peak speed to matter.
 const RUN: &str = r#"
 cd "$2" && printf %s "$3" >log4j2.properties || exit 1
 options='-Xms256m -Xmx256m -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:+ExitOnOutOfMemoryError -Dlog4j2.configurationFile=log4j2.properties'
@@ -157,8 +156,8 @@ impl DataFiles for Kafka {
 }
 
 impl Primaries for Kafka {
-    /// Returns the server that leads the most partitions. The reports of all servers are added up, because a server that is cut
-    /// off does not know which partitions it no longer leads.
+    /// Returns the server that leads the most partitions. The reports of all servers are added up, because a single report may be
+    /// stale: a server that is cut off does not learn that its partitions have new leaders.
     fn primaries(&self, _: &Cluster) -> Result<Vec<Node>, Error> {
         let views = self.views().into_iter();
         let seen = views.filter_map(|(_, view)| Some(view.ok()?.leaders()));

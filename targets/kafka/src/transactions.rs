@@ -1,9 +1,9 @@
 //! Runs the transactions of the log workload on Kafka. As in Jepsen's workload `kafka`, the steps of a transaction send messages
-//! and poll for others.
+//! and poll for messages.
 //!
-//! Either all messages of a transaction are committed, or none. The same applies to the client's position: if a transaction polls, a
-//! member of a consumer group commits the offsets of the polled messages in the same transaction. After an abort, the client
-//! receives these messages again.
+//! Either all messages of a transaction are committed, or none. The same applies to the client's position in the logs. If the
+//! client is a member of a consumer group, it commits the offsets of the polled messages as part of the transaction. After an
+//! abort, the client receives the polled messages again.
 //!
 //! Some transactions are aborted on purpose. Their messages are in the logs, but a consumer that asks for committed messages must
 //! not receive them.
@@ -25,12 +25,13 @@ use crate::{
 
 /// The time limit for sending a message, and for each request to the server that coordinates the transaction.
 const ANSWERED: Duration = Duration::from_secs(2);
-/// The time after which the cluster aborts a transaction that did not end. Until then, consumers cannot go past its messages.
+/// The time after which the cluster aborts a transaction that did not end. Until then, consumers cannot read past the
+/// messages of that transaction.
 const ENDED: Duration = Duration::from_secs(5);
 /// One in this many transactions is aborted on purpose.
 const ABORTED: i64 = 8;
 
-/// For each topic that a transaction polled: the offset of the first message that it received, and the offset after the last one.
+/// The offsets that a transaction polled, by topic: the offset of the first message received, and the offset after the last one.
 type Polled = BTreeMap<String, (i64, i64)>;
 
 impl KafkaClient {
@@ -54,8 +55,8 @@ impl KafkaClient {
             .metrics_push(false)
             .build_transactional(id);
         let producer = built.await.map_err(|e| unsent(&e))?;
-        // The driver falls back to the old transaction protocol if no server reported the cluster's version. Refuse such a
-        // producer if the cluster has the new protocol: with the old one, a late request can end the wrong transaction.
+        // The driver falls back to the old transaction protocol if no server reported the cluster's version. With the old
+        // protocol, a late request can end the wrong transaction. So refuse the fallback if the cluster has the new protocol.
         if !producer.transaction_version().is_v2() {
             let version = features::version(&self.connection, "transaction.version").await;
             if version.map_err(|e| unsent(&e))? >= 2 {
@@ -149,8 +150,8 @@ impl KafkaClient {
     }
 }
 
-/// Returns whether a transaction with these steps is aborted on purpose. This depends on its first message, so that the same calls
-/// are aborted if a run is repeated.
+/// Returns whether a transaction with these steps is aborted on purpose. The decision depends only on the first message that
+/// the transaction sends, so that the same calls are aborted if a run is repeated.
 fn is_aborted(steps: &[LogStep]) -> bool {
     let messages = steps.iter().filter_map(|step| match step {
         LogStep::Send { value, .. } => Some(*value),

@@ -8,7 +8,7 @@ impl UniqueIds for KafkaClient {
     async fn generate(&mut self) -> Result<Key, CallError> {
         let topic = self.topic("ids");
         let offset = self.publish(&topic, String::new()).await?;
-        // If the server already had the message from an earlier attempt, it does not report the offset.
+        // The broker reports no offset if it already had the message from an earlier attempt.
         let untold = || CallError {
             certainty: Certainty::MayHaveHappened,
             class: "no-offset",

@@ -1,4 +1,4 @@
-//! Helpers for synchronous code that asks servers and waits for the answers.
+//! Helpers for synchronous code that sends requests to servers and waits for the answers.
 
 use std::time::Duration;
 

@@ -10,11 +10,11 @@ use control::{Cluster, Error, Node, Primaries, System};
 
 use crate::{Server, block_on, within};
 
-/// The longest time for a server to answer.
+/// The time limit for a server's answer.
 const ANSWER: Duration = Duration::from_secs(5);
-/// How long to wait for the first server until it has answered once. This is short, because the server should already be running.
+/// How long to wait for the first server's first answer. The wait is short, because the server should already be running.
 const FIRST: Duration = Duration::from_secs(10);
-/// The longest time to remove the data of a run.
+/// The time limit for removing the data of a run.
 const REMOVAL: Duration = Duration::from_secs(60);
 
 /// The operations on a server that other people run.
@@ -40,7 +40,7 @@ pub trait Attachment: Send + Sync + 'static {
 pub struct Attached<A> {
     servers: Vec<Server>,
     attachment: A,
-    /// True if a server has answered once.
+    /// Whether the first server has ever answered a health check.
     answered: AtomicBool,
 }
 

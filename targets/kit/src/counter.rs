@@ -16,8 +16,8 @@ use crate::{
 
 /// A client that can add to counters and read them.
 pub trait Counter: Session {
-    /// The functions of the workload that this client lacks. If the system has only one counter, list `keys` here, which stands
-    /// for several counters with a key each.
+    /// The functions of the workload that this client lacks. The name `keys` stands for support of several counters, each with its
+    /// own key. List `keys` here if the system has only one counter.
     const LACKS: &'static [&'static str] = &[];
     /// Creates the objects that counters need, such as a table.
     fn create(&mut self) -> impl Future<Output = Result<(), Self::Error>> + Send {
@@ -29,7 +29,7 @@ pub trait Counter: Session {
         counter: &Key,
         amount: i64,
     ) -> impl Future<Output = Result<Option<i64>, Self::Error>> + Send;
-    /// Reads a counter. It is zero if nothing was ever added.
+    /// Reads a counter. Returns zero if nothing was ever added.
     fn sum(&mut self, counter: &Key) -> impl Future<Output = Result<i64, Self::Error>> + Send;
 }
 

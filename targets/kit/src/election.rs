@@ -20,7 +20,7 @@ pub trait Election: Session {
     fn create(&mut self) -> impl Future<Output = Result<(), Self::Error>> + Send {
         async { Ok(()) }
     }
-    /// Returns the term and its leader, if there is one. In some systems, the clients themselves are the candidates. There, this
+    /// Returns the current term, and its leader if one is known. In systems where the clients themselves are the candidates, this
     /// client first stands for election.
     fn leader(&mut self) -> impl Future<Output = Result<ElectionReturn, Self::Error>> + Send;
 }

@@ -1,5 +1,5 @@
-//! An error type for database clients. It also says whether the failed call may have taken effect, for databases whose own error
-//! type does not.
+//! An error type for database clients. It records whether the failed call may have taken effect, and is meant for databases whose
+//! own error type lacks this information.
 
 use std::fmt;
 
@@ -33,16 +33,16 @@ impl fmt::Display for CallError {
     }
 }
 
-/// A row in the table of a database's errors: an error, and its meaning for the call that it ended.
+/// A row in the table of a database's errors: one error, and what it means for the failed call.
 #[derive(Debug)]
 pub struct ErrorRow<Why> {
     /// The reason why the call failed.
     pub why: Why,
-    /// What the error says about a call that changes something.
+    /// Whether a write that failed with this error may have taken effect.
     pub certainty: Certainty,
     /// A short name for statistics.
     pub class: &'static str,
-    /// The source for this meaning, such as the documentation of the database.
+    /// The source that justifies `certainty`, such as the documentation of the database.
     pub source: &'static str,
 }
 

@@ -32,7 +32,8 @@ pub trait Job: Session {
         records: u32,
     ) -> impl Future<Output = Result<(), Self::Error>> + Send;
     /// Returns the state of a job, and its records. Each record appears as many times as the job counted it. An implementation
-    /// must read the state before the records: otherwise a job that succeeds in between seems to have lost records.
+    /// must read the state before the records. In the opposite order, a job could finish between the two reads. The result would
+    /// then combine incomplete records with a successful state, and the job would seem to have lost records.
     fn output(
         &mut self,
         job: &Key,

@@ -1,12 +1,12 @@
 //! The crate for authors of targets. A target is the code with which schism tests one database system. The crate has one trait
-//! for each workload, which is a kind of test with its own calls. The methods of a trait are operations that clients of a
-//! database know, such as `read` and `write`.
+//! for each workload. A workload is a kind of test with its own calls. The methods of a trait are the usual operations of a
+//! database client, such as `read` and `write`.
 //!
 //! The author of a target must answer one question that the other crates cannot answer: *what does this error say about the
 //! call?* A call that was refused before it was sent certainly did not happen. A call whose answer was lost may have happened, or
-//! may still happen. [`Certainty`] is the type of this answer. A target returns it from a single function, `classify`, which the
-//! compiler requires. A wrong [`Certainty::DidNotHappen`] makes a correct database look broken. An unnecessary
-//! [`Certainty::MayHaveHappened`] only makes the check slower. If in doubt, choose the second.
+//! may still happen. [`Certainty`] distinguishes these two cases. A target returns it from a single required method,
+//! `classify`. A wrong [`Certainty::DidNotHappen`] makes a correct database look broken. An unnecessary
+//! [`Certainty::MayHaveHappened`] only makes the check slower. If in doubt, choose `MayHaveHappened`.
 //!
 //! ```
 //! use schism_kit::{Certainty, Key, Register, Via};

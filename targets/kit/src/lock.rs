@@ -1,5 +1,5 @@
-//! The interface of a client for the lock workload, in which clients take locks and write to the resources that these locks
-//! protect.
+//! The trait that a client implements for the lock workload. In this workload, clients take locks and write to the resources that
+//! the locks protect.
 
 use std::future::Future;
 
@@ -17,12 +17,12 @@ use crate::{
 
 /// A client that can acquire locks and write to the resources that they protect.
 pub trait Lock: Session {
-    /// Creates the objects that locks need.
+    /// Creates whatever the system needs to store locks, such as a table.
     fn create(&mut self) -> impl Future<Output = Result<(), Self::Error>> + Send {
         async { Ok(()) }
     }
-    /// Acquires a lock immediately or not at all. Returns its fencing token, which is larger than all earlier ones; `None` if
-    /// another client has the lock. The system may revoke the lock after a while.
+    /// Tries to acquire a lock without waiting. Returns a fencing token that is larger than all earlier tokens of this lock, or
+    /// `None` if another client has the lock. The system may revoke the lock after a while.
     fn acquire(
         &mut self,
         lock: &Key,
@@ -30,7 +30,7 @@ pub trait Lock: Session {
     /// Releases a lock that this client acquired, and returns whether the client still had it.
     fn release(&mut self, lock: &Key) -> impl Future<Output = Result<bool, Self::Error>> + Send;
     /// Appends this token to the resource of a lock, and returns whether it was written. If `fenced`, the resource refuses the
-    /// token if it already has a larger one.
+    /// write if it already holds a larger token.
     fn write(
         &mut self,
         lock: &Key,

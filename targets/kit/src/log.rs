@@ -1,6 +1,5 @@
 //! The interface of a client for the log workload, in which clients send messages to logs and consume them, as with a message
-//! broker. The workload for watches uses the same trait. There, the messages are changes of the data, and their offsets are
-//! revisions.
+//! broker. The watch workload uses the same trait: its messages are changes to the data, and their offsets are revisions.
 
 use std::future::Future;
 
@@ -24,7 +23,7 @@ pub trait Log: Session {
     fn create(&mut self) -> impl Future<Output = Result<(), Self::Error>> + Send {
         async { Ok(()) }
     }
-    /// Appends a message to a log. Returns its offset if the system reports it.
+    /// Appends a message to a log. Returns the message's offset if the system reports one.
     fn send(
         &mut self,
         log: &Key,
@@ -96,7 +95,8 @@ impl<S: Log> Client<ops::Log> for Via<S> {
                     Outcome::Info(why) => Outcome::Info(why),
                 },
             },
-            // A crash needs no code here, because the runner discards the client after every lost call.
+            // `Crash` asks for a new client. It needs no support here, because the runner already replaces the client after
+            // every call with an unknown outcome.
             LogCall::Crash | LogCall::Locate(_) => unsupported(),
         }
     }

@@ -1,5 +1,5 @@
-//! Installs and starts Java servers for which Debian has no packages. Maven downloads their jars from the repositories in its own
-//! settings.
+//! Installs and starts Java servers for which Debian has no packages. The jars are downloaded with Maven, from the
+//! repositories configured in Maven's settings.
 
 use std::time::Duration;
 
@@ -9,7 +9,8 @@ use control::{Cluster, Command, Error, Node, RemoteExt as _};
 /// once it is complete.
 const FETCH: &str = include_str!("install/maven.sh");
 
-/// Sets `jars` to Java's class path: all directories in `$1` that have jars. Each server's archive has its own directory layout.
+/// A script that sets `jars` to Java's class path, which covers the jars under the directory `$1`. The script looks in several
+/// subdirectories, because each server's archive has its own layout.
 const CLASS_PATH: &str = r#"
 jars=
 for libs in "$1/libs" "$1/lib" "$1/jars" "$1/share/hadoop/common" "$1/share/hadoop/common/lib" "$1/share/hadoop/hdfs" \
@@ -18,13 +19,13 @@ for libs in "$1/libs" "$1/lib" "$1/jars" "$1/share/hadoop/common" "$1/share/hado
 done
 "#;
 
-/// Makes Java keep its temporary files in the working directory, which is removed with the server's data. A killed server would
-/// otherwise leave them in `/tmp`.
+/// A script that makes Java keep its temporary files in the working directory, which is removed with the server's data. A killed
+/// server would otherwise leave these files in `/tmp`.
 const TIDY: &str = r#"export JAVA_TOOL_OPTIONS="-XX:-UsePerfData -Djava.io.tmpdir=$PWD $JAVA_TOOL_OPTIONS"
 "#;
 
-/// Prints the version of the system `$2`. Takes the version from a jar called `NAME-VERSION.jar` in the directory `$1`, where
-/// NAME is one of the remaining arguments. Fails if there is no such jar.
+/// A script that prints the version of the system `$2`. It takes the version from a jar called `NAME-VERSION.jar` under the
+/// directory `$1`, where NAME is one of the remaining arguments. It fails if there is no such jar.
 const VERSION: &str = r#"
 from=$1 system=$2
 shift 2
@@ -82,7 +83,7 @@ pub struct JavaServer {
 
 impl JavaServer {
     /// Creates a command from a shell script. In the script, `$jars` is Java's class path with all jars of the server, and `$1` is
-    /// the directory that contains them. The other arguments follow.
+    /// the directory that contains the jars. `args` are passed as `$2`, `$3` and so on.
     pub fn script(&self, script: &str, args: &[&str]) -> Command {
         self.command(&format!("{CLASS_PATH}{TIDY}{script}"), args)
     }

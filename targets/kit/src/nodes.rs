@@ -36,11 +36,11 @@ pub fn install(system: &str, program: &str, packages: &[&str]) -> Command {
         .deadline(Duration::from_secs(300))
 }
 
-/// [`await_healthy`] checks whether the system runs at all each time that this many health checks have failed.
+/// The number of failed health checks after which [`await_healthy`] checks again that the system's processes are still running.
 const LOOKS: u32 = 10;
 
 /// Waits until `healthy` succeeds. If this takes too long, the error has the last reason that `healthy` returned, and names the
-/// file `log` for more information. `runs` is called from time to time, and its error ends the wait early.
+/// file `log` for more information. `runs` is called from time to time; if it fails, the wait ends early with its error.
 pub fn await_healthy(
     system: &str,
     node: &Node,
@@ -69,7 +69,8 @@ pub fn await_healthy(
     unreachable!("the deadline passes before the counter runs out")
 }
 
-/// Kills the daemons of all nodes, and removes the files that they wrote, including their logs. A run fetches the logs first.
+/// Kills the daemons of all nodes, and removes the files that they wrote, including their logs. At the end of a run, the logs are
+/// downloaded before they are removed.
 pub fn clear(cluster: &Cluster, daemons: &impl Daemons, nodes: &[Node]) -> Result<(), Error> {
     cluster.on_all(nodes, |node, remote| {
         let daemon = daemons.daemon(node);
@@ -87,8 +88,8 @@ pub fn clear(cluster: &Cluster, daemons: &impl Daemons, nodes: &[Node]) -> Resul
 /// Prints the last lines of a log, without the lines of Java's stack traces.
 const LAST: &str = r#"grep -v '^[[:space:]]*at ' "$1" | tail -n 5"#;
 
-/// Checks that the daemons of all nodes run. If one has ended, returns an error with the last lines of its log, because nothing
-/// would start the daemon again.
+/// Checks that the daemons of all nodes run. If a daemon has ended, returns an error with the last lines of its log. Waiting would
+/// not help, because nothing restarts the daemon.
 pub fn all_run(cluster: &Cluster, daemons: &impl Daemons, nodes: &[Node]) -> Result<(), Error> {
     for node in nodes {
         let daemon = daemons.daemon(node);

@@ -19,8 +19,8 @@ pub trait Product: Send + Sync + 'static {
     /// The name and description of each option, for the manual.
     const OPTIONS: &'static [(&'static str, &'static str)];
 
-    /// The defaults of a run that differ for this system, by their keys in a configuration: `("workload", "queue")`,
-    /// `("run.time", "2m")`.
+    /// The settings of a run for which this system has its own defaults. Each is a configuration key with a value, such as
+    /// `("workload", "queue")` or `("run.time", "2m")`.
     const DEFAULTS: &'static [(&'static str, &'static str)] = &[];
 
     /// Returns the system on these nodes, with the workloads that it serves. Does nothing on the nodes yet. An error describes
@@ -37,8 +37,8 @@ pub trait Product: Send + Sync + 'static {
         Err(format!("{} does not support --at", Self::NAME))
     }
 
-    /// Returns a word if these options change what the system promises. Runs with such options have the word in their name, such
-    /// as `etcd-serializable`.
+    /// Returns a suffix for the name of the run if these options change what the system promises. An example is `serializable`
+    /// in the name `etcd-serializable`.
     fn variant(_options: &Self::Options) -> Option<String> {
         None
     }

@@ -27,8 +27,8 @@ pub trait Queue: Session {
         queue: &Key,
         message: i64,
     ) -> impl Future<Output = Result<(), Self::Error>> + Send;
-    /// Removes a message from a queue and acknowledges it; `None` if the queue is empty. If the acknowledgement certainly failed,
-    /// the message stays in the queue, and the method returns an error.
+    /// Removes a message from a queue, acknowledges it, and returns it. Returns `None` if the queue is empty. If the acknowledgement
+    /// certainly failed, the message stays in the queue, and the method returns an error.
     fn dequeue(
         &mut self,
         queue: &Key,

@@ -33,7 +33,7 @@ pub trait Registers: Session {
     }
 }
 
-/// A client that can only read and write registers. If a client also serves other workloads, implement [`Registers`] instead, so
+/// A client that serves only the register workload. If a client also serves other workloads, implement [`Registers`] instead, so
 /// that its errors are classified in one place.
 pub trait Register: Send + 'static {
     /// Creates the objects that registers need, such as a table.
@@ -42,9 +42,9 @@ pub trait Register: Send + 'static {
     }
     /// The error type of the database.
     type Error: Display + Send;
-    /// Returns whether a write or a cas (compare and set) that ended with this error may have happened, and a short class for
-    /// statistics (`timeout`, `refused`). Only the author of the target can make this decision. Reads change nothing, so for
-    /// them only the class matters.
+    /// Returns whether a write or a cas (compare and set) may have taken effect despite this error. Only the author of the target
+    /// can decide that. Also returns a short error class for statistics, such as `timeout` or `refused`. Reads change nothing, so
+    /// for a read only the class matters.
     fn classify(error: &Self::Error) -> (Certainty, &'static str);
     /// Returns the position of the last answer in the database's own order of changes, such as a revision.
     fn revision(&self) -> Option<i64> {
@@ -141,7 +141,7 @@ fn reason<T: Register>(error: &T::Error) -> Reason {
 mod tests {
     use super::*;
 
-    /// Answers every call with the same error.
+    /// A client that answers every call with the same error.
     struct Broken(Certainty);
 
     struct Why(Certainty);

@@ -1,5 +1,5 @@
-//! The interfaces of clients for three workloads on rows in tables. The first inserts a row only if its group of rows is empty,
-//! the second reads several rows at one moment, and the third uses the database's own timestamps.
+//! The client traits for three workloads on table rows. A `Groups` client inserts a row only if the row's group is empty. A
+//! `Snapshot` client reads several rows atomically. A `TimestampedRows` client inserts rows with the database's own timestamps.
 
 use std::future::Future;
 
@@ -24,8 +24,8 @@ pub trait Groups: Session {
     fn create(&mut self) -> impl Future<Output = Result<(), Self::Error>> + Send {
         async { Ok(()) }
     }
-    /// Checks whether a group is empty and inserts a row if it is, in one transaction. Returns whether the row was inserted. Rows
-    /// with even and odd numbers should go to different tables, so that only the check prevents a second row.
+    /// Checks whether a group is empty and inserts a row if it is, in one transaction. Returns whether the row was inserted. Put
+    /// even-numbered and odd-numbered rows in different tables, so that nothing but this check keeps a second row out of a group.
     fn insert(
         &mut self,
         group: &Key,
@@ -53,7 +53,7 @@ impl<S: Groups> Speaks<WriteSkew> for Via<S> {
     }
 }
 
-/// A client that can read several registers at one moment.
+/// A client that can read several registers atomically.
 pub trait Snapshot: Session {
     /// Creates the objects that registers need, such as a table.
     fn create(&mut self) -> impl Future<Output = Result<(), Self::Error>> + Send {
@@ -65,7 +65,7 @@ pub trait Snapshot: Session {
         key: &Key,
         value: i64,
     ) -> impl Future<Output = Result<(), Self::Error>> + Send;
-    /// Reads these registers in one transaction. Returns their values in the same order; `None` if a register is absent.
+    /// Reads these registers in one transaction. Returns their values in the same order, with `None` for an absent register.
     fn values(
         &mut self,
         keys: &[Key],
@@ -95,14 +95,14 @@ impl<S: Snapshot> Speaks<Snapshots> for Via<S> {
     }
 }
 
-/// A client that can insert rows with timestamps of the database.
+/// A client that can insert rows with timestamps that the database assigns.
 pub trait TimestampedRows: Session {
     /// Creates the objects that rows need, such as a table.
     fn create(&mut self) -> impl Future<Output = Result<(), Self::Error>> + Send {
         async { Ok(()) }
     }
-    /// Reads the largest value of a table and inserts the next one with the database's timestamp, in one transaction. Returns the
-    /// new row.
+    /// Reads the largest value in a table, and inserts a row with the next higher value and the database's timestamp. Both steps
+    /// are in one transaction. Returns the new row.
     fn insert_next(
         &mut self,
         table: &Key,

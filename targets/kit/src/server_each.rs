@@ -3,9 +3,9 @@
 use control::Node;
 
 /// Generates the methods of `impl control::System` that are the same for every system with one server on each node. `stop` calls
-/// [`clear`](crate::clear) for the nodes in the system's field `nodes`. The other methods return the port for clients and the log
-/// file, and let faults affect the processes and data files. If the macro gets the name `Primaries`, faults can also be aimed at
-/// the leader.
+/// [`clear`](crate::clear) for the nodes in the system's field `nodes`. The other methods return the client port and the log
+/// file, and give faults access to the processes and data files. If the macro gets `Primaries` as its third argument, faults can
+/// also be aimed at the leader.
 ///
 /// A file that uses this macro must import `Cluster`, `Error`, `Node`, `Processes` and `DataFiles` from `control`, and
 /// `Primaries` if it passes that name.
@@ -38,8 +38,8 @@ macro_rules! one_server_each {
     };
 }
 
-/// Returns the node with the most votes, or no node if there are no votes for these nodes. `is` returns whether a vote is for a
-/// node.
+/// Returns the node with the most votes. The result is empty if none of `nodes` has a vote. The closure `is` tells whether a
+/// given vote is for a given node.
 pub fn most_named<V>(nodes: &[Node], votes: &[V], is: impl Fn(&V, &Node) -> bool) -> Vec<Node> {
     let count = |node: &Node| votes.iter().filter(|vote| is(vote, node)).count();
     let most = nodes.iter().max_by_key(|node| count(node));

@@ -1,4 +1,4 @@
-//! Servers that other people run, and the credentials of clients.
+//! Describes existing servers that schism tests but does not start (`--at HOST:PORT`), and how clients log in to them.
 
 use std::path::PathBuf;
 
@@ -32,7 +32,7 @@ pub enum Tls {
     Off,
     /// Encryption, with a check of the server's certificate.
     Verified {
-        /// The file of trusted authorities; `None` for those of the operating system.
+        /// The file with the trusted certificate authorities; `None` to use those of the operating system.
         ca: Option<PathBuf>,
     },
     /// Encryption, without a check of the server's certificate.

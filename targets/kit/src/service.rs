@@ -1,4 +1,4 @@
-//! A database system that schism can test, together with its clients for each workload that it supports.
+//! A database system that schism can test, together with the clients for each supported workload.
 
 use std::{
     any::{Any, TypeId},
@@ -43,13 +43,13 @@ type Prepare<W> = dyn Fn(Node, <W as Workload>::Settings) -> BoxFuture<'static, 
 
 type CatchUp<W> = dyn Fn(Node, <W as Workload>::Settings) -> BoxFuture<'static, ()> + Send + Sync;
 
-/// The longest wait for replicas before the first call. If a node still lacks data after that, the run starts anyway, and the
-/// checkers judge the results.
+/// The longest wait, before the first call, for replicas to catch up. If a node still lacks data after that, the run starts
+/// anyway, and the checkers judge the results.
 const CATCHING_UP: Duration = Duration::from_secs(10);
 
 /// The clients for one workload, and the function that prepares the system for them.
 pub struct Opening<W: Workload> {
-    /// Opens the clients.
+    /// The factory that opens the clients.
     pub clients: Clients<W::Op>,
     prepare: Arc<Prepare<W>>,
     catch_up: Arc<CatchUp<W>>,
@@ -86,7 +86,7 @@ impl Service {
         Self::of(Arc::new(system))
     }
 
-    /// Returns a service for a shared system. It serves no workload yet.
+    /// Returns a service that serves no workload yet, for a system that is already in an `Arc`.
     pub fn of(system: Arc<dyn System>) -> Self {
         Self {
             system,
@@ -96,7 +96,7 @@ impl Service {
         }
     }
 
-    /// Serves a workload through clients that `connect` opens, each for one node. An error of `connect` means that nothing was
+    /// Adds support for a workload. `connect` opens a client for one node. An error from `connect` means that no operation was
     /// sent.
     #[must_use]
     pub fn serves<W, C, F>(
@@ -139,17 +139,17 @@ impl Service {
         self
     }
 
-    /// Sets the property that the system promises for a workload, with its current options. It must be one of the workload's
-    /// [`expects`](Workload::expects), and the default is the first of them.
+    /// Sets the property that the system, as currently configured, promises for a workload. `promise` must be in the workload's
+    /// [`expects`](Workload::expects) list. The default is the first entry of that list.
     ///
     /// # Panics
-    /// If the workload is not served, or does not have this expectation.
+    /// If the service does not serve the workload, or if `promise` is not in that list.
     #[must_use]
     pub fn promising<W: Workload>(mut self, promise: &str) -> Self {
         let known = W::expects().into_iter().find(|known| *known == promise);
         let door = self.doors.get_mut(&TypeId::of::<W>());
-        let door = door.expect("the workload is served");
-        door.promise = Some(known.expect("one of the workload's expectations"));
+        let door = door.expect("`serves` must be called before `promising`");
+        door.promise = Some(known.expect("the promise must be in `W::expects()`"));
         self
     }
 
@@ -167,7 +167,7 @@ impl Service {
         self
     }
 
-    /// Replaces the system, for example by a wrapper that does more than the system itself.
+    /// Replaces the system, for example with a wrapper that adds behaviour to it.
     #[must_use]
     pub fn on(mut self, system: Arc<dyn System>) -> Self {
         self.system = system;
@@ -202,7 +202,7 @@ impl Service {
         &self.caveats
     }
 
-    /// Returns the time that a client has to connect, if it is longer than usual.
+    /// Returns the time limit for a client to connect, if `connecting_within` has set one.
     pub fn connects_within(&self) -> Option<Duration> {
         self.connects_within
     }

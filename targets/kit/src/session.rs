@@ -1,5 +1,5 @@
-//! The traits that the clients of all databases implement, and the functions that turn the results of their calls into the
-//! outcomes that schism records.
+//! The traits that every database client implements. This file also converts the result of a call into the outcome that schism
+//! records.
 
 use std::{fmt::Display, future::Future};
 
@@ -13,8 +13,8 @@ use crate::Certainty;
 pub trait Session: Send + 'static {
     /// The error type of the database.
     type Error: Display + Send;
-    /// Returns whether a call that ended with this error may have taken effect, and a short name for this class of errors, such
-    /// as `timeout` or `refused`. For calls that only read, only the name is used.
+    /// Returns whether a call that ended with this error may have taken effect. Also returns a short name for this class of
+    /// errors, such as `timeout` or `refused`. For read-only calls, only the name is used.
     fn classify(error: &Self::Error) -> (Certainty, &'static str);
     /// Returns the position of the last answer in the database's own order of changes, such as a revision, an offset or a commit
     /// time. The position is recorded as evidence. By default, there is none.
@@ -28,8 +28,8 @@ pub trait Session: Send + 'static {
 #[derive(Debug)]
 pub struct Via<T>(pub T);
 
-/// A client that can make the calls of the workload `W`. A type with the matching client trait, such as [`Bank`](crate::Bank),
-/// becomes such a client if it is wrapped in [`Via`].
+/// A client that can make the calls of the workload `W`. To get one, implement the workload's client trait, such as
+/// [`Bank`](crate::Bank), and wrap the type in [`Via`].
 pub trait Speaks<W: Workload>: Client<W::Op> {
     /// Whether the first call must wait until every node shows what [`prepare`](Self::prepare) has created.
     const AWAITS_REPLICAS: bool = false;
@@ -44,7 +44,7 @@ pub trait Speaks<W: Workload>: Client<W::Op> {
         async { Ok(Lacks::default()) }
     }
 
-    /// Returns whether this client's node answers, but does not yet show the objects that [`prepare`](Self::prepare) has created.
+    /// Returns true if this client's node answers but does not yet show the objects that [`prepare`](Self::prepare) has created.
     fn lags(&mut self, _settings: &W::Settings) -> impl Future<Output = bool> + Send {
         async { false }
     }
@@ -61,8 +61,7 @@ pub(crate) fn changed<S: Session, R>(result: Result<R, S::Error>) -> Outcome<R> 
     }
 }
 
-/// Returns the outcome of a call that only reads. If it failed, it observed nothing and changed nothing, so the failure is
-/// definite.
+/// Returns the outcome of a read-only call. A failed read observed nothing and changed nothing, so its failure is definite.
 pub(crate) fn read<S: Session, R>(result: Result<R, S::Error>) -> Outcome<R> {
     result.map_or_else(|error| Outcome::Fail(reason::<S>(&error)), Outcome::Ok)
 }

@@ -16,10 +16,10 @@ use crate::{
 
 /// A client that can add to sets and read them.
 pub trait Set: Session {
-    /// The functions of the workload that this client lacks. List `keys` here if the system has only one set, rather than one set
+    /// The workload features that this client lacks. List `keys` here if the system has only one set, rather than one set
     /// for each key.
     const LACKS: &'static [&'static str] = &[];
-    /// Creates the objects that sets need, such as a table.
+    /// Creates whatever the system needs to store sets, such as a table.
     fn create(&mut self) -> impl Future<Output = Result<(), Self::Error>> + Send {
         async { Ok(()) }
     }

@@ -33,8 +33,8 @@ pub struct MariadbClient {
     /// The name of the workload.
     pub(crate) workload: &'static str,
     space: Arc<str>,
-    /// The connection. It is `None` after the server refused to end a transaction: on the old connection, this transaction may
-    /// still be open, and the next transaction would commit its changes.
+    /// The connection, or `None` after a `COMMIT` or `ROLLBACK` has failed. The transaction may then still be open. If the
+    /// connection were used again, the next transaction would also commit the changes of the failed one.
     connection: Option<Conn>,
     /// Whether the server supports `SKIP LOCKED`, as far as this client knows.
     pub(crate) skips_locked: bool,
@@ -67,7 +67,7 @@ impl MariadbClient {
         text.replace('~', &self.space)
     }
 
-    /// Returns the connection. If the connection is closed, returns an error, and schism then opens another client.
+    /// Returns the connection. If the connection is closed, returns an error that makes schism open a new client.
     fn connection(&mut self) -> Result<&mut Conn, CallError> {
         let ended = || CallError::unsent(NO_CONNECTION, "a transaction could not be ended");
         self.connection.as_mut().ok_or_else(ended)
@@ -126,8 +126,8 @@ impl MariadbClient {
             Ok(value) => {
                 let committed = self.connection()?.query_drop("COMMIT").await;
                 committed.map_err(|e| {
-                    // The transaction may still be open: in a cluster, a node without a majority refuses `COMMIT` like any other
-                    // statement.
+                    // The transaction may still be open: a cluster node without a majority refuses every statement, even
+                    // `COMMIT`.
                     self.connection = None;
                     of_commit(&e)
                 })?;

@@ -54,7 +54,7 @@ impl Access {
         let set = connection.query_drop(isolation).await;
         set.map_err(|e| words(&e))?;
         let switch = |on: bool| if on { "ON" } else { "OFF" };
-        // Send each setting in a separate statement, because MySQL does not know all of them.
+        // MySQL lacks some of these settings. Send each in a separate statement, so that a rejected one does not affect the rest.
         let wishes = [
             // Without this limit, a client that was cut off would keep its locks for as long as the server waits for it.
             "SET SESSION idle_transaction_timeout = 5".to_owned(),
@@ -79,7 +79,7 @@ impl Access {
         Ok(connection)
     }
 
-    /// Adds a hint to the error of a connection, if there is one that may help.
+    /// Appends a hint to a connection error if the likely cause is a missing password or missing TLS.
     fn advise(&self, why: String) -> String {
         let help = if self.login.password.is_none() && why.contains("Access denied") {
             "; use --set 'target.password=${env:NAME}', or set MYSQL_PWD"

@@ -1,4 +1,4 @@
-//! The counter workload on MariaDB, with one row for each counter.
+//! The counter workload on MariaDB, with one row for each counter. In the SQL, `~` stands for the name of the run's database.
 
 use kit::{CallError, Counter, Key};
 

@@ -1,14 +1,14 @@
 //! Decides whether a MariaDB call that ended with an error may have taken effect.
 //!
 //! If an error comes before `COMMIT` is sent, the transaction certainly has no effect: the client rolls it back, or the server
-//! does if it has lost the client. For an error of `COMMIT`, or of a statement that commits by itself, [`CODES`] says whether
-//! the transaction may have taken effect.
+//! does so if the connection is lost. If `COMMIT` or an autocommitted statement fails, [`CODES`] says whether the transaction
+//! may have taken effect.
 
 use Certainty::{DidNotHappen, MayHaveHappened};
 use kit::{CallError, Certainty, NO_CONNECTION};
 use mysql_async::Error;
 
-/// An error code of the server. Says whether a commit that failed with this code may have taken effect.
+/// An error code of the server, and whether a commit that failed with this code may have taken effect.
 #[derive(Debug)]
 pub struct Code {
     /// The number of the error.
@@ -17,7 +17,7 @@ pub struct Code {
     pub certainty: Certainty,
     /// A short name.
     pub class: &'static str,
-    /// The source for this meaning.
+    /// The evidence for `certainty`.
     pub source: &'static str,
 }
 
@@ -35,7 +35,7 @@ const fn code(
     }
 }
 
-/// The class of a statement that the server does not understand.
+/// The error class for a statement that the server does not understand.
 pub(crate) const BAD_STATEMENT: &str = "bad-statement";
 
 const ITSELF: &str = "the error message itself: the statement was refused";
@@ -62,7 +62,7 @@ pub const CODES: &[Code] = &[
     code(1836, DidNotHappen, "read-only", ITSELF),
 ];
 
-/// Returns what an error code says about a commit, and its short name.
+/// Returns whether a commit that failed with this error code may have taken effect, and the short name of the code.
 fn look_up(number: u16) -> (Certainty, &'static str) {
     let known = CODES.iter().find(|code| code.number == number);
     known.map_or((MayHaveHappened, "error"), |code| {
@@ -70,7 +70,7 @@ fn look_up(number: u16) -> (Certainty, &'static str) {
     })
 }
 
-/// Creates the error of a statement that came before the commit. Whatever the error is, the transaction is not committed.
+/// Converts the error of a statement that came before the commit. Whatever the error is, the transaction is not committed.
 pub(crate) fn before_commit(error: &Error) -> CallError {
     let class = match error {
         Error::Server(server) => look_up(server.code).1,
@@ -80,7 +80,7 @@ pub(crate) fn before_commit(error: &Error) -> CallError {
     CallError::unsent(class, words(error))
 }
 
-/// Creates an error of a statement that commits.
+/// Converts the error of a statement that commits.
 pub(crate) fn of_commit(error: &Error) -> CallError {
     let (certainty, class) = match error {
         Error::Server(server) => look_up(server.code),

@@ -1,5 +1,5 @@
-//! The workload on MariaDB in which clients insert a row into a group of rows only if the group is empty. It reveals write skew,
-//! where two transactions both find no row and then both insert one.
+//! MariaDB's client for the write-skew workload. Each transaction inserts a row into a group of rows, but only if the group is
+//! empty. Write skew occurs if two transactions both find the group empty and then both insert a row.
 
 use kit::{CallError, Groups, Key};
 

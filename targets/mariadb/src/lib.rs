@@ -1,10 +1,10 @@
-//! Tests MariaDB: one server or a Galera cluster that is started over SSH, or servers that other people run. Such servers may
-//! also run MySQL, which uses the same protocol.
+//! Tests MariaDB. schism either starts a single server or a Galera cluster over SSH, or connects to existing servers. Existing
+//! servers may also run MySQL, which uses the same protocol.
 //!
 //! - [`Product`] is the entry point of `schism run mariadb`, and [`Options`] are its settings.
 //! - [`Mariadb`] manages the servers on their nodes: it installs, starts and kills them, and collects logs.
 //! - [`MariadbClient`] makes the calls to one server. The calls of each workload are in a file named after the workload.
-//! - [`errors`] says what each error means for the call that it ended.
+//! - [`errors`] says, for each error, whether the failed call may have taken effect.
 
 mod bank;
 mod client;

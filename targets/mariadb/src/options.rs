@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Options {
-    /// The isolation of every transaction.
+    /// The isolation level of every transaction.
     pub isolation: Isolation,
     /// How clients change a row that may not exist yet.
     pub writes: Writes,
@@ -15,7 +15,7 @@ pub struct Options {
     pub snapshot_isolation: bool,
     /// When a commit reaches the disk (`innodb_flush_log_at_trx_commit`).
     pub flush: Flush,
-    /// Whether a node of a cluster waits for everything that was committed on other nodes before it answers (`wsrep_sync_wait`).
+    /// Whether a cluster node delays each answer until it has applied all commits of the other nodes (`wsrep_sync_wait`).
     pub sync_wait: bool,
 }
 

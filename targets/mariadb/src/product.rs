@@ -14,7 +14,8 @@ use crate::{
     others::Others,
 };
 
-/// The time within which a client must connect. Many clients connect at once when a run begins.
+/// The time within which a client must connect. It is longer than the default, because many clients connect at once when a run
+/// begins.
 const CONNECTED: Duration = Duration::from_secs(5);
 
 /// The target for MariaDB.
@@ -68,7 +69,7 @@ impl kit::Product for Product {
         if options.flush != Flush::default() {
             return Err("flush: cannot be set for a server that is already running".to_owned());
         }
-        // MariaDB's own clients read the same variables.
+        // Fall back on the environment variables that MariaDB's own clients read.
         let said = |name| std::env::var(name).ok().filter(|text| !text.is_empty());
         let login = Login {
             user: servers.login.user.or_else(|| said("USER")),
@@ -109,13 +110,13 @@ impl kit::Product for Product {
     }
 }
 
-/// Returns the guarantee for transactions, in the terms of the checkers. It is usually the isolation level itself. In a cluster, it
-/// is at most snapshot isolation.
+/// Returns the guarantee for transactions, under the name that the checkers use. The guarantee is usually the configured isolation
+/// level, but a cluster guarantees at most snapshot isolation.
 fn promise(options: &Options, cluster: bool) -> &'static str {
     match options.isolation {
         Isolation::Serializable if cluster => "snapshot-isolation",
         Isolation::RepeatableRead if cluster || options.snapshot_isolation => "snapshot-isolation",
-        // The checkers use the same name for this isolation level.
+        // The checkers and the `isolation` option use the same names for the isolation levels.
         isolation => isolation.word(),
     }
 }

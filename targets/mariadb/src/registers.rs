@@ -1,4 +1,4 @@
-//! The register workload on MariaDB, with one row for each register.
+//! The register workload on MariaDB, with one row for each register. The client replaces `~` in SQL with the database's name.
 
 use kit::{CallError, Key, Registers};
 

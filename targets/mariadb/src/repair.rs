@@ -1,7 +1,7 @@
 //! Decides how to repair a Galera cluster that does not recover by itself, as an operator would.
 //!
-//! After partitions and kills at the same time, it can happen that no part of the cluster knows whether it is allowed to commit.
-//! Then the node with the newest commit has to continue on its own (`pc.bootstrap`), and the others join it.
+//! If partitions and kills overlap, they can leave the cluster without a primary component (the part that may commit). The node
+//! with the newest commit must then be told to continue on its own (`pc.bootstrap`), and the other nodes join it.
 
 use std::time::{Duration, Instant};
 
@@ -10,10 +10,10 @@ use mysql_async::prelude::Queryable as _;
 
 use crate::{connection::Access, errors::words};
 
-/// The time that nodes have to find each other before one of them is told to continue. They normally need up to eight seconds.
+/// The time to wait before a node is told to continue or is restarted. Nodes normally find each other within eight seconds.
 const PATIENCE: Duration = Duration::from_secs(15);
-/// The time to wait before the whole cluster is restarted. Nodes that have just been started are silent until they have met
-/// another one, and they need up to ten seconds to read their data.
+/// The time to wait before the whole cluster is restarted. A node that has just been started does not answer until it has met
+/// another node, and it needs up to ten seconds to read its data.
 const LONG: Duration = Duration::from_secs(25);
 /// The time within which a node must answer.
 const ANSWER: Duration = Duration::from_secs(2);
@@ -25,16 +25,16 @@ pub(crate) enum Repair {
     Continue(Node),
     /// These nodes have left the cluster for good, and are started again. The other nodes continue.
     Restart(Vec<Node>),
-    /// All nodes are stopped. The node with the newest commit founds the cluster again, and the others join it.
+    /// All nodes are stopped. The node with the newest commit bootstraps a new cluster, and the others join it.
     StartAgain,
 }
 
 /// The state of a node that answers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum State {
-    /// The node belongs to the part that may commit.
+    /// The node belongs to the primary component, so it may commit.
     Continues,
-    /// The node waits for a majority. The number is that of its last commit.
+    /// The node waits for a majority. The value is the sequence number of its last commit.
     Waits(i64),
     /// The node has left the cluster, and does not return by itself.
     Left,
@@ -47,8 +47,8 @@ pub(crate) struct Patient {
 }
 
 impl Patient {
-    /// Asks all nodes for their state. Returns the repair that the cluster needs, once it has had enough time to recover by
-    /// itself.
+    /// Asks all nodes for their state. Returns the repair that the cluster needs, but only after the cluster has had enough
+    /// time to recover by itself.
     pub(crate) fn look(&mut self, access: &Access, nodes: &[Node]) -> Option<Repair> {
         let ask = async |node: &Node| {
             let mut connection = access.connect(node).await?;
@@ -80,7 +80,7 @@ pub(crate) fn tell_to_continue(access: &Access, node: &Node) {
     let _ = kit::block_on(go_on);
 }
 
-/// Returns the repair that a cluster needs, and the time after which it needs it. Nodes that did not answer have an error.
+/// Returns the repair that a cluster needs, and how long to wait before making it. In `answers`, `Err` marks a silent node.
 fn repair<E>(answers: Vec<(Node, Result<State, E>)>) -> Option<(Repair, Duration)> {
     let nodes = answers.len();
     let answers = answers.into_iter();
@@ -91,8 +91,8 @@ fn repair<E>(answers: Vec<(Node, Result<State, E>)>) -> Option<(Repair, Duration
         return (!left.is_empty()).then_some((Repair::Restart(left), PATIENCE));
     }
     // In a cluster of three or more nodes, one may be silent: a starting node does not answer until another node has sent it the
-    // data. Ignoring the silent node loses nothing: at least two nodes took part in the last commit, and they had the same
-    // commits.
+    // data. Ignoring the silent node loses nothing. At least two nodes took part in the last commit and had the same commits, so
+    // at least one of the nodes that answered has all commits.
     let enough = answers.len() == nodes || nodes > 2 && answers.len() == nodes - 1;
     let waiting = answers.iter().filter_map(|(node, state)| match state {
         State::Waits(commit) => Some((*commit, node)),

@@ -30,8 +30,8 @@ umask 077
 mkdir -p "$1/data" && cat >"$1/user.sql" && chmod 755 "$1" && chown -R mysql "$1"
 "#;
 
-/// Puts the options of a server into `$@`, and defines the function `position`, which prints the last commit of a stopped node of a
-/// cluster.
+/// Puts the options of a server into `$@`. Also defines the function `position`, which prints the last commit of a stopped Galera
+/// node.
 const OPTIONS: &str = r#"
 home=$1 port=$2 flush=$3 name=$4 address=$5 members=$6 founder=$7
 PATH=$PATH:/usr/local/sbin:/usr/sbin:/sbin:/usr/libexec
@@ -53,8 +53,8 @@ position() {
 "#;
 
 /// Runs a server. If there is no data, the script creates it first. In a cluster, a killed node looks up its last commit before
-/// it starts again. Otherwise it would copy all data from another node, and if all nodes were killed at once, none of them could
-/// continue.
+/// it starts again. Without this step, the node would have to copy all data from another node. The cluster could then not
+/// recover if all nodes were killed at once.
 const RUN: &str = r#"
 if [ ! -d "$data/mysql" ]; then
   { mariadb-install-db $files --auth-root-authentication-method=socket --skip-test-db &&
@@ -121,8 +121,8 @@ impl Mariadb {
     }
 
     /// Starts a node. In a cluster, waits until the node has joined the nodes that were started before it. The wait is needed
-    /// because nodes disturb each other if several of them copy the data of one node at once. If the node exits, it is started
-    /// again, as an init system would do.
+    /// because joining nodes disturb each other if they copy the data from the same node at once. If the node exits, this function
+    /// starts it again, as an init system would.
     fn join(&self, cluster: &Cluster, node: &Node, nodes: &[Node]) -> Result<(), Error> {
         const TRIES: u32 = 3;
         const JOINED: Duration = Duration::from_secs(60);
@@ -157,13 +157,13 @@ impl Mariadb {
         Ok(())
     }
 
-    /// Stops all nodes, and bootstraps the cluster again from the node with the newest commit. The others join it one by one.
+    /// Stops all nodes, and bootstraps the cluster again from the node with the newest commit. The other nodes join one by one.
     fn start_again(&self, cluster: &Cluster) -> Result<(), Error> {
         cluster.on_all(&self.nodes, |node, remote| remote.run(&self.kill(node)))?;
         let last = cluster.on_each(&self.nodes, |node, remote| {
             let ask = Command::script(&format!("{OPTIONS}{LAST_COMMIT}"), self.arguments(node));
             let said = remote.run(&ask.root().deadline(Duration::from_secs(30)))?;
-            // A node that was just copying data has no commits of its own.
+            // A node that was killed while it copied data has no last commit to report, so it counts as -1.
             Ok(said.text().trim().parse().unwrap_or(-1))
         });
         let last: Vec<i64> = last.into_iter().collect::<Result<_, _>>()?;

@@ -1,5 +1,5 @@
-//! The transaction workloads on MariaDB, on lists and on registers. A list is stored as a string of numbers, as in Jepsen's
-//! tests.
+//! MariaDB's client for the transaction workloads, which use lists or registers. A list is stored as a string of comma-separated
+//! numbers, as in Jepsen's tests.
 
 use history::{Seen, TxnOp, TxnReturn, TxnStep};
 use kit::{CallError, Transactions};

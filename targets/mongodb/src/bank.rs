@@ -14,7 +14,7 @@ use crate::{
 const ACCOUNTS: &str = "accounts";
 
 impl MongodbClient {
-    /// Adds an amount to an account if its balance is at least `least`. Returns whether the amount was added.
+    /// Adds an amount to an account, unless its balance is below `least`. Returns whether the amount was added.
     async fn add_to(&mut self, account: &Key, amount: i64, least: i64) -> Result<bool, CallError> {
         let rich = doc! { "_id": id(account), VALUE: { "$gte": least } };
         let collection = self.collection(ACCOUNTS);
@@ -49,7 +49,7 @@ impl Bank for MongodbClient {
             self.upsert(ACCOUNTS, &Key::Int(account.into()), opened)
                 .await?;
         }
-        // If the server does not support transactions, this read fails, before the workload begins.
+        // This read uses a transaction, so a server without transactions is detected before the workload begins.
         self.balances().await.map(drop)
     }
 

@@ -42,8 +42,8 @@ impl Clients {
     /// Opens a client for a workload.
     pub(crate) async fn open<W: Workload>(self, node: Node) -> Result<Via<MongodbClient>, String> {
         let database = self.access.open(&node, &self.space, &self.options)?;
-        // Causal consistency makes a client see its own writes. With linearizable reads, a client sees them in any case, and the
-        // server refuses to combine such reads with causal consistency.
+        // Causal consistency makes a client see its own writes. Linearizable reads already give this guarantee, and the server
+        // refuses to combine them with causal consistency.
         let causal = self.options.read_concern != ReadConcern::Linearizable;
         let session = database.client().start_session();
         Ok(Via(MongodbClient {
@@ -135,10 +135,10 @@ impl MongodbClient {
     }
 }
 
-/// The field of a document that has the value.
+/// The name of the field that holds a document's value.
 pub(crate) const VALUE: &str = "value";
 
-/// Returns a key as the ID of a document.
+/// Converts a key to a document ID.
 pub(crate) fn id(key: &Key) -> Bson {
     match key {
         Key::Int(id) => Bson::Int64(*id),

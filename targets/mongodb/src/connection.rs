@@ -26,7 +26,7 @@ pub(crate) struct Access {
     login: Login,
     /// The database in which the user is defined.
     source: &'static str,
-    /// Whether the servers know each other by the same addresses that clients use here.
+    /// Whether schism started the servers. If so, the servers know each other by the same addresses that the clients use.
     ours: bool,
 }
 
@@ -57,7 +57,8 @@ impl Access {
         server.map(address).ok_or_else(|| "no such node".to_owned())
     }
 
-    /// Opens a database of the whole replica set, for a client of this node. Reads and writes follow the options.
+    /// Opens a database through a connection to the whole replica set, for a client that is assigned to `node`. `options` sets
+    /// the read preference and the read and write concerns.
     pub(crate) fn open(
         &self,
         node: &Node,
@@ -84,7 +85,7 @@ impl Access {
         Ok(client.database_with_options(database, concerns))
     }
 
-    /// Opens the database `admin` on the server of this node, even if it is not the primary.
+    /// Opens the database `admin` on the server of this node, even if that server is not the primary.
     pub(crate) fn own(&self, node: &Node) -> Result<Database, String> {
         let settings = self.settings(vec![self.address(node)?], Some(true));
         let client = Client::with_options(settings).map_err(|e| words(&e))?;

@@ -82,7 +82,7 @@ fn look_up(error: &Error) -> (Certainty, &'static str) {
         ErrorKind::Authentication { .. } => (DidNotHappen, "refused"),
         // The driver uses this label for errors that occur while it opens a connection, so nothing was sent.
         _ if error.contains_label(SYSTEM_OVERLOADED_ERROR) => (DidNotHappen, "not-connected"),
-        // If a server stops answering, the driver also interrupts the calls that it has already sent, with this error.
+        // If a server stops answering, the driver aborts calls with this error, even calls that were already sent.
         ErrorKind::ConnectionPoolCleared { .. } => (MayHaveHappened, "connection-lost"),
         ErrorKind::Command(command) => server(command.code),
         ErrorKind::Write(WriteFailure::WriteError(write)) => server(write.code),
@@ -120,7 +120,7 @@ pub(crate) fn without_effect(error: &Error) -> CallError {
 /// Returns the text of an error, in the server's own words if they help.
 pub(crate) fn words(error: &Error) -> String {
     match &*error.kind {
-        // The driver replaces the server's message for this error by another one.
+        // For this error, the driver hides the server's message behind a message of its own. So state the real cause here.
         ErrorKind::Command(command) if command.code == ALONE => {
             format!("only members of a replica set support transactions [{ALONE}]")
         }
@@ -136,8 +136,8 @@ pub(crate) fn words(error: &Error) -> String {
     }
 }
 
-/// Returns the reason why no server was suitable for a call. The driver's own message is long, because it describes every
-/// server.
+/// Returns a short reason why no server was suitable for a call. The driver's own `message` is too long to show, because it
+/// describes every server.
 fn unsuited(message: &str) -> String {
     let cause = message.split("Error: Kind: ").nth(1);
     let cause = cause.and_then(|rest| rest.split(", labels: ").next());

@@ -1,8 +1,8 @@
-//! Tests MongoDB: a replica set that is started over SSH, or servers that other people run.
+//! Tests MongoDB: either a replica set that schism starts over SSH, or servers that are already running.
 //!
 //! - [`Product`] is the entry point of `schism run mongodb`, and [`Options`] are its settings.
 //! - [`Mongodb`] manages the servers on their nodes: it installs, starts and kills them, finds the primary, and collects logs.
-//! - [`MongodbClient`] makes the calls. The calls of each workload are in a file with the name of the workload.
+//! - [`MongodbClient`] makes the calls. The calls of each workload are in a file named after that workload.
 //! - [`errors`] says for each error whether the failed call may have taken effect.
 
 mod bank;

@@ -1,4 +1,4 @@
-//! The settings of a run against MongoDB: how clients read and write, and where the server's program is.
+//! The settings of a run against MongoDB: how clients read and write, and where to find the `mongod` executable.
 
 use std::{fmt, str::FromStr};
 
@@ -22,7 +22,7 @@ pub struct Options {
 /// The nodes that must have a change before it is acknowledged.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub enum WriteConcern {
-    /// A majority of the nodes, on their disks. The change stays, whichever node becomes the primary next.
+    /// A majority of the nodes, which must have the change on disk. The change survives, whichever node becomes the primary next.
     #[default]
     Majority,
     /// This number of nodes. If it is less than a majority, the change may be lost when another node becomes the primary.
@@ -74,7 +74,8 @@ pub enum ReadPreference {
     /// The primary.
     #[default]
     Primary,
-    /// The client's own node, which may be behind.
+    /// The node that the client is assigned to, which may lag behind the primary. If schism did not start the servers, the
+    /// MongoDB driver picks the nearest node instead.
     Nearest,
 }
 
@@ -85,7 +86,7 @@ mod tests {
     #[test]
     fn a_write_concern_is_a_word_or_a_number_and_never_nobody() {
         for text in ["majority", "1", "3"] {
-            let concern: WriteConcern = text.parse().expect("it is one");
+            let concern: WriteConcern = text.parse().expect("a valid write concern");
             assert_eq!(concern.to_string(), text);
         }
         for bad in ["0", "-1", "most", ""] {

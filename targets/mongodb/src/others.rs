@@ -45,7 +45,7 @@ impl Attachment for Others {
     async fn remove(&self, node: &Node) -> Result<(), String> {
         let database = self.access.open(node, &self.space, &Options::default())?;
         let made = database.list_collection_names().await;
-        // Remove the collections one by one, because many users may write to a database, but may not remove it as a whole.
+        // Remove the collections one by one, because a user who may write to a database often lacks the right to drop it.
         // MongoDB removes a database when its last collection is removed.
         for name in made.map_err(|e| words(&e))? {
             let collection = database.collection::<Document>(&name);

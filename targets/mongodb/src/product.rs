@@ -100,9 +100,9 @@ fn check(options: &Options) -> Result<(), String> {
     }
 }
 
-/// Returns the guarantees that MongoDB gives for registers and for sets. Each register and each set is a single document. Unless
-/// the read concern and the write concern are both the strongest, the guarantee only holds within a session. Each client has its
-/// own session. Source: MongoDB's documentation, "Causal Consistency and Read and Write Concerns".
+/// Returns the guarantees that MongoDB gives for registers and for sets. Each register and each set is a single document. With
+/// the strongest read concern and write concern, documents are linearizable. With weaker settings, a guarantee holds only within
+/// a session. Each client has its own session. Source: MongoDB's documentation, "Causal Consistency and Read and Write Concerns".
 fn promised(options: &Options) -> (&'static str, &'static str) {
     match (options.write_concern, options.read_concern) {
         (WriteConcern::Majority, ReadConcern::Linearizable) => ("linearizable", "linearizable"),

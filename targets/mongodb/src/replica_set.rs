@@ -13,7 +13,7 @@ pub(crate) const NAME: &str = "schism";
 const BEGUN: i32 = 23;
 /// The maximum number of members that vote.
 const VOTERS: usize = 7;
-/// The number of seconds by which a member may be behind the primary.
+/// The number of seconds by which a healthy member may lag behind the primary.
 const BEHIND: u32 = 1;
 /// The time within which a server must answer.
 const ANSWER: Duration = Duration::from_secs(5);
@@ -40,7 +40,8 @@ pub(crate) fn address(node: &Node) -> String {
     format!("{}:{PORT}", node.address)
 }
 
-/// Checks on each member whether there is a primary, and whether all others follow it and have its changes.
+/// Asks each member for the status of the set. Checks that there is one primary, and that all other members are secondaries that
+/// have caught up.
 pub(crate) fn healthy(access: &Access, nodes: &[Node]) -> Result<(), String> {
     let ask = async |node: &Node| {
         let admin = access.own(node)?;
@@ -51,7 +52,7 @@ pub(crate) fn healthy(access: &Access, nodes: &[Node]) -> Result<(), String> {
     answers.try_for_each(|(node, answer)| answer.map_err(|why| format!("{node}: {why}")))
 }
 
-/// Checks a replica set, as one member reports it. Returns an error that says what is wrong.
+/// Checks the status of the replica set that one member reported. Returns an error that says what is wrong.
 fn well(status: &Document, size: usize) -> Result<(), String> {
     let members = status.get_array("members").map_err(|e| e.to_string())?;
     let members: Vec<&Document> = members.iter().filter_map(|m| m.as_document()).collect();
@@ -105,7 +106,7 @@ mod tests {
     fn a_set_is_well_if_one_leads_and_all_others_follow_closely() {
         let well = |members: &[(&str, u32)]| well(&set(members), 2);
         assert_eq!(well(&[("PRIMARY", 9), ("SECONDARY", 8)]), Ok(()));
-        let why = |members| well(members).expect_err("it is not well");
+        let why = |members| well(members).expect_err("the set is unhealthy");
         assert!(why(&[("PRIMARY", 9), ("SECONDARY", 7)]).contains("caught up"));
         assert!(why(&[("PRIMARY", 9), ("ROLLBACK", 9)]).contains("is ROLLBACK"));
         assert!(why(&[("SECONDARY", 9), ("SECONDARY", 9)]).contains("has 0 primaries"));

@@ -1,4 +1,4 @@
-//! Runs MongoDB on its nodes, as a replica set. A majority of the members replaces a lost primary.
+//! Runs MongoDB on its nodes, as a replica set. If the primary is lost, a majority of the members elects a new one.
 
 use std::{sync::Arc, time::Duration};
 
@@ -11,7 +11,7 @@ use mongodb::bson::doc;
 
 use crate::{Options, connection::Access, errors::words, replica_set};
 
-/// The port at which servers serve clients and each other.
+/// The port on which each server listens for clients and for the other servers.
 pub const PORT: u16 = 27017;
 
 const HOME: &str = "/var/lib/schism-mongodb";
@@ -21,10 +21,10 @@ const PID_FILE: &str = "/run/schism-mongodb.pid";
 const MEMBER: &str = "__system";
 /// The time within which a server must answer.
 const ANSWER: Duration = Duration::from_secs(2);
-/// The time within which all servers must answer before they become a replica set.
+/// The time limit for all servers to answer, so that the replica set can be formed.
 const BEGIN: Duration = Duration::from_secs(120);
 
-/// The script that finds the server's program, downloads it if it is missing, and runs it.
+/// The script that finds the `mongod` binary, downloads it if necessary, and runs it.
 const SERVER: &str = include_str!("server.sh");
 
 /// Creates the directory of a node. The script reads the key that all members share from its standard input.
@@ -59,7 +59,7 @@ impl Mongodb {
         }
     }
 
-    /// Creates a command for the server's program: `install`, or `run` with arguments.
+    /// Creates a command that runs the script `SERVER`. `what` is `install` or `run`, and `run` passes `arguments` to `mongod`.
     fn server(&self, what: &str, arguments: &[&str]) -> Command {
         let words = [what, &self.binaries].into_iter();
         Command::script(SERVER, words.chain(arguments.iter().copied()))
@@ -102,8 +102,8 @@ impl System for Mongodb {
         kit::await_healthy("MongoDB", &self.nodes[0], LOG, BEGIN, begin, runs)
     }
 
-    /// Returns the time that a recovery may take. An election takes some seconds. Then the old primary undoes the changes that
-    /// the other nodes never had.
+    /// Returns the time that a recovery may take. An election takes some seconds. Then the old primary rolls back the changes
+    /// that never reached the other nodes.
     fn recovers_within(&self) -> Duration {
         Duration::from_secs(60)
     }
@@ -131,8 +131,8 @@ impl Daemons for Mongodb {
             "diagnosticDataCollectionEnabled=false",
             // By default, if a client is gone, its open transaction blocks other clients for a minute.
             "transactionLifetimeLimitSeconds=5",
-            // By default, a member needs a minute to notice that the member from which it copies changes is cut off. Changes
-            // would have to wait that long.
+            // By default, a member needs a minute to notice that it is cut off from its sync source. Replication would stall
+            // for that long.
             "oplogFetcherSteadyStateMaxFetcherRestarts=0",
             "oplogNetworkTimeoutBufferSeconds=1",
             // By default, the server continues to serve for a while after the termination signal.

@@ -30,8 +30,8 @@ impl MongodbClient {
         begun.await.map_err(|e| without_effect(&e))
     }
 
-    /// Ends a transaction: commits it if all went well, and aborts it if not. The values that a transaction read are only certain
-    /// after the commit.
+    /// Ends a transaction: commits it if all went well, and aborts it if not. The results of its reads can only be trusted after
+    /// the commit.
     pub(crate) async fn end<T>(&mut self, done: Result<T, CallError>) -> Result<T, CallError> {
         match done {
             Ok(value) => {
@@ -82,7 +82,7 @@ impl Transactions for MongodbClient {
     async fn create(&mut self) -> Result<(), CallError> {
         self.make(LISTS).await?;
         self.make(CELLS).await?;
-        // If the server does not support transactions, this read fails, before the workload begins.
+        // Try a transaction now, so that a server without support for transactions is detected before the workload begins.
         let read = TxnStep {
             key: Key::Int(0),
             op: TxnOp::Read,

@@ -85,8 +85,8 @@ impl NatsClient {
         self.stream.create(&link).await.map_err(Ended::of_change)
     }
 
-    /// Waits for an answer about the client's stream. If the stream is gone, the client creates it again, as applications do
-    /// when they start. The old messages are then missing.
+    /// Waits for an answer about the client's stream. If the stream is gone, creates it again, as applications do when they
+    /// start, but still returns the error. The new stream has none of the old messages.
     pub(crate) async fn found<T>(
         &mut self,
         answer: impl Future<Output = Result<T, Ended>>,
@@ -114,7 +114,7 @@ impl NatsClient {
     }
 }
 
-/// Waits for an answer to a request that changes nothing, up to [`ANSWER`].
+/// Waits for the answer to a request that changes nothing. The time limit is [`ANSWER`].
 pub(crate) async fn read<T>(
     answer: impl Future<Output = Result<T, Ended>>,
 ) -> Result<T, CallError> {

@@ -29,14 +29,14 @@ impl Access {
         Self { servers, login }
     }
 
-    /// Opens a connection to the server of a node. It never switches to another server.
+    /// Opens a connection to the server of a node. The connection never switches to another server.
     pub(crate) async fn open(&self, node: &Node) -> Result<Link, String> {
         let server = self.servers.get(&node.name).ok_or("no such node")?;
         let (tell, ended) = watch::channel(None);
         let mut options = ConnectOptions::new()
             .ignore_discovered_servers()
             .connection_timeout(CONNECT)
-            // Set no limit for answers, because schism limits the time of each call.
+            // Set no timeout for requests, because schism already enforces a timeout on each call.
             .request_timeout(None)
             .max_reconnects(1)
             .event_callback(move |event| {
@@ -75,8 +75,7 @@ impl Access {
     }
 }
 
-/// A connection to one server. If it is lost, it is never opened again, and all requests that wait for an answer end with an
-/// error.
+/// A connection to one server. A lost connection is never opened again, and all its pending requests end with an error.
 #[derive(Debug, Clone)]
 pub(crate) struct Link {
     client: Client,
@@ -95,7 +94,7 @@ impl Link {
         self.client.server_info().version
     }
 
-    /// Returns a new subject for an answer.
+    /// Returns a new, unique NATS subject on which to receive replies.
     pub(crate) fn inbox(&self) -> String {
         self.client.new_inbox()
     }

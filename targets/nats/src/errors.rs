@@ -1,4 +1,4 @@
-//! Decides whether a call that ended with an error may have taken effect.
+//! Classifies the errors of NATS: decides whether a call may have taken effect although it ended with an error.
 
 use Certainty::{DidNotHappen, MayHaveHappened};
 use Why::{Code, Silent, Unanswered, Unheard, Unsent};
@@ -58,7 +58,7 @@ pub const ROWS: &[Row] = &[
 #[derive(Debug, Clone)]
 pub(crate) struct Ended {
     pub(crate) why: Why,
-    /// The message from the server or from its driver.
+    /// The message from the server or from the client library.
     pub(crate) text: String,
 }
 
@@ -83,7 +83,7 @@ impl Ended {
     /// Converts the error of a call that only reads.
     pub(crate) fn of_read(self) -> CallError {
         match self.why {
-            // After an error of this class, schism opens a new connection.
+            // Report the class `NO_CONNECTION`, because it makes schism open a new connection.
             Unanswered => CallError::unsent(NO_CONNECTION, self.text),
             _ => CallError {
                 certainty: DidNotHappen,

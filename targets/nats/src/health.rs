@@ -1,4 +1,4 @@
-//! Checks whether a NATS cluster is complete, and finds its leader.
+//! Checks whether a NATS cluster is healthy, and finds its leader.
 
 use serde_json::{Value, json};
 
@@ -8,11 +8,11 @@ use crate::{
     streams::{PROBE, Stream},
 };
 
-/// The prefix of all names of streams, on servers that schism started.
+/// The prefix of all stream names on servers that schism started.
 pub(crate) const SPACE: &str = "schism";
 
-/// Checks whether each stream has a leader and all its replicas, according to the server at the other end of `link`. Creates a
-/// stream for this check, because otherwise a new cluster would have no stream that can be checked.
+/// Asks the server at the other end of `link` whether each stream has a leader and whether all replicas have caught up. Creates a
+/// probe stream first, because a new cluster has no streams to check.
 pub(crate) async fn look(link: &Link, replicas: usize) -> Result<(), String> {
     let probe = Stream::of(PROBE, SPACE, replicas);
     let mut streams = link.streams().await.map_err(words)?;
@@ -38,7 +38,7 @@ pub(crate) async fn look(link: &Link, replicas: usize) -> Result<(), String> {
     Ok(())
 }
 
-/// Returns the name of the server that leads the stream that the clients use.
+/// Returns the name of the server that leads the clients' stream. Falls back to the probe stream if there is no other stream.
 pub(crate) async fn leader(link: &Link) -> Result<String, String> {
     let streams = link.streams().await.map_err(words)?;
     let probe = |name: &&String| name.ends_with(PROBE);

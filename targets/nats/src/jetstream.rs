@@ -35,8 +35,8 @@ impl Link {
         read(&answer.payload)
     }
 
-    /// Writes a message to the stream of a subject, and returns its sequence number. If `after` is given, the message is only
-    /// written if the last message of the subject has this sequence number.
+    /// Writes a message to the stream of a subject, and returns the message's sequence number. With `after`, the write succeeds
+    /// only if the last message of the subject has the sequence number `after`.
     pub(crate) async fn publish(
         &self,
         subject: String,
@@ -53,12 +53,12 @@ impl Link {
         number(&read(&answer.payload)?, "seq")
     }
 
-    /// Returns the last message of a subject, as the leader of the stream knows it.
+    /// Asks the leader of the stream for the last message of a subject.
     pub(crate) async fn last(&self, stream: &str, subject: &str) -> Result<Option<Stored>, Ended> {
         self.get(stream, &json!({ "last_by_subj": subject })).await
     }
 
-    /// Returns the first message of a subject whose sequence number is at least `from`, as the leader of the stream knows it.
+    /// Asks the leader of the stream for the first message that has this subject and a sequence number of at least `from`.
     pub(crate) async fn next(
         &self,
         stream: &str,
@@ -134,7 +134,7 @@ fn read(answer: &[u8]) -> Result<Value, Ended> {
     match answer.get("error") {
         None => Ok(answer),
         Some(error) => {
-            // Some errors have no `err_code`, so their meaning is unknown.
+            // Some errors have no `err_code`. Their meaning is unknown, and they get the code 0.
             let number = error["err_code"].as_u64().unwrap_or_default();
             let words = error["description"].as_str().unwrap_or_default();
             Err(Ended::new(Code(number), format!("{words} ({number})")))
@@ -164,6 +164,6 @@ mod tests {
         let ended = read(refused).expect_err("an error");
         assert_eq!(ended.why, Code(10071));
         let stored = read(br#"{"stream":"s","seq":9}"#).expect("no error");
-        assert_eq!(number(&stored, "seq").expect("a place"), 9);
+        assert_eq!(number(&stored, "seq").expect("a number"), 9);
     }
 }

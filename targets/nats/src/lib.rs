@@ -1,7 +1,7 @@
-//! Tests NATS with JetStream: one server or a cluster that is started over SSH, or servers that other people run.
+//! Tests NATS with JetStream. schism either starts one server or a cluster over SSH, or uses servers that someone else runs.
 //!
 //! - [`Product`] is the entry point of `schism run nats`, and [`Options`] are its settings.
-//! - [`Nats`] manages the servers on their nodes: it installs, starts and kills them, finds the leader, and collects logs.
+//! - [`Nats`] manages the servers on their nodes: it installs, starts and kills the servers, finds the leader, and collects logs.
 //! - [`NatsClient`] makes the calls to one server. The calls of each workload are in a file with the name of the workload.
 //! - [`errors`] says for each error whether the failed call may have taken effect.
 

@@ -1,5 +1,5 @@
 //! The log workload on NATS, with one subject for each log, all in one stream. The offset of a message is its sequence number in
-//! the stream. Each client remembers its own position and asks for the next message, so the server needs no consumers.
+//! the stream. Each client remembers its own position and asks for the next message, so no JetStream consumers are needed.
 
 use std::collections::BTreeMap;
 
@@ -48,7 +48,7 @@ impl Log for NatsClient {
                 match self.following(&log).await {
                     Ok(None) => break,
                     Ok(Some(record)) => records.push(record),
-                    // Return the messages that were already read. Otherwise they would be lost.
+                    // Return the messages read so far. The position has moved past them, so no later poll would return them.
                     Err(_) if room < MOST => break,
                     Err(error) => return Err(error),
                 }
@@ -80,8 +80,8 @@ impl NatsClient {
     }
 }
 
-/// Gives a connection error another class, because schism would otherwise replace the client. A new client would not know how far
-/// this one has read.
+/// Changes the error class `NO_CONNECTION` to `not-connected`. After `NO_CONNECTION`, schism would replace the client, and the
+/// new client would not know how far the old one had read.
 fn keeping(error: CallError) -> CallError {
     match error.class {
         NO_CONNECTION => CallError::unsent("not-connected", error.text),

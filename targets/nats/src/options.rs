@@ -13,7 +13,7 @@ pub struct Options {
     /// as `2m` means up to two minutes later. If the setting is empty, `always` is used, provided that the server supports this
     /// value (version 2.10 and later).
     pub sync_interval: String,
-    /// The number of replicas of each stream. If it is 0, there is one on each server, up to five.
+    /// The number of replicas of each stream. 0 means one replica on each server, up to five.
     pub replicas: u8,
     /// A directory on the nodes that contains another version of `nats-server`. If the setting is empty, the program from the
     /// operating system's package is used.
@@ -21,7 +21,7 @@ pub struct Options {
 }
 
 impl Options {
-    /// Checks the settings for a cluster with `servers` servers. Returns an error that says what is wrong.
+    /// Checks the settings for a cluster with the given number of servers. Returns an error that says what is wrong.
     pub(crate) fn check(&self, servers: usize) -> Result<(), String> {
         let known = |c: char| c.is_ascii_alphanumeric() || c == '.';
         if !self.sync_interval.chars().all(known) {
@@ -37,7 +37,7 @@ impl Options {
         }
     }
 
-    /// Returns how many replicas each stream has in a cluster with `servers` servers.
+    /// Returns how many replicas each stream has in a cluster with the given number of servers.
     pub(crate) fn replicas_on(&self, servers: usize) -> usize {
         match self.replicas {
             0 => servers.clamp(1, MOST),

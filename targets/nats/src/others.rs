@@ -8,7 +8,7 @@ use serde_json::json;
 
 use crate::{connection::Access, errors::Ended, streams::is_in};
 
-/// The access to servers that other people run.
+/// A handle to NATS servers that schism did not start.
 pub(crate) struct Others {
     pub(crate) access: Arc<Access>,
     /// The prefix of all names of streams.
@@ -20,7 +20,7 @@ impl Attachment for Others {
 
     async fn version(&self, node: &Node) -> Result<String, String> {
         let link = self.access.open(node).await?;
-        // Check that JetStream is on. Without it, nobody answers this request.
+        // Check that JetStream is on. If it is off, the request for the list of streams gets no answer.
         link.streams().await.map_err(words)?;
         Ok(link.version())
     }

@@ -113,7 +113,7 @@ fn serving(
         .serves::<UniqueIds, _, _>(opens!(UniqueIds));
     match replicas {
         1 => service.promising::<Sets>("linearizable"),
-        // A leader answers reads without asking the other servers. It may not know yet that another server has replaced it.
+        // Reads may be stale: a leader answers them without asking the other servers, and may not know yet that it was replaced.
         _ => service.promising::<Registers>("sequential-keys"),
     }
 }

@@ -26,8 +26,8 @@ impl Queue for NatsClient {
     }
 
     /// Takes a message. If anything fails before the acknowledgement is sent, the message stays in the queue. Returns `None`
-    /// only if the queue has no messages, not even messages that were taken but not acknowledged. If the client that took a
-    /// message is gone, the queue delivers the message again.
+    /// only if the queue is empty. Messages that were taken but not acknowledged still count as queued, because the queue
+    /// delivers them again if the client that took them is gone.
     async fn dequeue(&mut self, queue: &Key) -> Result<Option<i64>, CallError> {
         let (stream, subject) = (self.stream.name.clone(), self.stream.subject(queue));
         let consumer = format!("queue-{queue}");

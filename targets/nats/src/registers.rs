@@ -1,4 +1,4 @@
-//! The register workload on NATS, with one key for each register, all in one key-value bucket. The leader of the bucket's stream
+//! The register workload on NATS. Each register is a key in a single key-value bucket. The leader of the bucket's stream
 //! answers reads without asking the other servers.
 
 use kit::{CallError, Key, Registers};

@@ -7,7 +7,7 @@ use workloads::{Queues, Registers, UniqueIds, Workload as _};
 
 use crate::{connection::Link, errors::Ended};
 
-/// The name of a stream that no workload uses. Its state shows whether a cluster is complete.
+/// The name of a stream that no workload uses. The health check uses this stream to see whether the cluster is ready.
 pub(crate) const PROBE: &str = "probe";
 
 /// The stream of one workload.
@@ -21,8 +21,8 @@ pub(crate) struct Stream {
 }
 
 impl Stream {
-    /// Describes the stream of a workload. The name of the stream begins with `space`, or with `KV_` and `space` if the stream
-    /// is a key-value bucket.
+    /// Describes the stream of a workload. The stream is named `{space}_{workload}`, or `KV_{space}_{workload}` if it is a
+    /// key-value bucket.
     pub(crate) fn of(workload: &str, space: &str, replicas: usize) -> Self {
         let name = format!("{space}_{workload}");
         let (name, prefix, more) = match workload {
@@ -66,7 +66,7 @@ impl Stream {
     }
 }
 
-/// Returns whether the name of a stream begins with `space`, or with `KV_` and `space` as for a key-value bucket.
+/// Returns whether the name of a stream begins with `{space}_`, or with `KV_{space}_` for a key-value bucket.
 pub(crate) fn is_in(space: &str, stream: &str) -> bool {
     let name = stream.strip_prefix("KV_").unwrap_or(stream);
     let rest = name.strip_prefix(space);

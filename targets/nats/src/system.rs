@@ -19,8 +19,8 @@ const PID_FILE: &str = "/run/schism-nats.pid";
 /// The time within which a server must answer.
 const ANSWER: Duration = Duration::from_secs(2);
 
-/// Defines the shell function `program`, which sets `server` to the path of `nats-server`. Its argument is the directory that
-/// the user named. If the argument is empty, the program of the system's package is used.
+/// Defines the shell function `program`, which sets `server` to the path of `nats-server`. Its argument is the directory from
+/// the option `binaries`. If the argument is empty, the function looks in `PATH`, which has the distribution's `nats-server`.
 const PROGRAM: &str = r#"
 program() {
   PATH=$PATH:/usr/local/sbin:/usr/sbin:/sbin
@@ -31,9 +31,9 @@ program() {
 }
 "#;
 
-/// Creates the directory of a node. The script reads the configuration from its standard input, and checks it with the server's
-/// program. If the program does not know the setting `sync_interval`, and the user did not set it (`$3` is empty), the script
-/// removes the line with this setting.
+/// Creates the directory of a node. The script reads the configuration from its standard input, and checks it with
+/// `nats-server -t`. Some versions of the server reject the setting `sync_interval` as unknown. In that case the script removes
+/// the setting, unless the user chose a value for it (`$3`).
 const PREPARE: &str = r#"
 program "$1" && umask 077 && mkdir -p "$2/data" && cat >"$2/nats.conf" || exit 1
 said=$("$server" -t -c "$2/nats.conf" 2>&1) && exit 0

@@ -1,4 +1,4 @@
-//! Administers PostgreSQL while it serves: makes a standby the primary, vacuums the database, and upgrades the servers.
+//! Administers a running PostgreSQL cluster: makes a standby the primary, vacuums the database, and upgrades the servers.
 
 use control::{Administration, Chore, Command, Daemons as _, Node, Processes as _, quote};
 
@@ -8,8 +8,8 @@ use crate::{
     system::{HOME, PID_FILE, SWAP},
 };
 
-/// Runs one statement on the server that the connection parameters `$2` lead to, through a socket or over the network. Prints
-/// the result.
+/// Runs the statement `$3` and prints the result. The connection parameters `$2` select the server, which is reached through a
+/// Unix socket or over the network.
 const ASK: &str = r#"PGPASSFILE="$1/pgpass" psql -X -At -v ON_ERROR_STOP=1 -d "user=postgres dbname=postgres connect_timeout=2 $2" -c "$3""#;
 
 /// Prints the path of the program that a server runs.
@@ -21,7 +21,7 @@ impl Postgres {
     }
 
     /// Returns the task that stops a server and starts another version of it on the same data. The next upgrade returns to the
-    /// first version. Only minor versions of the same major version can use the same data (PostgreSQL's documentation,
+    /// first version. To use the same data, both versions must belong to the same major release (PostgreSQL's documentation,
     /// "Upgrading a PostgreSQL Cluster").
     fn upgrade(&self, node: &Node) -> Option<Chore> {
         let to = &self.options().upgrade;
@@ -50,7 +50,7 @@ impl Postgres {
         })
     }
 
-    /// Returns connection parameters that lead to the server that accepts writes, whichever it is.
+    /// Returns connection parameters that select whichever server accepts writes.
     fn anywhere(&self) -> String {
         let join = |each: fn(&Node) -> String| -> String {
             let all: Vec<String> = self.nodes().iter().map(each).collect();
@@ -77,8 +77,8 @@ impl Administration for Postgres {
             let at = format!("host={} port={PORT}", to.address);
             quote(&Self::ask(at, statement).argv).ok()
         };
-        // Before the promotion, record in the new primary's file `leader` that it leads. Otherwise, if the server were killed and
-        // started again, it would discard its data and copy another server.
+        // Before the promotion, write the new primary's own address to its file `leader`. Otherwise, after a kill and a restart,
+        // the new primary would take itself for a standby, discard its data, and copy the data of another server.
         let know = ask(&format!(
             "COPY (SELECT '{}') TO '{HOME}/leader'",
             to.address

@@ -1,4 +1,4 @@
-//! The bank workload on PostgreSQL, with one row for each account.
+//! The bank workload on PostgreSQL, with one row for each account. The client replaces `~` in SQL with the schema's name.
 
 use std::collections::BTreeMap;
 

@@ -29,7 +29,8 @@ pub(crate) struct Clients {
     pub(crate) space: Arc<str>,
 }
 
-/// A client of one node, for one workload. If another node is the primary, the client also has a connection to the primary.
+/// A client of one node, for one workload. It writes to the primary, which may be another node. It reads from its own node if
+/// `standby_reads` is set, and from the primary otherwise.
 pub struct PostgresClient {
     pub(crate) options: Arc<Options>,
     /// The name of the workload.
@@ -73,7 +74,7 @@ impl Session for PostgresClient {
 }
 
 impl PostgresClient {
-    /// Returns the connection to the primary. It is opened when it is first needed.
+    /// Returns the connection to the primary, and opens it on first use.
     pub(crate) async fn primary(&mut self) -> Result<&Connection, PostgresError> {
         if self.primary.is_none() {
             let isolation = self.options.isolation;
@@ -87,7 +88,7 @@ impl PostgresClient {
     /// Returns the connection to the client's own node.
     async fn standby(&mut self) -> Result<&Connection, PostgresError> {
         if self.standby.is_none() {
-            // A standby cannot be serializable: PostgreSQL's documentation, "Hot Standby".
+            // A standby does not support serializable transactions (see "Hot Standby" in PostgreSQL's documentation).
             let isolation = match self.options.isolation {
                 Isolation::Serializable => Isolation::RepeatableRead,
                 weaker => weaker,
@@ -125,8 +126,8 @@ impl PostgresClient {
         made.map_err(|e| PostgresError::of_commit(&e))?;
         for index in indexes {
             match client.batch_execute(index).await {
-                // Some databases that speak PostgreSQL's protocol, such as Redshift, have no indexes, and find rows without
-                // them.
+                // Ignore errors that the server reports. Some databases that speak PostgreSQL's protocol, such as Redshift, do
+                // not support indexes, and the queries work without them.
                 Err(e) if e.as_db_error().is_none() => return Err(PostgresError::of_commit(&e)),
                 _ => {}
             }
@@ -146,7 +147,7 @@ impl PostgresClient {
         changed.map_err(|e| PostgresError::of_commit(&e))
     }
 
-    /// Runs a statement as a transaction of its own, and returns the row if it changed one.
+    /// Runs a statement as a transaction of its own, and returns the changed row, if any.
     pub(crate) async fn change_one(
         &mut self,
         sql: &str,
@@ -198,7 +199,7 @@ impl PostgresClient {
         changed.map_err(|e| PostgresError::before_commit(&e))
     }
 
-    /// Returns the connection that has a transaction.
+    /// Returns the connection on which the current transaction runs.
     ///
     /// # Panics
     ///

@@ -103,7 +103,7 @@ impl Access {
         Ok(Connection { client, driving })
     }
 
-    /// Opens a connection whose transactions have this isolation.
+    /// Opens a connection whose transactions have this isolation level.
     pub(crate) async fn session(
         &self,
         node: &Node,
@@ -123,7 +123,7 @@ impl Access {
         Ok(connection)
     }
 
-    /// Adds a hint to the error of a connection, if there is one that may help.
+    /// Appends advice to a connection error, if the error has a known remedy.
     fn advise(&self, why: String) -> String {
         let help = if self.tls.is_some() && why.contains("does not support TLS") {
             "; use --set target.tls=off if you trust the network path to the server"

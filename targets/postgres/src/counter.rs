@@ -1,4 +1,4 @@
-//! The counter workload on PostgreSQL, with one row for each counter.
+//! The counter workload on PostgreSQL, with one row for each counter. In the SQL statements, `~` stands for the schema.
 
 use kit::{Counter, Key};
 use tokio_postgres::types::Type;

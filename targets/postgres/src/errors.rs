@@ -1,7 +1,7 @@
-//! Decides whether a call that ended with an error may have taken effect.
+//! Decides whether a PostgreSQL call that ended with an error may have taken effect.
 //!
-//! If a statement fails, the server answers with a SQLSTATE. The transaction has then been rolled back, or will be: PostgreSQL's
-//! documentation, "Message Flow" and "Transactions". So if an error comes before `COMMIT` is sent, the transaction certainly has
+//! If a statement fails, the server answers with a SQLSTATE. The transaction has then been rolled back, or will be (PostgreSQL's
+//! documentation, "Message Flow" and "Transactions"). So if an error comes before `COMMIT` is sent, the transaction certainly has
 //! no effect. For later errors, [`STATES`] says whether the transaction may have taken effect.
 
 use std::fmt;
@@ -149,7 +149,7 @@ fn ends_session(error: &tokio_postgres::Error) -> bool {
     error.is_closed() || severity.is_some_and(|s| s == "FATAL" || s == "PANIC")
 }
 
-/// Returns the server's own words if it answered, and otherwise the causes of the error.
+/// Returns the server's error message if the server answered. Otherwise returns the text of the error and of its causes.
 pub(crate) fn words(error: &tokio_postgres::Error) -> String {
     match error.as_db_error() {
         Some(db) => {

@@ -1,8 +1,8 @@
 //! Replaces the PostgreSQL primary when its process is gone, and only then. The standby with the longest log takes over.
 //!
-//! A primary that is paused or cut off keeps leading, because replacing it would create a second primary. If the process of the
-//! primary is gone, the address of the new primary is first written to a file on the old primary's node. The old server cannot be
-//! started during this step, and later it starts as a standby. So there is never a second primary.
+//! A primary that is paused or cut off keeps leading, because replacing it would create a second primary. A failover first writes
+//! the address of the new primary to a file on the old primary's node. The old server cannot be started during this step. When it
+//! starts later, the file makes it a standby. So there is never a second primary.
 
 use std::{
     sync::{
@@ -77,8 +77,8 @@ struct Watch {
     cluster: Cluster,
     nodes: Vec<Node>,
     access: Arc<Access>,
-    /// The daemon of the server on the first node. It is also used for the other nodes, because the commands that are needed
-    /// here are the same on all nodes.
+    /// The description of the first node's server process. It serves for the other nodes too, because this module needs only
+    /// commands that are the same on all nodes.
     daemon: Daemon,
     needed: usize,
     leader: Node,
@@ -101,8 +101,7 @@ impl Watch {
         }
     }
 
-    /// Returns whether the process of the primary is gone. If the node does not answer, this is
-    /// unknown, and the result is `false`.
+    /// Returns whether the process of the primary is known to be gone. Returns `false` if the node does not answer.
     fn is_gone(&self) -> bool {
         let remote = self.cluster.remote(&self.leader.name);
         let state = remote.run(&self.daemon.state());
@@ -145,7 +144,7 @@ impl Watch {
         Some(())
     }
 
-    /// Promotes the new primary, and tries again until it leads.
+    /// Promotes the new primary. Retries for up to 30 seconds, but stops early if the server's process is gone or the watch ends.
     fn promote(&self) {
         let deadline = Instant::now() + Duration::from_secs(30);
         while !self.ends.load(Ordering::Relaxed) && Instant::now() < deadline && !self.is_gone() {

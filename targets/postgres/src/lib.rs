@@ -1,10 +1,10 @@
-//! Tests PostgreSQL, and other databases that speak its protocol. schism starts the servers over SSH, alone or with standbys, or
-//! uses servers that other people run.
+//! Tests PostgreSQL, and other databases that speak its protocol. schism either starts a server over SSH, with or without
+//! standbys, or uses servers that are already running.
 //!
 //! - [`Product`] is the entry point of `schism run postgres`, and [`Options`] are its settings.
 //! - [`Postgres`] manages the servers on their nodes: it installs, starts, kills and replaces them, finds the leader, and
 //!   collects logs.
-//! - [`PostgresClient`] makes the calls. The calls of each workload are in a file with the name of the workload.
+//! - [`PostgresClient`] makes the calls. The calls of each workload are in a file named after the workload.
 //! - [`errors`] says for each error whether the failed call may have taken effect.
 
 mod administration;

@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Options {
-    /// The isolation of every transaction.
+    /// The isolation level of every transaction.
     pub isolation: Isolation,
     /// How clients change a row that may not exist yet.
     pub writes: Writes,
@@ -14,7 +14,7 @@ pub struct Options {
     pub find_by: FindBy,
     /// Whether clients use savepoints to undo a single failed statement.
     pub savepoints: bool,
-    /// Whether reads go to the client's own node, which may be a standby, and not to the primary.
+    /// Whether reads go to the client's own node, even if it is a standby. Otherwise they go to the primary.
     pub standby_reads: bool,
     /// The standbys whose acknowledgement a commit waits for.
     pub replication: Replication,
@@ -26,7 +26,7 @@ pub struct Options {
     /// The directory on the nodes that has the programs of another version. If it is set, the fault `maintenance` upgrades
     /// servers to this version, and back, while the other servers continue to serve.
     pub upgrade: String,
-    /// The database to use on a server that other people run. If the setting is empty, the database with the user's name is used.
+    /// The database to use on a server that schism did not start. If the setting is empty, the database name is the user name.
     pub database: String,
 }
 

@@ -14,8 +14,8 @@ use crate::{
     others::Others,
 };
 
-/// The time within which a client must connect. A server forks a process for each client, and many clients
-/// connect at once when a run begins.
+/// The time within which a client must connect. It is generous, because a server forks a process for each client, and many
+/// clients connect at once when a run begins.
 const CONNECTED: Duration = Duration::from_secs(5);
 
 /// A note for reports of runs with asynchronous replication. It explains why acknowledged data may be missing after a standby
@@ -91,7 +91,7 @@ impl kit::Product for Product {
                 "binaries, upgrade: cannot be set for a server that is already running".to_owned(),
             );
         }
-        // Read the environment variables that all clients of PostgreSQL read.
+        // Fall back on PostgreSQL's standard environment variables for the user, the password and the database.
         let said = |name| std::env::var(name).ok().filter(|text| !text.is_empty());
         let login = Login {
             user: servers.login.user.or_else(|| said("PGUSER")),

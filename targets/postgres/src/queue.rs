@@ -6,7 +6,7 @@ use tokio_postgres::types::Type;
 
 use crate::{PostgresClient, client::id, errors::PostgresError};
 
-/// The maximum number of attempts to take a message, if other clients always take it first.
+/// The maximum number of attempts to take a message. A client tries again when another client has taken the message first.
 const TRIES: usize = 100;
 
 impl Queue for PostgresClient {

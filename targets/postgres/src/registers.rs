@@ -1,4 +1,6 @@
 //! The register workload on PostgreSQL, with one row for each register.
+//!
+//! In the SQL statements, `~` stands for the schema, and `@` for the column by which clients look up rows.
 
 use kit::{Key, Registers};
 use tokio_postgres::types::Type;

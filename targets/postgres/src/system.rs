@@ -1,8 +1,8 @@
 //! Runs PostgreSQL on its nodes. The first node begins as the primary, and the others follow it.
 //!
-//! Every node has a file with the address of the primary. A server that starts reads this file. If the file names another
-//! server, but the data are not those of a standby, the server discards its data and copies the primary. This is necessary for a
-//! server that was the primary before, because it may have commits that no other server has.
+//! Every node has a file with the address of the primary, and each server reads this file when it starts. If the file names
+//! another server, the starting server must become a standby. Unless it was a standby already, it discards its data and copies
+//! the primary's. A former primary must discard its data because it may have commits that no other server has.
 
 use std::{
     sync::{Arc, Mutex, PoisonError},
@@ -81,7 +81,8 @@ printf 'host all all all scram-sha-256\nhost replication all all scram-sha-256\n
 sync data/pg_hba.conf data
 "#;
 
-/// Makes a server use the programs of another version at its next start, or its usual programs again.
+/// Switches a server to the programs of another version, or back to its usual programs if it was switched before. The switch
+/// takes effect at the server's next start.
 pub(crate) const SWAP: &str = r#"
 if [ -e "$1/binaries" ]; then rm "$1/binaries"; else printf '%s' "$2" >"$1/binaries" && sync "$1/binaries"; fi
 "#;
@@ -232,8 +233,8 @@ impl System for Postgres {
             remote.run(&Processes::start(self, node))
         })?;
         if self.options.failover && self.nodes.len() > 1 {
-            // A standby takes over only if `needed` standbys answer. If commits wait for standbys, `needed` is large enough that
-            // every acknowledged commit is on at least one of the standbys that answer.
+            // A standby takes over only if `needed` standbys answer. Every acknowledged commit is on `waited` standbys. Unless
+            // `waited` is 0, `needed` is large enough that at least one of those standbys is among the ones that answer.
             let waited = self.options.replication.standbys(self.nodes.len());
             let standbys = self.nodes.len() - 1;
             let needed = match waited {
@@ -249,8 +250,8 @@ impl System for Postgres {
         Ok(())
     }
 
-    /// Returns the time that a recovery may take. It is long, because a standby that lost its data, or fell too far behind,
-    /// copies its primary again.
+    /// Returns the time that a recovery may take. The time is long because a standby must copy the primary again if it has
+    /// lost its data or fallen too far behind.
     fn recovers_within(&self) -> Duration {
         Duration::from_secs(30)
     }
@@ -262,7 +263,7 @@ impl System for Postgres {
     }
 
     fn stop(&self, cluster: &Cluster) -> Result<(), Error> {
-        // First stop the thread that watches the primary. Otherwise it would mistake the shutdown of the servers for a failure.
+        // First stop the thread that watches the primary. Otherwise the thread would mistake the shutdown for a failure.
         drop(self.operator().take());
         kit::clear(cluster, self, &self.nodes)
     }
@@ -338,8 +339,8 @@ impl Primaries for Postgres {
     }
 }
 
-/// Returns the servers that accept writes on the newest timeline. A primary that was replaced while it was cut off accepts writes
-/// until it is restarted, but on an older timeline.
+/// Returns the servers that accept writes on the newest timeline. If a primary was replaced while it was cut off, it keeps
+/// accepting writes until it is restarted. It is not returned, because its timeline is older.
 pub(crate) fn leaders(access: &Arc<Access>, nodes: &[Node]) -> Vec<Node> {
     let all = positions(access, nodes).into_iter();
     let answered = all.filter_map(|(node, position)| Some((position.ok()?, node)));
@@ -383,7 +384,7 @@ pub(crate) fn synchronous(access: &Arc<Access>, leader: &Node) -> Result<usize, 
     }))
 }
 
-/// Asks all nodes for their state at the same time. The function blocks, but each answer takes at most two seconds.
+/// Asks all nodes for their state at the same time. Blocks, but waits at most two seconds for each answer.
 pub(crate) fn positions(
     access: &Arc<Access>,
     nodes: &[Node],

@@ -1,5 +1,7 @@
 //! The transaction workloads on PostgreSQL, for lists and for registers. A list is stored as a string of numbers, as in Jepsen's
 //! tests, because some databases that speak PostgreSQL's protocol have no arrays.
+//!
+//! In the SQL statements, `~` stands for the schema, and `@` for the column by which clients look up rows.
 
 use history::{Seen, TxnOp, TxnReturn, TxnStep};
 use kit::Transactions;
@@ -70,7 +72,7 @@ impl PostgresClient {
         Ok(reads)
     }
 
-    /// Runs a transaction that only reads, on the client's connection for reads.
+    /// Runs a read-only transaction on the connection that the client uses for reads.
     async fn read_nearby(&mut self, steps: &[TxnStep]) -> Result<Vec<Read>, PostgresError> {
         let select = self.sql(self.select());
         let mut all = Vec::new();
@@ -143,7 +145,7 @@ impl PostgresClient {
         }
     }
 
-    /// Sets a register of this table to a value, in the open transaction.
+    /// Sets the register `id` in `table` to `value`, in the open transaction.
     pub(crate) async fn write_value(
         &self,
         table: &str,

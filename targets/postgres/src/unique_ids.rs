@@ -1,4 +1,4 @@
-//! The workload for unique ids on PostgreSQL. The ids come from a sequence.
+//! The workload for unique ids on PostgreSQL. The ids come from a sequence. In the SQL statements, `~` stands for the schema.
 
 use kit::{Key, UniqueIds};
 

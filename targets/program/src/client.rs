@@ -1,5 +1,5 @@
 //! A client that sends requests to one node of a user's program, in Maelstrom's protocol. The requests go through the router, the
-//! process that passes on all messages. The client has one open request at a time.
+//! process that forwards all messages in the cluster. The client has at most one request in flight.
 
 use std::path::Path;
 
@@ -98,7 +98,7 @@ impl Session for Client {
     }
 }
 
-/// Returns the error for an answer that lacks something. The call may have taken effect all the same.
+/// Returns the error for a malformed answer. `lacks` describes the answer that was expected. The call may still have taken effect.
 pub(crate) fn wrong(kind: &str, answer: &Body, lacks: &str) -> CallError {
     let said = serde_json::to_string(answer).unwrap_or_default();
     CallError {
@@ -116,8 +116,8 @@ fn lost(text: String) -> CallError {
     }
 }
 
-/// Returns the error with which a program answered. Programs use the error codes of Maelstrom's protocol, whose documentation
-/// says which codes prove that the call did not happen.
+/// Converts a program's error reply to a `CallError`. Programs use the error codes of Maelstrom's protocol. Maelstrom's
+/// documentation says which codes prove that the call did not happen.
 fn refused(answer: &Body) -> CallError {
     use Certainty::{DidNotHappen, MayHaveHappened};
     let code = answer.get("code").and_then(Value::as_i64);
@@ -133,7 +133,7 @@ fn refused(answer: &Body) -> CallError {
         Some(30) => (DidNotHappen, "txn-conflict"),
         Some(0) => (MayHaveHappened, "timeout"),
         Some(13) => (MayHaveHappened, "crash"),
-        // The meaning of other codes is unknown. The same is true of a code that is written as a text and not as a number.
+        // Any other code has no known meaning. This includes a code that is a string instead of a number.
         _ => (MayHaveHappened, "unknown-code"),
     };
     let code = answer.get("code").unwrap_or(&Value::Null);
@@ -146,5 +146,5 @@ fn refused(answer: &Body) -> CallError {
 
 /// The class of error 20: the key does not exist.
 pub(crate) const ABSENT: &str = "key-does-not-exist";
-/// The class of error 22: the key has another value than the expected one.
+/// The class of error 22: the key does not have the expected value.
 pub(crate) const MISMATCH: &str = "cas-mismatch";

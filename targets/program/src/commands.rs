@@ -1,5 +1,5 @@
-//! The hidden commands `schism node program …`. They run the programs of the nodes, and the router that passes on all messages.
-//! They also carry out faults on the nodes.
+//! The hidden commands `schism node program …`. They start the program of each node, and run the router that forwards all
+//! messages between the nodes. They also inject and heal faults.
 //!
 //! ```text
 //! route     --dir D                       exec  --parent PID -- PROGRAM…
@@ -10,7 +10,7 @@
 //! ```
 //!
 //! If the cluster no longer exists, its faults are gone, too. So a command that finds no cluster exits with zero, as if it had
-//! succeeded. Only the commands that measure something (`reaches`, `dropped`, `round-trip`, `loss`) fail then.
+//! succeeded. Only the commands that measure something (`reaches`, `dropped`, `round-trip`, `loss`) fail without a cluster.
 
 use std::{
     ffi::OsString,
@@ -29,13 +29,13 @@ use crate::{layout::at_socket, process, router};
 const SIGNAL: Duration = Duration::from_secs(10);
 /// The pause between two checks of a process.
 const LOOK: Duration = Duration::from_millis(2);
-/// The number of messages that a measurement of loss sends.
+/// The number of messages that the command `loss` sends.
 const MANY: usize = 100;
-/// The number of messages that a measurement of the round trip sends.
+/// The number of messages that the command `round-trip` sends.
 const ROUND_TRIPS: usize = 5;
 /// The time limit for the router's answer to a command.
 const ANSWER: Duration = Duration::from_secs(10);
-/// The longest time that a measurement of the round trip or of loss waits for answers to its messages.
+/// The longest time that the commands `round-trip` and `loss` wait for answers to their messages.
 const PATIENCE: Duration = Duration::from_secs(3);
 
 /// Runs the command `schism node program ARGS`.
@@ -139,7 +139,7 @@ fn on_cluster(dir: &Path, command: &str, rest: &[&str]) -> Result<String, String
     Ok(String::new())
 }
 
-/// Sends a command to the router of this directory, and returns its answer.
+/// Sends a command to the router whose socket is in `dir`, and returns the answer.
 pub(crate) fn tell(dir: &Path, command: &str) -> Result<Value, String> {
     let mut line =
         Line::open(dir).map_err(|e| format!("the connection to the router failed: {e}"))?;

@@ -1,4 +1,4 @@
-//! Defines the directory of a cluster and its file `cluster.json`. The router, which is the process that starts the nodes, reads
+//! Defines the directory of a cluster and its file `cluster.json`. The router is the process that starts the nodes. It reads
 //! the program and the names of the nodes from `cluster.json`.
 
 use std::{
@@ -20,7 +20,7 @@ pub(crate) struct Layout {
     pub(crate) program: Vec<String>,
     /// The names of the nodes.
     pub(crate) nodes: Vec<String>,
-    /// The seed of all decisions of the network and of the services.
+    /// The seed for all random decisions that the network and the services make.
     pub(crate) seed: u64,
     /// The average time that a message between nodes takes. [`Usual`] explains this field and the next two fields.
     pub(crate) latency: Duration,

@@ -1,4 +1,4 @@
-//! A message of Maelstrom's protocol: one JSON object in a line, `{"src": "n1", "dest": "n2", "body": {"type": …}}`.
+//! A message of Maelstrom's protocol: one JSON object per line, `{"src": "n1", "dest": "n2", "body": {"type": …}}`.
 
 use serde_json::{Map, Value, json};
 
@@ -17,7 +17,7 @@ pub(crate) struct Message {
 }
 
 impl Message {
-    /// Reads a line that a program wrote. An error says what is wrong with the line, for the author of the program.
+    /// Reads a line that a program wrote. The error tells the author of the program what is wrong with the line.
     pub(crate) fn read(line: &[u8]) -> Result<Self, String> {
         let text = String::from_utf8_lossy(line);
         let wrong = |why: &str| Err(format!("wrote a line {why}: {}", quoted(&text)));
@@ -52,7 +52,7 @@ impl Message {
         format!("{whole}\n").into_bytes()
     }
 
-    /// Returns the type of the body.
+    /// Returns the field `type` of the body.
     pub(crate) fn kind(&self) -> &str {
         text_of(&self.body, "type")
     }
@@ -90,7 +90,7 @@ mod tests {
 
     #[test]
     fn a_line_that_is_no_message_is_explained_with_its_own_words() {
-        let said = |line: &str| Message::read(line.as_bytes()).expect_err("no message");
+        let said = |line: &str| Message::read(line.as_bytes()).expect_err("an invalid line");
         assert!(said("hello \u{1b}[31m").contains(r#"not JSON: "hello \u{1b}[31m""#));
         assert!(said("[1]").contains("not a JSON object"));
         assert!(said(r#"{"dest":"n1","body":{"type":"x"}}"#).contains("without `src`"));

@@ -4,10 +4,11 @@
 //! Every decision follows from the seed of the run, the link, and the position of the message among all messages on this link.
 //! Two runs with the same seed therefore treat the hundredth message from n1 to n2 alike, whatever happened on other links.
 //!
-//! A cut drops messages when they arrive, and not when they are sent. So it also drops messages that are under way when the cut
-//! begins. The senders do not learn of this. Messages to and from the built-in services, such as key-value stores, are delayed
-//! like all others, but they are never lost or cut off, because programs rely on the services. Messages to and from clients
-//! arrive without a delay.
+//! A cut (a network partition) drops messages when they arrive, not when they are sent. So it also drops messages that are in
+//! flight when the cut begins. The senders are not notified.
+//!
+//! Messages to and from the built-in services, such as key-value stores, have the usual latency. They are never lost or cut off,
+//! because the programs under test rely on these services. Messages to and from clients arrive without a delay.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -35,8 +36,8 @@ pub(crate) struct Usual {
 struct Effect {
     /// The peers whose messages are dropped.
     cut: BTreeSet<String>,
-    /// The peers whose messages are delayed or lost. The seed decides which messages are lost, and how long the other messages
-    /// take.
+    /// The peers whose messages are delayed or lost. The number stored with each peer is a seed, which decides which messages are
+    /// lost and how long the other messages take.
     slow: BTreeMap<String, (u64, Slow)>,
     /// The number of messages that the cut dropped.
     dropped: u64,
@@ -49,7 +50,7 @@ pub(crate) struct Network {
     usual: Usual,
     /// The number of messages that were sent on each link.
     sent: BTreeMap<(String, String), u64>,
-    /// The effects, by the receiving node and the fault.
+    /// The effects, keyed by receiving node and fault.
     effects: BTreeMap<(String, String), Effect>,
 }
 
@@ -82,7 +83,7 @@ impl Network {
             return Vec::new();
         }
         match 100.0 * share(seed, 4 * number + 2) < self.usual.duplicates {
-            // The second copy has a longer delay, so that the program gets it when it no longer expects the message.
+            // The second copy has a longer delay, so that it arrives when the program no longer expects it.
             true => vec![late, late * 2 + self.late(seed, number + 1)],
             false => vec![late],
         }
@@ -156,7 +157,7 @@ impl Network {
     }
 }
 
-/// Returns the `n`th number of a pseudorandom sequence, from 0 to 1. The seed determines the sequence.
+/// Returns the `n`th number of the pseudorandom sequence for `seed`. The number is between 0 and 1.
 pub(crate) fn share(seed: u64, n: u64) -> f64 {
     let z = mix(seed.wrapping_add(n.wrapping_mul(0x9e37_79b9_7f4a_7c15)));
     (z >> 11) as f64 / (1_u64 << 53) as f64

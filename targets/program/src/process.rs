@@ -1,9 +1,11 @@
 //! Runs the user's program as the process of a node, with threads that read its output and write its input.
 //!
-//! The program may be a script that starts other programs. So it has a process group of its own, and signals go to the whole
-//! group. The router, which starts the nodes and forwards their messages, is the parent of the group's first process. When that
-//! child has ended, the router kills the rest of the group, and only then calls `wait` for the first process. Until that `wait`,
-//! the kernel cannot reuse the ID of the group.
+//! The program may be a script that starts other programs. So it gets a process group of its own, and signals go to the whole
+//! group.
+//!
+//! The *router* starts the nodes and forwards their messages. It is the parent of each group's first process. When the first
+//! process has ended, the router kills the rest of the group, and only then calls `wait`. The kernel cannot reuse the group's ID
+//! before that `wait`, so the signal cannot hit an unrelated group.
 
 use std::{
     fs::{self, File},
@@ -23,7 +25,7 @@ use crate::router::Event;
 
 /// The longest line that a program may write, in bytes.
 const LONGEST: u64 = 16 << 20;
-/// The environment variable that tells a program its directory. The files in the directory remain if the program is killed.
+/// The environment variable that tells a program its data directory. The files there remain if the program is killed.
 pub(crate) const DATA: &str = "NODE_DATA";
 /// The file with everything that a program writes to standard error.
 pub(crate) const STDERR: &str = "stderr.log";

@@ -1,5 +1,5 @@
-//! The target `program`, which tests a node program that the user wrote. Defines its options, and the workloads that such a
-//! program can serve.
+//! The target `program`, which tests a node program that the user wrote. This file defines the target's options, and the
+//! workloads that a node program can serve.
 
 use std::{
     env,
@@ -57,8 +57,8 @@ impl kit::Product for Product {
     const NAME: &'static str = "program";
     const ABOUT: &'static str =
         "your own node: a program that speaks Maelstrom's protocol; needs no setup";
-    /// The defaults. Runs are short, because people who are learning want a quick answer. The only faults are partitions, because
-    /// a program that keeps nothing on disk does not survive a kill.
+    /// The default settings of a run. Runs are short, because learners want a quick answer. The only faults are partitions,
+    /// because a kill would erase the state of any program that keeps its data only in memory.
     const DEFAULTS: &'static [(&'static str, &'static str)] = &[
         ("faults", "partition"),
         ("run.time", "10s"),
@@ -151,7 +151,7 @@ impl Options {
     /// Returns the name of the program without its folder, for the names of runs.
     fn short(&self) -> Option<String> {
         let words = shlex::split(&self.program).unwrap_or_default();
-        // In `python3 node.py`, the second word names the program.
+        // Skip interpreters and flags: in `python3 node.py`, the second word names the program.
         let own = |word: &&String| {
             let known = ["python", "python3", "node", "ruby", "java", "sh", "bash"];
             !word.starts_with('-') && !known.contains(&word.as_str())
@@ -196,7 +196,7 @@ fn find(program: &str) -> Result<PathBuf, String> {
 type Opening<C> = Pin<Box<dyn Future<Output = Result<Via<C>, String>> + Send>>;
 
 impl Program {
-    /// Returns the nodes with the workloads that programs can serve.
+    /// Returns this cluster as a service, with all workloads that a node program can serve.
     pub fn service(self) -> Service {
         fn opens<C: From<Client>>(
             dir: &Path,

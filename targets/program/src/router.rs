@@ -1,5 +1,5 @@
-//! The router: the process that starts the programs of the nodes, and through which every message passes
-//! (`schism node program route`).
+//! The router (`schism node program route`): the process that starts the program under test for each node. Every message between
+//! clients, nodes and services passes through the router.
 //!
 //! ```text
 //! clients ──socket──► router ──standard input──► n1, n2, …
@@ -43,7 +43,7 @@ use crate::{
 const EVENTS: usize = 4096;
 /// The timeout for writing an answer to a client's socket.
 const TAKE: Duration = Duration::from_secs(1);
-/// The largest number of different program mistakes that the router records.
+/// The largest number of distinct mistakes that the router records. A mistake is, for example, a malformed message from a program.
 const COMPLAINTS: usize = 20;
 
 /// Something that the router has to react to.
@@ -71,7 +71,7 @@ pub(crate) enum Event {
 #[derive(Debug)]
 struct Connection {
     stream: UnixStream,
-    /// The name with which the client talks to nodes.
+    /// The client's name in messages to nodes, such as `c0`.
     name: String,
     /// The requests that have no answer yet: the index of the node, and the `msg_id` of the request.
     open: BTreeSet<(usize, i64)>,
@@ -139,7 +139,7 @@ struct Router {
     /// How many names for clients were given out so far: `c0`, `c1` and so on. The router also uses such names for its own
     /// requests.
     clients: u64,
-    /// The neighbours of every node, once the workload needs them.
+    /// The neighbours of every node; `None` until the workload needs them.
     topology: Option<Value>,
     under_way: BinaryHeap<Reverse<UnderWay>>,
     serial: u64,
@@ -186,7 +186,7 @@ pub(crate) fn route(dir: &Path) -> io::Result<()> {
     router.end_all()
 }
 
-/// Accepts connections, and passes on the lines that they send. Each connection has a thread of its own.
+/// Accepts connections, and forwards their lines to the router as events. Each connection has a thread of its own.
 fn listen(listener: &UnixListener, events: &SyncSender<Event>) {
     for (number, stream) in (0..).zip(listener.incoming()) {
         let Ok(stream) = stream else { continue };

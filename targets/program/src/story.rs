@@ -1,4 +1,4 @@
-//! Explains, from the record of all messages of a run, how a value reached a node, or why it did not.
+//! Uses the recorded messages of a run to explain how a value reached a node, or why the value never arrived.
 
 use std::{collections::BTreeSet, fs, path::Path};
 
@@ -27,7 +27,7 @@ struct Sent {
     body: Body,
 }
 
-/// A message between two processes, for a drawing.
+/// A message between two processes, prepared for drawing in a diagram.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Telling<'a> {
     /// The name of the sender.
@@ -40,13 +40,13 @@ pub struct Telling<'a> {
     pub ended: Nanos,
     /// The body of the message.
     pub body: &'a Map<String, Value>,
-    /// The reason why the message did not arrive.
+    /// The reason why the message was dropped, or `None` if it arrived.
     pub dropped: Option<&'static str>,
 }
 
 impl Messages {
-    /// Reads the record in the directory of a run. Only runs of a user's own node programs have such a record. Skips lines that
-    /// were not written completely.
+    /// Reads the record in the directory of a run. A run has this record only if it tests a user's own node program. Skips
+    /// lines that were not written completely.
     pub fn read(run: &Path, zero: i64) -> Self {
         let nodes = fs::read_dir(run.join("nodes")).into_iter().flatten();
         let files = nodes.flatten().map(|node| node.path().join(MESSAGES));
@@ -121,7 +121,7 @@ impl Messages {
         self.dropped(&told)
     }
 
-    /// Explains why none of these messages, which all contain the same value, arrived. Returns `None` if there are no messages.
+    /// Explains why none of these messages arrived. They all contain the same value. Returns `None` if there are no messages.
     fn dropped(&self, messages: &[&Passed<Sent>]) -> Option<String> {
         let last = messages.last()?;
         let why = match last.fate {
@@ -231,7 +231,7 @@ mod tests {
         assert_eq!(
             messages.about(Some(8)).len(),
             0,
-            "the number of the message is not said in it"
+            "the ID of a message must not count as a value"
         );
     }
 

@@ -1,5 +1,5 @@
-//! Starts and controls nodes that run the user's program, as a system under test. [`Program`] starts the router, the process
-//! that starts the programs. When the [`Program`] is dropped, the router and all programs end.
+//! Runs the user's own program as the system under test, with one copy for each node. [`Program`] starts a process called the
+//! router, which starts the copies and passes messages between them. When the [`Program`] is dropped, all these processes end.
 
 use std::{
     fs,
@@ -31,7 +31,7 @@ const LOOK: Duration = Duration::from_millis(10);
 pub struct ProgramConfig {
     /// The directory for the state of the cluster. It must not exist yet.
     pub dir: PathBuf,
-    /// Schism's own binary, whose command `node program …` calls [`node_main`](crate::node_main).
+    /// The path of the schism binary. Its subcommand `node program …` calls [`node_main`](crate::node_main).
     pub exe: PathBuf,
     /// The program of every node, with its arguments.
     pub program: Vec<String>,
@@ -47,7 +47,7 @@ pub struct ProgramConfig {
     pub duplicates: f64,
 }
 
-/// The nodes, with the router between them. [`System::start`] starts their programs.
+/// The nodes and the router that connects them. [`System::start`] starts the program on each node.
 #[derive(Debug)]
 pub struct Program {
     dir: PathBuf,
@@ -60,7 +60,7 @@ pub struct Program {
 }
 
 impl Program {
-    /// Creates the directory and starts the router, but no program yet.
+    /// Creates the cluster's directory and starts the router. Does not start the nodes' programs yet.
     pub fn launch(config: &ProgramConfig) -> io::Result<Self> {
         let ProgramConfig {
             dir, exe, nodes, ..

@@ -1,4 +1,4 @@
-//! The record of all messages between nodes: the file `messages.jsonl`, one line for each message that arrived or was dropped.
+//! Records all messages between nodes in the file `messages.jsonl`, with one line for each message that arrived or was dropped.
 
 use std::{
     fs::File,

@@ -24,8 +24,8 @@ const PERSISTENT: u8 = 2;
 #[derive(Default)]
 pub(crate) struct Declared {
     names: Mutex<BTreeSet<String>>,
-    /// A lock that lets only one client at a time create a queue. A server announces a new queue before the queue is ready.
-    /// Until then, the server answers other clients with internal errors.
+    /// A lock that lets only one client at a time create a queue. The lock is needed because RabbitMQ makes a new queue visible
+    /// before the queue is ready. Other clients that use the queue too early get internal errors.
     turn: tokio::sync::Mutex<()>,
 }
 
@@ -41,7 +41,7 @@ pub(crate) struct Clients {
     pub(crate) access: Arc<Access>,
     /// The `x-queue-type` of queues.
     pub(crate) kind: &'static str,
-    /// The prefix of all names of queues.
+    /// The prefix of all queue names.
     pub(crate) space: Arc<str>,
     pub(crate) declared: Arc<Declared>,
 }
@@ -50,8 +50,8 @@ pub(crate) struct Clients {
 pub struct RabbitmqClient {
     pub(crate) clients: Clients,
     pub(crate) channel: Channel,
-    /// The connection, which ends with the client. The server then redelivers this client's unacknowledged messages to other
-    /// clients.
+    /// The connection. When the client is dropped, the connection closes, and the server redelivers this client's unacknowledged
+    /// messages to other clients.
     pub(crate) connection: Connection,
 }
 
@@ -79,7 +79,7 @@ impl Session for RabbitmqClient {
 }
 
 impl RabbitmqClient {
-    /// Creates a queue of this kind, unless a client of the run already did.
+    /// Creates a queue of the type `kind`, unless a client of this run has already created the queue.
     pub(crate) async fn declare(&self, name: &str, kind: &str) -> Result<(), CallError> {
         let declared = &self.clients.declared;
         if declared.names().contains(name) {
@@ -123,7 +123,7 @@ impl RabbitmqClient {
         match sent.await.map_err(|e| of_message(&e))? {
             Confirmation::Ack(None) => Ok(()),
             Confirmation::Ack(Some(back)) | Confirmation::Nack(Some(back)) => {
-                // The server returned the message, so the queue may be gone.
+                // The server sent the message back, so the queue may be gone. Forget the queue, so that it is declared again.
                 self.clients.declared.names().remove(queue);
                 Err(of_reply(back.reply_code, back.reply_text.to_string()))
             }

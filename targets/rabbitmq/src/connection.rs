@@ -87,7 +87,7 @@ impl Access {
 }
 
 /// Finds the version among the properties in a `connection.start` message. In this message, each name is preceded by its length.
-/// Each string value is preceded by an `S` and its length in four bytes.
+/// Each string value is preceded by an `S` and a four-byte length.
 fn version_in(said: &[u8]) -> Option<String> {
     const NAME: &[u8] = b"\x07versionS";
     let at = said.windows(NAME.len()).position(|found| found == NAME)?;

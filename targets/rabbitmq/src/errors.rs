@@ -1,17 +1,17 @@
-//! Classifies RabbitMQ's errors: decides whether a message may have reached its queue although sending it failed.
+//! Classifies RabbitMQ's errors: decides whether a message may have reached its queue even though the send failed.
 
 use Certainty::{DidNotHappen, MayHaveHappened};
 use kit::{CallError, Certainty, NO_CONNECTION};
 use lapin::{Error, ErrorKind};
 
-/// A reply code of AMQP with which a server refuses a message.
+/// An AMQP reply code that means that the server refused a message.
 #[derive(Debug)]
 pub struct Refusal {
     /// The code.
     pub code: u16,
     /// A short name.
     pub class: &'static str,
-    /// The document or source code that shows that a message refused with this code is in no queue.
+    /// The evidence, in a document or in source code, that the refused message never reached a queue.
     pub source: &'static str,
 }
 
@@ -23,9 +23,9 @@ const fn refusal(code: u16, class: &'static str, source: &'static str) -> Refusa
     }
 }
 
-/// The replies that prove that a message is in no queue. After any other reply, the message may be in a queue. An example is
-/// `basic.nack`, which means "an internal error occurred in the Erlang process responsible for a queue". The process may have
-/// stored the message before the error.
+/// The replies that prove that a message never reached a queue. After any other reply, the message may be in a queue. For
+/// example, `basic.nack` means "an internal error occurred in the Erlang process responsible for a queue", and that process may
+/// have stored the message before the error.
 pub const REFUSALS: &[Refusal] = &[
     refusal(
         311,
@@ -49,7 +49,7 @@ pub const REFUSALS: &[Refusal] = &[
     ),
 ];
 
-/// Creates the error of a message to which the server replied with this code.
+/// Creates the error for a message that the server answered with the reply code `code`.
 pub(crate) fn of_reply(code: u16, text: String) -> CallError {
     let known = REFUSALS.iter().find(|known| known.code == code);
     CallError {

@@ -28,8 +28,8 @@ lists:any(fun (Queue) ->
 end, rabbit_amqqueue:list()).
 "#;
 
-/// Returns the expression that checks whether a node accepts clients and is connected to all other nodes of a cluster of this
-/// size. If `apart` is true, a node is also healthy if a partition has separated it from others in the meantime.
+/// Returns the expression that checks whether a node accepts clients and is connected to all other nodes. The cluster has `size`
+/// nodes. If `apart` is true, a node that a partition has separated from others also counts as healthy.
 pub(crate) fn healthy(size: usize, apart: bool) -> String {
     let question = HEALTHY.replace("{size}", &size.to_string());
     question.replace("{apart}", &apart.to_string())

@@ -1,9 +1,9 @@
-//! Tests RabbitMQ: one server or a cluster that is started over SSH, or servers that other people run.
+//! Tests RabbitMQ. schism either starts one server or a cluster over SSH, or connects to servers that are already running.
 //!
 //! - [`Product`] is the entry point of `schism run rabbitmq`, and [`Options`] are its settings.
 //! - [`Rabbitmq`] manages the servers on their nodes: it installs, starts and kills them, finds the leaders, and collects logs.
 //! - [`RabbitmqClient`] makes the calls to one server. The calls of each workload are in a file with the name of the workload.
-//! - [`errors`] says for each error whether the message may still be in a queue.
+//! - [`errors`] says for each error whether the message of the failed call may be in a queue anyway.
 
 mod client;
 mod configuration;

@@ -22,10 +22,10 @@ use crate::{
 
 /// The `x-queue-type` of a log.
 const KIND: &str = "stream";
-/// The name of the argument with the offset at which a consumer begins. The header with the offset of a message has the same
-/// name.
+/// The name of the consumer argument that sets the starting offset. The message header that holds a message's offset has the
+/// same name.
 const OFFSET: &str = "x-stream-offset";
-/// The maximum number of messages that are on their way to a consumer.
+/// The prefetch count: the maximum number of unacknowledged messages on their way to a consumer.
 const AHEAD: u16 = 200;
 /// The time for which a poll waits for the first message.
 const WAIT: Duration = Duration::from_millis(100);
@@ -87,7 +87,7 @@ impl Reader {
     }
 
     /// Starts to read the assigned logs that are not being read yet. Reading continues after the last message that the client has
-    /// read. Succeeds if at least one log is being read, because other logs may be missing for a while after a partition.
+    /// read. Succeeds if at least one log is being read, because some logs may be unavailable for a while after a partition.
     async fn begin(&mut self) -> Result<(), CallError> {
         let client = self.client().await?;
         let is_read = |log: &Key| self.consumers.iter().any(|(read, _)| read == log);
@@ -156,8 +156,8 @@ impl Reader {
 }
 
 impl RabbitmqClient {
-    /// Starts to read a log, from this offset or from its start. Each log has its own channel: if a server leaves one request on a
-    /// channel unanswered, it does not answer later ones either.
+    /// Starts to read a log, from this offset or from its start. Each log has its own channel, because one unanswered request
+    /// blocks all later requests on the same channel.
     async fn consume(&self, name: &str, from: Option<i64>) -> Result<Consumer, CallError> {
         self.declare(name, KIND).await?;
         let channel = self.connection.create_channel().await;

@@ -12,14 +12,14 @@ pub struct Options {
     pub partition_handling: PartitionHandling,
 }
 
-/// A type of queues. It decides which nodes have the messages.
+/// A queue type, which determines the nodes that store the messages.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Queues {
     /// Raft replicates the messages to a majority of the nodes.
     #[default]
     Quorum,
-    /// One node has the messages, and all others have mirrors. This is a policy with `ha-mode: all`.
+    /// One node has the messages, and all others have mirrors. A policy with `ha-mode: all` sets this up.
     Mirrored,
     /// One node has the messages.
     Classic,
@@ -51,9 +51,9 @@ pub enum PartitionHandling {
     /// Nodes without a majority stop serving.
     #[default]
     PauseMinority,
-    /// All nodes continue, and stay separated forever.
+    /// All nodes keep serving, and the cluster stays split even after the partition ends.
     Ignore,
-    /// All nodes continue. Afterwards, the nodes of only one side keep their data, and all others restart without it.
+    /// All nodes keep serving. When the partition ends, one side keeps its data, and the other nodes restart and lose theirs.
     Autoheal,
 }
 

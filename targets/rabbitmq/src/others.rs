@@ -1,4 +1,4 @@
-//! Tests RabbitMQ servers that other people run. The queues of a run are removed at the end of the run.
+//! Support for testing existing RabbitMQ servers, which schism does not manage. When a run ends, its queues are removed.
 
 use std::sync::Arc;
 
@@ -14,17 +14,17 @@ use crate::{
 pub(crate) struct Others {
     pub(crate) access: Arc<Access>,
     pub(crate) declared: Arc<Declared>,
-    /// The prefix of all names of queues.
+    /// The prefix of the run's queue names.
     pub(crate) space: String,
 }
 
-/// How many queues, and how many logs, are removed if their names are unknown because the run was killed. Few runs have more
-/// than ten of each.
+/// The number of queue names, and of log names, that the cleanup tries after a run was killed. The actual names are unknown in
+/// that case. Few runs have more than ten queues or ten logs.
 const MOST: u32 = 1000;
 
 impl Others {
     /// Returns the names of all queues that the run may have created. If the run was killed, only the pattern of the names is
-    /// known. Removing a queue that does not exist is no error.
+    /// known, so this function guesses the names. A wrong guess is harmless, because removing a missing queue is not an error.
     fn names(&self) -> Vec<String> {
         let declared = self.declared.names();
         if !declared.is_empty() {
@@ -38,8 +38,8 @@ impl Others {
 impl Attachment for Others {
     const NAME: &'static str = "rabbitmq";
 
-    /// Logs in before it asks for the version. A server tells its version to everyone, so the answer alone would not show that
-    /// the login works.
+    /// Logs in, and then asks for the version. A server reports its version even without a login, so the version alone would not
+    /// show that the login works.
     async fn version(&self, node: &Node) -> Result<String, String> {
         let connection = self.access.connect(node).await?;
         connection.close(200, "OK".into()).await.map_err(words)?;

@@ -8,9 +8,9 @@ use lapin::options::{BasicAckOptions, BasicGetOptions};
 
 use crate::{RabbitmqClient, client::number, errors::of_question};
 
-/// The timeout for receiving a message. After it, the client closes its connection without an acknowledgement. If the server had
-/// sent a message, the message returns to the queue. So the call certainly had no effect. If the run's general time limit for
-/// calls ended the call instead, its outcome would be unknown.
+/// The timeout for receiving a message. When it expires, the client closes its connection without acknowledging anything. If
+/// the server has sent a message, that message returns to the queue, so the call certainly had no effect. Without this timeout,
+/// the run's general time limit for calls would end the call, and the outcome would be recorded as unknown.
 const PATIENCE: Duration = Duration::from_secs(3);
 
 impl RabbitmqClient {

@@ -19,8 +19,8 @@ use crate::{
 pub const PORT: u16 = 5672;
 /// The port at which servers talk to each other.
 const PEERS: u16 = 25672;
-/// The port of a node's own `epmd`, from which the other nodes learn the port of its server. It is not the default port of
-/// `epmd`, because another `epmd` may use the default port.
+/// The port of a node's `epmd` (Erlang's port mapper), which tells other nodes the port of this node's server. The default port
+/// is avoided because another `epmd` may be using it.
 const NAMES: u16 = 24369;
 
 const HOME: &str = "/var/lib/schism-rabbitmq";
@@ -39,9 +39,9 @@ mkdir -p "$1/data" && cd "$1" && read -r cookie || exit 1
 printf %s "$cookie" >.erlang.cookie && cat >rabbitmq.conf && echo '[].' >plugins && : >environment
 "#;
 
-/// Runs a server, with an `epmd` process that ends with the server. Otherwise RabbitMQ would start an `epmd` that continues to
-/// run. The variable `RUNNING_UNDER_SYSTEMD` makes RabbitMQ's own script replace itself by the server. Otherwise the script
-/// would continue to run and handle signals itself.
+/// Runs a server, with an `epmd` process that ends with the server. Otherwise RabbitMQ would start an `epmd` that outlives the
+/// server. The variable `RUNNING_UNDER_SYSTEMD` makes RabbitMQ's start script `exec` the server. Without the variable, that script
+/// would keep running and handle signals itself.
 const RUN: &str = r#"
 cd "$1" || exit 1
 export HOME="$1" LANG=C.UTF-8 ERL_EPMD_PORT="$5" RABBITMQ_NODENAME="$2" RABBITMQ_USE_LONGNAME="$3" RABBITMQ_DIST_PORT="$4" \
@@ -151,7 +151,7 @@ impl System for Rabbitmq {
         cluster.on_all(cluster.nodes(), |_, remote| remote.run(&install))
     }
 
-    /// Starts all nodes, and waits for them. Mirrors can only be created after that.
+    /// Starts all nodes, and waits until they are healthy. Only then can the policy for mirrored queues be set.
     fn start(&self, cluster: &Cluster) -> Result<(), Error> {
         kit::clear(cluster, self, &self.nodes)?;
         let configuration = configuration::text(&self.nodes, &self.password, &self.options);
@@ -176,8 +176,8 @@ impl System for Rabbitmq {
         }
     }
 
-    /// Returns the time that a recovery may take. The nodes try to find each other every ten seconds. Then the nodes that had
-    /// paused restart their servers.
+    /// Returns the time that a recovery may take. The nodes try to find each other every ten seconds. After that, the nodes
+    /// that paused themselves during a partition restart their servers.
     fn recovers_within(&self) -> Duration {
         Duration::from_secs(if self.is_cluster() { 60 } else { 30 })
     }

@@ -14,7 +14,7 @@ use crate::{
     log::Position,
 };
 
-/// How long a client waits until replicas have a change, in milliseconds.
+/// How long a client waits for replicas to acknowledge a change, in milliseconds.
 const REPLICATED: u32 = 1000;
 
 /// The settings with which clients are opened.
@@ -26,15 +26,15 @@ pub(crate) struct Clients {
     pub(crate) space: Arc<str>,
 }
 
-/// A client for one workload. It talks to the server that its node knows as the primary.
+/// A client for one workload. It asks its node which server is the primary, and talks to that server.
 pub struct RedisClient {
     pub(crate) options: Arc<Options>,
     /// The name of the workload.
     pub(crate) workload: &'static str,
     pub(crate) space: Arc<str>,
     lines: Lines,
-    /// The locks that the client acquired, each with its random value. If a lock has another value in Redis, it belongs to
-    /// another client.
+    /// The locks that the client acquired, each with the random value that the client stored in it. If Redis has a different
+    /// value for a lock, the lock belongs to another client.
     pub(crate) locks: BTreeMap<Key, String>,
     /// The position up to which the client has read logs.
     pub(crate) position: Position,

@@ -10,7 +10,8 @@ use crate::{
 /// The line that separates the configuration of the server from that of its sentinel.
 const SENTINEL: &str = "--- sentinel";
 
-/// Returns the configuration of the server on a node, with its data in `home`. If there is a sentinel, its configuration follows.
+/// Returns the configuration of the server on a node, with its data in `home`. If the node also runs a sentinel, the sentinel's
+/// configuration is appended.
 pub(crate) fn text(
     node: &Node,
     all: &[Node],

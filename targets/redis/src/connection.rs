@@ -28,7 +28,7 @@ pub(crate) enum Guide {
     Nobody,
     /// The sentinel of the client's node, which knows the primary.
     Sentinel,
-    /// The server of the client's node, which knows the servers of all keys.
+    /// The Redis Cluster server on the client's node. It knows which server holds each key.
     Cluster,
 }
 
@@ -75,7 +75,7 @@ impl Access {
         self.open(&node.address, self.server(node)?.port).await
     }
 
-    /// Returns which server has which keys, according to this node.
+    /// Returns which server holds which keys, according to `node`.
     pub(crate) async fn shares(&self, node: &Node) -> Result<Vec<Share>, String> {
         match self.guide {
             Guide::Nobody => {
@@ -141,7 +141,7 @@ impl Access {
         }
         let to = to.into_connection_info().map_err(words)?;
         let client = Client::open(to.set_redis_settings(who)).map_err(words)?;
-        // Set no limit for answers, because schism limits the time of each call.
+        // Set no response timeout, because schism already limits the time of each call.
         let settings = AsyncConnectionConfig::new()
             .set_connection_timeout(Some(CONNECT))
             .set_response_timeout(None);

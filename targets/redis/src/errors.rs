@@ -13,7 +13,7 @@ pub struct Word {
     pub word: &'static str,
     /// The error class: a short name for this kind of error.
     pub class: &'static str,
-    /// The evidence, usually a place in Redis's source code, that a command with this error changed nothing.
+    /// The evidence that a command with this error changed nothing. It is usually a place in Redis's source code.
     pub source: &'static str,
 }
 
@@ -31,7 +31,7 @@ const GROUP: &str =
     "src/t_stream.c, xreadCommand: the group is looked up before anything is delivered";
 const KIND: &str = "the error message itself: the value has another type, and is left unchanged";
 
-/// The errors that prove that nothing was changed. After any other error, a change may have happened.
+/// The errors that prove a command changed nothing. After any other error, a change may have happened.
 pub const WORDS: &[Word] = &[
     word("ASK", "moved", CLUSTER),
     word("CLUSTERDOWN", "no-majority", CLUSTER),
@@ -68,7 +68,7 @@ pub(crate) fn of_change(failure: Failure) -> CallError {
 /// Converts the error of a call that only reads.
 pub(crate) fn of_read(failure: Failure) -> CallError {
     match failure {
-        // After an error of this class, schism opens a new connection.
+        // An error without a code means that the connection was lost. The class `NO_CONNECTION` makes schism open a new one.
         Failure::Asked(error) if error.code().is_none() => {
             CallError::unsent(NO_CONNECTION, error.to_string())
         }

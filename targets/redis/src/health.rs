@@ -1,5 +1,5 @@
-//! Checks whether the Redis server of a node is healthy. The server must know all other servers, and it must either be a primary
-//! or replicate from one.
+//! Checks whether the Redis server of a node is healthy. The server must either be a primary with enough replicas, or replicate
+//! from a primary. With Redis Cluster or Sentinel, the node must also know all other nodes.
 
 use std::collections::BTreeMap;
 
@@ -11,7 +11,7 @@ use crate::{
     slots::SLOTS,
 };
 
-/// An answer with lines of the form `name:value`.
+/// A server's answer that consists of lines of the form `name:value`, such as the answer to `INFO`.
 struct Said(String);
 
 impl Said {
@@ -38,8 +38,8 @@ impl Said {
     }
 }
 
-/// Checks a node of a group that has `servers` servers, and `replicas` replicas for each primary. Returns an error that says
-/// what is wrong.
+/// Checks the health of a node. `servers` is the total number of servers, and `replicas` is the number of replicas that each
+/// primary should have. If the node is unhealthy, the error says what is wrong.
 pub(crate) async fn look(
     access: &Access,
     node: &Node,

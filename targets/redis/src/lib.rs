@@ -1,8 +1,8 @@
-//! Tests Redis: servers that are started over SSH, or servers that other people run. There may be one server, a primary with
-//! replicas and Sentinel, or a Redis Cluster.
+//! Tests Redis. schism either starts the servers over SSH, or uses servers that someone else runs. There may be one server, a
+//! primary with replicas and Sentinel, a Redis Cluster, or independent servers for Redlock.
 //!
 //! - [`Product`] is the entry point of `schism run redis`, and [`Options`] are its settings.
-//! - [`Redis`] manages the servers on their nodes: it installs, starts and kills them, finds the primary, and collects logs.
+//! - [`Redis`] manages the servers on their nodes: it installs, starts and kills the servers, finds the primary, and collects logs.
 //! - [`RedisClient`] makes the calls. The calls of each workload are in a file with the name of the workload.
 //! - [`errors`] says for each error whether the failed call may have taken effect.
 

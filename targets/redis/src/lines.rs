@@ -11,7 +11,7 @@ use crate::{
     slots::{Place, Share, slot},
 };
 
-/// The number of attempts if a server answers that another one has the key.
+/// The maximum number of attempts when servers keep answering that the key is on another server.
 const TRIES: u8 = 3;
 
 /// The commands that are sent to a server.
@@ -23,7 +23,7 @@ pub(crate) enum Question<'a> {
     Several(&'a Pipeline),
 }
 
-/// The reason why there is no answer.
+/// The reason why a request failed.
 pub(crate) enum Failure {
     /// Nothing was sent.
     Unsent(String),
@@ -34,14 +34,14 @@ pub(crate) enum Failure {
 /// The connections of a client, and its knowledge of which server has which keys.
 pub(crate) struct Lines {
     access: Arc<Access>,
-    /// The node that the client asks which servers are primaries.
+    /// The node that tells the client which servers are primaries.
     node: Node,
     shares: Vec<Share>,
     open: BTreeMap<Place, MultiplexedConnection>,
 }
 
 impl Lines {
-    /// Asks a node which servers are primaries. If there is only one, connects to it.
+    /// Asks a node which servers are primaries. If there is only one primary, connects to that primary.
     pub(crate) async fn open(access: Arc<Access>, node: Node) -> Result<Self, String> {
         let shares = access.shares(&node).await?;
         let mut lines = Self {
@@ -84,7 +84,7 @@ impl Lines {
                         continue;
                     }
                 }
-                // This server is no longer a primary.
+                // The cluster is down, or this server is no longer a primary. Look up the primaries again on the next request.
                 Some("CLUSTERDOWN" | "READONLY") => self.shares.clear(),
                 Some(_) => {}
                 None => {

@@ -16,8 +16,8 @@ use crate::RedisClient;
 /// The lifetime of a lock.
 pub(crate) const LEASE: Duration = Duration::from_secs(2);
 
-/// Creates a lock if it is free, and increases the counter. Both must happen in one step. Otherwise a client could pause between
-/// them until the lock has passed to another client, and then get a larger token than the new owner.
+/// Creates a lock if it is free, and increases the counter. Both must happen in one step. Otherwise a client could pause after
+/// creating the lock, lose it to another client, and then get a larger token than the new owner.
 const TAKE: &str = "if not redis.call('SET', KEYS[1], ARGV[1], 'NX', 'PX', ARGV[2]) then return 0 end \
     return redis.call('INCR', KEYS[2])";
 

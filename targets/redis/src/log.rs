@@ -1,4 +1,4 @@
-//! The log workload on Redis, with one stream for each log. The offset of a message follows from the ID of its stream entry.
+//! The log workload on Redis, with one stream for each log. A message's offset is computed from the ID of its stream entry.
 //! Each client remembers its own position, so there are no consumer groups.
 
 use std::collections::BTreeMap;
@@ -55,8 +55,8 @@ fn id(offset: i64) -> String {
     format!("{}-{}", offset / NUMBERS, offset % NUMBERS)
 }
 
-/// Gives a connection error another class, because schism would otherwise replace the client. A new client would not know how far
-/// this one has read.
+/// Changes the class of a connection error, so that schism keeps the client instead of replacing it. A new client would not know
+/// how far the old client had read.
 fn keeping(error: CallError) -> CallError {
     match error.class {
         NO_CONNECTION => CallError::unsent("not-connected", error.text),
@@ -87,7 +87,7 @@ impl Log for RedisClient {
         for log in self.position.assigned.clone() {
             match self.following(&log).await {
                 Ok(records) => all.push((log, records)),
-                // Return the messages that were already read. Otherwise they would be lost.
+                // Return the messages that were already read. The position has moved past them, so they would otherwise be lost.
                 Err(_) if !all.is_empty() => break,
                 Err(error) => return Err(keeping(error)),
             }

@@ -14,8 +14,8 @@ pub struct Options {
     pub wait: u8,
     /// How many replicas a primary must have to accept changes (`min-replicas-to-write`).
     pub min_replicas: u8,
-    /// Whether a queue is a stream with a consumer group, and not a list. If a client of a stream does not acknowledge a message,
-    /// another client gets it.
+    /// Whether a queue is stored as a stream with a consumer group, instead of a list. With a stream, an unacknowledged message is
+    /// redelivered to another client.
     pub streams: bool,
 }
 
@@ -38,7 +38,7 @@ const CLUSTER: usize = 3;
 const CLUSTER_WITH_REPLICAS: usize = 6;
 
 impl Topology {
-    /// Returns how many replicas each primary has if there are `servers` servers. Returns an error if these are too few servers.
+    /// Returns how many replicas each primary has if there are `servers` servers. Fails if the topology needs more servers.
     pub(crate) fn replicas(self, servers: usize) -> Result<usize, String> {
         match self {
             Self::Sentinel => Ok(servers.saturating_sub(1)),

@@ -15,7 +15,7 @@ pub(crate) struct Others {
     pub(crate) space: String,
 }
 
-/// The error if the server belongs to a Redis Cluster, but the settings do not say so.
+/// The error message for a server that belongs to a Redis Cluster although `target.topology` is not `cluster`.
 const CLUSTERED: &str = "it belongs to a Redis Cluster";
 
 impl Attachment for Others {

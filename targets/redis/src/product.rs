@@ -84,7 +84,7 @@ impl kit::Product for Product {
                     .to_owned(),
             );
         }
-        // Redis's own client reads the same variable.
+        // `redis-cli` reads its password from the same variable.
         let said = std::env::var("REDISCLI_AUTH")
             .ok()
             .filter(|text| !text.is_empty());
@@ -130,8 +130,8 @@ impl kit::Product for Product {
     }
 }
 
-/// Returns the workloads that the system serves, and the guarantee that it gives for each. The guarantees rely on the fact that
-/// Redis runs no other command during a script or a transaction.
+/// Returns the workloads that Redis supports, and its guarantee for each. The guarantees rely on the fact that Redis runs no other
+/// command during a script or a transaction.
 fn serving(
     system: impl System + 'static,
     access: Arc<Access>,

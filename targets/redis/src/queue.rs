@@ -1,7 +1,7 @@
 //! The queue workload on Redis. A queue is a list, or a stream with a consumer group.
 //!
-//! If a client dies after it took a message from a list, the message is lost. A stream keeps each message until it is acknowledged,
-//! and gives it to another client if necessary.
+//! If a client dies after it took a message from a list, the message is lost. A stream keeps each message until a client
+//! acknowledges it, and redelivers the message to another client if necessary.
 
 use std::time::{Duration, Instant};
 
@@ -46,8 +46,8 @@ impl Queue for RedisClient {
 }
 
 impl RedisClient {
-    /// Takes a message from a stream. Returns `None` only if no message waits for an acknowledgement. An unacknowledged message
-    /// may come back: if the client that took it is gone, the stream delivers the message again.
+    /// Takes a message from a stream. Returns `None` only if every message has been acknowledged. An unacknowledged message
+    /// still counts as queued: if the client that took it dies, the stream delivers the message again.
     async fn take(&mut self, stream: &str) -> Result<Option<i64>, CallError> {
         let began = Instant::now();
         while began.elapsed() < PATIENCE {
@@ -80,7 +80,7 @@ impl RedisClient {
         let mut ask = cmd("XREADGROUP");
         ask.arg("GROUP").arg(GROUP).arg(CONSUMER);
         ask.arg("COUNT").arg(1).arg("STREAMS").arg(stream).arg(">");
-        // A message stays in the stream until it is acknowledged, so this command counts as a read.
+        // This command counts as a read, because it cannot remove a message: the message stays queued until it is acknowledged.
         let answer = self.read(stream, &ask).await;
         let answer: Option<Vec<(String, Entries)>> = match answer {
             Err(error) if error.class == "no-group" => {
@@ -106,7 +106,7 @@ impl RedisClient {
         ask.arg(stream).arg(GROUP).arg(CONSUMER);
         ask.arg(ACKNOWLEDGED.as_millis() as u64).arg("0-0");
         ask.arg("COUNT").arg(1);
-        // Since version 7, the answer ends with the IDs of deleted entries.
+        // The length of the answer varies: since Redis 7, it has an extra last element with the IDs of deleted entries.
         let answer: Vec<redis::Value> = self.read(stream, &ask).await?;
         let given = answer.get(1).cloned().unwrap_or(redis::Value::Nil);
         redis::from_redis_value(given)

@@ -3,8 +3,8 @@
 //! Redis", in the documentation of Redis.
 //!
 //! Redlock itself has no fencing tokens. Here, each server counts how often it has granted the lock, and the largest count is the
-//! token. Before the client uses the token, a majority of the servers must raise their counts to the token. The next owner needs
-//! the lock from at least one of these servers, so its token is larger.
+//! token. Before the client uses the token, a majority of the servers must raise their counts to the token. Any two majorities
+//! overlap, so the next owner gets the lock from at least one of these servers, and therefore gets a larger token.
 //!
 //! The resources that locks protect are on the first server.
 
@@ -24,16 +24,16 @@ use crate::{
 };
 
 /// The time limit for an answer. It is much shorter than [`LEASE`], so that the lock does not expire while the client waits for
-/// a lost server.
+/// an unreachable server.
 const ANSWER: Duration = Duration::from_millis(300);
 /// The allowance for clock drift between the servers during the lifetime of a lock.
 const DRIFT: Duration = Duration::from_millis(20);
 
-/// Raises a counter to this number, if it is lower.
+/// A Lua script that raises the counter `KEYS[1]` to `ARGV[1]` if the counter is lower.
 const RAISE: &str = "if tonumber(redis.call('GET', KEYS[1]) or 0) < tonumber(ARGV[1]) then \
     redis.call('SET', KEYS[1], ARGV[1]) end return 1";
 
-/// A client of all servers.
+/// A Redlock client, which talks to all servers.
 pub(crate) struct Redlock {
     clients: Clients,
     servers: Vec<One>,
@@ -79,7 +79,7 @@ impl Redlock {
         }
     }
 
-    /// Sends a command to each server for which `wanted` returns true. Returns the answers, with the positions of the servers.
+    /// Sends a command to each server for which `wanted` returns true. Returns each answer with the index of its server.
     async fn ask(&mut self, command: &Cmd, wanted: impl Fn(usize) -> bool) -> Vec<(usize, i64)> {
         let access = &*self.clients.access;
         let servers = self.servers.iter_mut().enumerate();
@@ -105,7 +105,7 @@ impl Redlock {
     }
 }
 
-/// Creates the error for too few answers.
+/// Creates the error for a call that no majority of the servers answered.
 fn too_few(certainty: Certainty) -> CallError {
     CallError {
         certainty,

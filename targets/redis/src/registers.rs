@@ -5,7 +5,7 @@ use redis::{Cmd, cmd};
 
 use crate::RedisClient;
 
-/// Writes a value if the key has the expected value.
+/// A Lua script for compare-and-set. It writes the new value only if the key holds the expected value.
 const SWAP: &str = "if redis.call('GET', KEYS[1]) == ARGV[1] then redis.call('SET', KEYS[1], ARGV[2]) return 1 end return 0";
 
 impl Registers for RedisClient {

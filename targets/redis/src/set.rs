@@ -1,4 +1,4 @@
-//! The set workload on Redis, with one Redis set for each set.
+//! The set workload on Redis. Each set of the workload is stored as a native Redis set.
 
 use kit::{CallError, Key, Set};
 use redis::Cmd;

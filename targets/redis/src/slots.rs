@@ -8,7 +8,7 @@ pub(crate) type Place = (String, u16);
 /// The number of slots.
 pub(crate) const SLOTS: u16 = 16384;
 
-/// A range of slots, and the primary that has them.
+/// A range of slots, and the primary that owns them.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Share {
     pub(crate) slots: RangeInclusive<u16>,
@@ -16,14 +16,15 @@ pub(crate) struct Share {
 }
 
 impl Share {
-    /// Creates a range of all slots, which belongs to one server.
+    /// Assigns all slots to one server.
     pub(crate) fn all(primary: Place) -> Self {
         let slots = 0..=SLOTS - 1;
         Self { slots, primary }
     }
 }
 
-/// Returns the slot of a key. If the key has a part in braces, only the first such part counts, unless it is empty.
+/// Returns the slot of a key. If the key has braces, as in `a:{foo}:1`, only the text in the first pair of braces is hashed. If
+/// this text is empty, the whole key is hashed.
 pub(crate) fn slot(key: &str) -> u16 {
     let part = key
         .split_once('{')
@@ -32,7 +33,7 @@ pub(crate) fn slot(key: &str) -> u16 {
     part.bytes().fold(0, crc16) % SLOTS
 }
 
-/// Adds a byte to a CRC-16/XMODEM checksum, which the specification of Redis Cluster requires.
+/// Adds a byte to a CRC-16/XMODEM checksum. The specification of Redis Cluster requires this checksum for keys.
 fn crc16(sum: u16, byte: u8) -> u16 {
     (0..8).fold(sum ^ (u16::from(byte) << 8), |sum, _| {
         let carry = if sum & 0x8000 == 0 { 0 } else { 0x1021 };
@@ -49,8 +50,8 @@ pub(crate) fn shares(said: &str) -> Vec<Share> {
         let primary = (host.to_owned(), port.parse().ok()?);
         let share = |word: &str| {
             let (first, last) = word.split_once('-').unwrap_or((word, word));
-            // A slot that is moving is also listed in brackets, which is skipped here. Its owner still lists it as an ordinary
-            // slot.
+            // A migrating slot has an extra entry in brackets, such as `[5461->-e7d1]`. That entry does not parse and is skipped.
+            // The slot's owner still lists the slot among its ordinary ones.
             let slots = first.parse().ok()?..=last.parse().ok()?;
             let primary = primary.clone();
             Some(Share { slots, primary })

@@ -1,5 +1,6 @@
-//! Runs Redis on its nodes. There may be one server, a primary with replicas, a Redis Cluster, or several independent servers. A
-//! primary with replicas has a sentinel on each node, and a majority of the sentinels replaces a lost primary.
+//! Runs Redis on its nodes. There may be one server, a primary with replicas, a Redis Cluster, or several independent servers.
+//! With a primary and replicas, each node also runs a sentinel. If the primary is lost, a majority of the sentinels promotes a
+//! replica.
 
 use std::{
     net::{SocketAddr, ToSocketAddrs},
@@ -32,7 +33,7 @@ const PID_FILE: &str = "/run/schism-redis.pid";
 const ANSWER: Duration = Duration::from_secs(2);
 
 /// Creates the directory of a node. The script reads the configurations of the server and of its sentinel from its standard
-/// input. Both programs write to their own configuration when the primary changes.
+/// input. Each of the two programs rewrites its own configuration file when the primary changes.
 const PREPARE: &str = r#"
 umask 077
 mkdir -p "$1/data" && cd "$1" && all=$(cat) || exit 1
@@ -43,8 +44,8 @@ case $all in
 esac
 "#;
 
-/// Runs a server. If there is a sentinel, it runs as a child process of the server, so that both end together. A sentinel that
-/// outlived its server is killed first.
+/// Runs a server. If there is a sentinel, it runs as a child process of the server, so that both end together. If the
+/// sentinel of an earlier server is still running, the script kills it first.
 const RUN: &str = r#"
 cd "$1" || exit 1
 if [ -s sentinel.conf ]; then
@@ -55,7 +56,7 @@ fi
 exec redis-server "$1/redis.conf"
 "#;
 
-/// Makes a cluster of running servers. The script reads their password from its standard input.
+/// Joins running servers into a Redis Cluster. The script reads their password from its standard input.
 const JOIN: &str = r#"
 REDISCLI_AUTH=$(cat) && export REDISCLI_AUTH
 replicas=$1
@@ -64,7 +65,7 @@ said=$(timeout 60 redis-cli --cluster create "$@" --cluster-replicas "$replicas"
 printf '%s\n' "$said" | tail -n 5 >&2
 exit 1
 "#;
-/// The time within which all servers must answer before they become a cluster.
+/// The longest wait for all servers to answer, before they are joined into a cluster.
 const START: Duration = Duration::from_secs(60);
 
 /// Replaces the host name of a node by its IPv4 address, if it has one. Sentinels and clusters refuse host names.
@@ -217,8 +218,8 @@ impl DataFiles for Redis {
 }
 
 impl Primaries for Redis {
-    /// Returns the server that most sentinels name as the primary. In a Redis Cluster, returns the servers that own hash slots,
-    /// according to most servers.
+    /// Returns the servers that at least half of the answering sentinels name as the primary. In a Redis Cluster, returns the
+    /// servers that own hash slots according to at least half of the answering servers.
     fn primaries(&self, cluster: &Cluster) -> Result<Vec<Node>, Error> {
         if self.access.guide() == Guide::Nobody {
             return Ok(cluster.nodes().to_vec());

@@ -1,11 +1,11 @@
 //! The scheduler of the simulation: interleaves the steps of many clients' calls, loses answers, and crashes the system. All of
-//! this happens in virtual time and follows from one seed. Time goes from moment to moment: at each moment, a client makes a
-//! call, a call takes a step, or the system does other work.
+//! this happens in virtual time and is determined by one seed. Time advances in discrete moments. At each moment, a client makes a
+//! call, a call takes a step, or the system does background work.
 //!
-//! A client may give up waiting for an answer. Then it records the outcome `info`, which means unknown. The system may drop the
-//! call, or continue it so that it takes effect much later. It is also possible that the call has taken effect already and only
-//! its answer is lost. A crash ends all open calls. Some of them have taken effect and the others have not, and no client learns
-//! which. If the system refuses a call, the client records `fail`.
+//! A client that gives up waiting for an answer records the outcome `info`, which means unknown. The system may then drop the
+//! call, or keep working on the call so that it takes effect much later. The call may also have taken effect already, with only
+//! its answer lost. A crash ends all open calls, and no client learns which of these calls took effect. If the system refuses a
+//! call, the client records `fail`.
 
 use history::{Event, Index, Moment, Nanos, NodeId, Nodes, Operation, Outcome, Process, Reason};
 use rand::{RngExt, SeedableRng};
@@ -15,7 +15,7 @@ use crate::system::{Clients, Progress, Rng, System, Ticket};
 /// The number of calls, and the frequency of faults.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Load {
-    /// The number of calls before the final ones.
+    /// The number of calls, excluding the final calls at the end of the run.
     pub ops: usize,
     /// The number of clients that call at the same time.
     pub concurrency: u32,
@@ -213,7 +213,7 @@ impl<O: Operation> Simulation<'_, O> {
 
     fn complete(&mut self, n: usize, outcome: Outcome<O::Return>) {
         let process = self.clients[n].process;
-        let (call, _) = self.clients[n].call.take().expect("it is open");
+        let (call, _) = self.clients[n].call.take().expect("an open call");
         self.asker.ended(process, &call, &outcome);
         if matches!(outcome, Outcome::Info(_)) {
             self.clients[n].process = self.fresh();

@@ -37,7 +37,7 @@ pub(crate) trait Service<O: Operation> {
 struct Job<C, S> {
     from: Process,
     call: C,
-    /// The state of the call. `None` while the call is on its way.
+    /// The state of the call. `None` until the call reaches the service.
     stage: Option<S>,
 }
 
@@ -67,7 +67,7 @@ impl<O: Operation, S: Service<O>> System<O> for Served<O, S> {
     }
 
     fn step(&mut self, ticket: Ticket, rng: &mut Rng) -> Progress<O::Return> {
-        let job = self.jobs.get_mut(&ticket).expect("it was taken up");
+        let job = self.jobs.get_mut(&ticket).expect("`take` stored the job");
         let Some(stage) = &mut job.stage else {
             job.stage = Some(S::Stage::default());
             return Progress::Going;

@@ -31,8 +31,8 @@ type Start<O> = dyn Fn() -> (Box<dyn System<O>>, Box<dyn Clients<O>>) + Send + S
 
 /// A simulated system with its clients.
 pub struct Simulated<O: Operation> {
-    /// The name of the system, such as `snapshot-isolation`. For a broken system, it is the name of its
-    /// file in `broken/`, with hyphens.
+    /// The name of the system, such as `snapshot-isolation`. A broken system is named after its file in `broken/`, with hyphens
+    /// instead of underscores.
     pub name: &'static str,
     /// A short description of what the system does.
     pub does: &'static str,
@@ -67,8 +67,8 @@ impl<O: Operation> Simulated<O> {
         }
     }
 
-    /// Runs the system with `ops` calls, from `concurrency` clients at the same time. The frequency of lost answers and of
-    /// crashes follows from the seed, like everything else. A third of the runs have no such faults.
+    /// Runs the system with `ops` calls, from `concurrency` clients at the same time. The seed determines the whole run,
+    /// including how often answers are lost and how often crashes occur. A third of all seeds give a run with neither fault.
     pub fn run(&self, seed: u64, ops: usize, concurrency: u32) -> Vec<Event<O>> {
         let (lost, crashes) = [(0, 0), (5, 5), (30, 40)][(seed % 3) as usize];
         self.run_under(

@@ -6,7 +6,7 @@ use rand_pcg::Pcg64Mcg;
 /// The random number generator for all choices of the simulation.
 pub(crate) type Rng = Pcg64Mcg;
 
-/// The number of a call that a system is working on.
+/// A number that identifies a call in progress.
 pub(crate) type Ticket = u64;
 
 /// A system that answers calls step by step. The scheduler interleaves the steps of different calls.
@@ -20,7 +20,7 @@ pub(crate) trait System<O: Operation> {
     /// Gives up a call. If it has not taken effect yet, it never will.
     fn give_up(&mut self, ticket: Ticket);
 
-    /// Handles a client whose call got no answer, which also ends its session. The client may come back as another process.
+    /// Ends the session of a client whose call got no answer. The client may come back as another process.
     fn gone(&mut self, _: Process) {}
 
     /// Does work that no client asked for, such as replication and expiry.
@@ -53,8 +53,8 @@ pub(crate) trait Clients<O: Operation> {
     /// Tells the clients how a call ended.
     fn ended(&mut self, _of: Process, _call: &O::Call, _outcome: &Outcome<O::Return>) {}
 
-    /// Returns the next call after the faults are over, such as a final read, or a call for what is left in a queue. Returns
-    /// `None` after the last one.
+    /// Returns the next of the final calls, which run after the faults are over. Examples are a final read and a call that
+    /// empties a queue. Returns `None` when no final calls remain.
     fn finally(&mut self) -> Option<O::Call> {
         None
     }

@@ -1,6 +1,6 @@
-//! Tests the simulated stores for transactions. An honest store, which has no bug, must show the anomalies that theory allows at
-//! its level, and no others. The bug of a broken store must be reported as the expected anomaly. A broken store must also show no
-//! anomaly that is excluded by a level that it still provides.
+//! Tests the simulated transactional stores with the isolation checker. An honest store is one without a bug. It must show the
+//! anomalies that its isolation level allows, and no others. A broken store has a deliberate bug, which the checker must report
+//! as the expected anomaly. Despite its bug, a broken store still provides some levels, and must never violate those.
 
 mod cases;
 
@@ -15,9 +15,9 @@ use history::{History, Txn};
 use rayon::prelude::*;
 use schism_sim::{Objects, Promise, Simulated, nodes, stores};
 
-/// The anomalies that each honest store must show at least once. Its level allows them, and they are frequent enough to occur in
-/// the runs. With registers, the anomalies that `only_lists` selects are not required. Anomalies that a level excludes must
-/// never occur.
+/// The anomalies that each honest store must show at least once. The store's level allows them, and they are frequent enough to
+/// occur in the test runs. Runs with registers need not show the anomalies for which `only_lists` returns true. Anomalies that a
+/// level excludes must never occur.
 const SHOWN: [(&str, &[&str]); 18] = [
     ("strict-serializable", &[]),
     ("timestamps-of-one-clock", &[]),
@@ -158,7 +158,7 @@ const SHOWN: [(&str, &[&str]); 18] = [
 fn level(name: &str) -> Level {
     match name {
         "prefix" => Level::PrefixConsistency,
-        name => name.parse().expect("a level of the checker"),
+        name => name.parse().expect("the checker knows this level"),
     }
 }
 
@@ -205,10 +205,12 @@ fn shown_within(
         .collect()
 }
 
-/// Returns whether an anomaly is only required with lists. With registers, it may be invisible: a register forgets its earlier
-/// values, and the order of its versions is seldom known. In a store that keeps causal order or the order of each session, a
-/// cycle with a single anti-dependency needs a transaction that updates a version that it did not see. Registers do not show the
-/// order of these versions.
+/// Returns whether a store must show an anomaly only in runs with lists. With registers, the anomaly may be invisible: a register
+/// forgets its earlier values, so the order of its versions is seldom known.
+///
+/// G-single (a cycle with a single anti-dependency) is invisible in this way if the store preserves causal order or session
+/// order. In these stores, the cycle arises only when a transaction overwrites a version without having seen it. A register does
+/// not reveal which of the two versions came first.
 fn only_lists(store: &str, code: &str) -> bool {
     match code {
         "G0-realtime" | "G0-session" | "G1c-session" | "incompatible-order" => true,

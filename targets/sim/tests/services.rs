@@ -1,5 +1,5 @@
-//! Runs the checkers on simulated services of single objects, such as registers and sets. They must report no violation for an
-//! honest service, which has no bug. For each broken service, they must report the anomaly that its bug causes.
+//! Runs the checkers on simulated services of single objects, such as registers and sets. For a service without a bug (an
+//! "honest" service), the checkers must report no violation. For a broken service, they must report the anomaly that its bug causes.
 
 mod cases;
 
@@ -33,7 +33,7 @@ fn codes<O: Operation>(system: &Simulated<O>, checker: &dyn Checker<O>) -> (BTre
     (codes, passed)
 }
 
-/// Returns the codes of other anomalies that a bug may cause besides its own. Most bugs cause no others.
+/// Returns the codes of the anomalies that a bug may cause in addition to its main anomaly. For most bugs, the list is empty.
 fn besides(name: &str) -> &'static [&'static str] {
     match name {
         "stale-follower" | "sloppy-quorum" => {
@@ -48,11 +48,11 @@ fn besides(name: &str) -> &'static [&'static str] {
         ],
         // After two clients have replaced the same value, one of the new values may come back.
         "compare-then-set" => &["lost-update", "non-linearizable", "non-monotonic-read"],
-        // This is a regular register (Lamport 1986): a read returns what was acknowledged, but of two reads during a write, the
-        // first may see the write and the second may miss it.
+        // This is a regular register (Lamport 1986): a read never misses an acknowledged write. But if two reads happen during a
+        // write, the first may see the write and the second may miss it.
         "no-write-back" => &["non-linearizable"],
         "forgotten-token" => &["fencing-token-reused"],
-        // A node that enters a term for the second time also votes in it for the second time.
+        // A node that enters the same term twice can also vote twice in that term.
         "forgotten-term" => &["two-leaders"],
         // If the last read is stale, elements seem to be lost.
         "stale-set" => &["causal-reverse", "lost-element"],
@@ -161,7 +161,7 @@ fn tables_are_judged_by_all_or_nothing() {
     judged(tables(), |_| Box::new(AllOrNothing));
 }
 
-/// Returns what the three checkers for reads of several registers find in a system.
+/// Runs the three checkers that judge reads of several registers. Returns the codes of their findings.
 fn reads(system: &Simulated<history::ops::Snapshot>) -> BTreeSet<String> {
     let checkers: [&dyn Checker<_>; 3] = [&LongFork, &CausalReverse, &Sequential];
     checkers.iter().flat_map(|c| codes(system, *c).0).collect()

@@ -24,7 +24,7 @@ pub(crate) struct Clients {
 pub struct SqsClient {
     pub(crate) clients: Clients,
     node: Node,
-    /// The connection; `None` after a request without an answer.
+    /// The connection; `None` if the last request got no answer.
     link: Option<Link>,
 }
 

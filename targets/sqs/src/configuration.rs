@@ -1,17 +1,17 @@
-//! Creates the configuration of ElasticMQ, `elasticmq.conf`.
+//! Creates `elasticmq.conf`, the configuration of ElasticMQ (a server that implements the API of Amazon SQS).
 
 use control::Node;
 
 use crate::{Storage, system::PORT};
 
-/// Returns the configuration of the server on a node, which keeps its files in `data`.
+/// Returns the configuration of the server on a node. The server keeps its files in the directory `data`.
 pub(crate) fn text(node: &Node, storage: Storage, data: &str) -> String {
     // Without `messages-storage` or `queues-storage`, the server forgets its queues when it ends. `queues-storage` saves the
     // queues, but not their messages.
     let kept = match storage {
         Storage::Disk => messages(data, ";WRITE_DELAY=0"),
-        // 500 ms is the default write delay of H2, the database in which ElasticMQ stores messages. It must be in the URL,
-        // because ElasticMQ 2 would otherwise choose 0.
+        // 500 ms is the default write delay of H2, the database in which ElasticMQ stores messages. The URL must still state
+        // the delay, because ElasticMQ 2 would otherwise set it to 0.
         Storage::Later => messages(data, ";WRITE_DELAY=500"),
         Storage::Memory => {
             format!("queues-storage {{ enabled = true, path = \"{data}/queues.conf\" }}\n")

@@ -1,8 +1,8 @@
 //! Sends requests to SQS: JSON over HTTP (AWS documentation, "Making API requests using AWS JSON protocol"). Each client has a
 //! connection of its own, on which it sends one request after another. No request is sent twice.
 //!
-//! The crate `reqwest` is not used. If it is built with encryption, each of its clients reads the certificates of the system when
-//! it is created, and this would slow down the clients of other targets.
+//! The crate `reqwest` is not used, because it would have to be built with TLS. In such a build, every new `reqwest` client loads
+//! the operating system's certificates, which would slow down the other targets that use `reqwest`.
 
 use std::{collections::BTreeMap, path::Path, pin::Pin, sync::Arc, time::Duration};
 
@@ -25,7 +25,7 @@ use tokio_openssl::SslStream;
 
 use crate::{errors::SqsError, signature::Signer};
 
-/// The time limit for opening a connection. A node that is cut off does not even refuse connections.
+/// The time limit for opening a connection. A node that is cut off does not answer at all, not even with a refusal.
 const CONNECT: Duration = Duration::from_secs(2);
 const JSON: &str = "application/x-amz-json-1.0";
 
@@ -175,7 +175,7 @@ impl Link {
         self.sender.ready().await.map_err(|e| unsent(&e))?;
         let answer = self.sender.try_send_request(request).await;
         let answer = answer.map_err(|mut error| match error.take_message() {
-            // `hyper` gives a request back only if it has written no part of it.
+            // `hyper` gives a request back only if no part of the request was sent.
             Some(_) => unsent(error.error()),
             None => unanswered(error.error()),
         })?;

@@ -1,14 +1,14 @@
-//! Finds the credentials for AWS, in the settings of the run or in the variables that AWS's own tools read.
+//! Finds the credentials for AWS, in the settings of the run or in the environment variables that AWS's own tools read.
 
 use control::Password;
 use kit::Login;
 
 use crate::signature::Signer;
 
-/// The region that requests name if the server has no region, such as ElasticMQ.
+/// The region to use in requests to a server that has no region of its own, such as ElasticMQ.
 const ANY: &str = "us-east-1";
 
-/// Returns whether Amazon runs the server of this name.
+/// Returns whether this host name belongs to one of Amazon's servers.
 pub(crate) fn is_amazon(host: &str) -> bool {
     let ends = [
         ".amazonaws.com",
@@ -19,8 +19,8 @@ pub(crate) fn is_amazon(host: &str) -> bool {
     ends.iter().any(|end| host.ends_with(end))
 }
 
-/// Returns the signer of requests to this host; `None` if there are no credentials, and the host needs none. `variable` reads a
-/// variable of the environment. An error says what is missing.
+/// Returns the signer for requests to this host. Without credentials, returns an error for Amazon's servers, and `None` for any
+/// other host. Every error says which setting is missing. `variable` reads an environment variable.
 pub(crate) fn signer(
     host: &str,
     login: &Login,

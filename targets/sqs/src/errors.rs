@@ -56,10 +56,10 @@ const COMMON: &str = "Amazon SQS API Reference, Common Errors: the request is re
 const RECEIPT: &str =
     "ElasticMQ, DeleteMessageOps.scala: the receipt is compared before the message is removed";
 
-/// The name of the error if there is no such queue.
+/// The name of the error that SQS returns for a queue that does not exist.
 pub(crate) const NO_QUEUE: &str = "QueueDoesNotExist";
 
-/// The errors of a request that changes something. After an error of the server that is not listed here, such as
+/// The errors of a request that changes something. If the server returns an error that is not listed here, such as
 /// `InternalFailure` or `ServiceUnavailable`, the change may have happened.
 pub const ROWS: &[Row] = &[
     Row::new(Unconnected, DidNotHappen, NO_CONNECTION, NOT_SENT),
@@ -95,8 +95,8 @@ pub(crate) fn of_change(error: &SqsError) -> CallError {
     }
 }
 
-/// Returns the error of a call that had changed nothing yet. A failed receive is such a call: if the server sent a message that
-/// never arrived, the server delivers this message again later.
+/// Returns the error of a call that had changed nothing yet. A failed receive also counts as changing nothing: if the server
+/// sent a message that never arrived, the server delivers this message again later.
 pub(crate) fn before_change(error: &SqsError) -> CallError {
     CallError::unsent(judge(error).1, error.to_string())
 }

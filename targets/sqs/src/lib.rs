@@ -1,4 +1,4 @@
-//! Tests Amazon SQS, and other servers with the same interface. One of them is ElasticMQ, which can be started over SSH.
+//! Tests Amazon SQS, and other servers with the same interface. One of them is ElasticMQ, which schism can start over SSH.
 //!
 //! - [`Product`] is the entry point of `schism run sqs`, and [`Options`] are its settings.
 //! - [`Elasticmq`] manages the server on its node: it installs, starts and kills it, and collects logs.

@@ -65,8 +65,8 @@ pub enum Storage {
     /// In a file. Each message is written to the file before it is acknowledged.
     #[default]
     Disk,
-    /// In a file, to which the database H2 writes up to half a second later. This is what ElasticMQ 1 does if message storage is
-    /// enabled without further settings.
+    /// In a file, but the H2 database writes each message up to half a second after it is acknowledged. This is what ElasticMQ 1
+    /// does if message storage is enabled without further settings.
     Later,
     /// In memory only. This is the default of ElasticMQ.
     Memory,

@@ -21,7 +21,7 @@ pub(crate) struct Others {
     pub(crate) queues: Arc<Queues>,
 }
 
-/// Returns the URLs of the queues whose names begin with this text.
+/// Returns the URLs of the queues whose names begin with `space`.
 pub(crate) async fn queues_of(link: &mut Link, space: &str) -> Result<BTreeSet<String>, SqsError> {
     let asked = json!({ "QueueNamePrefix": space });
     let answer = link.ask("ListQueues", &asked).await?;
@@ -54,8 +54,8 @@ impl Attachment for Others {
 
     async fn remove(&self, node: &Node) -> Result<(), String> {
         let mut link = self.access.open(node).await?;
-        // Remove both the queues that the server lists and those that this run remembers. Amazon may list a queue only some time
-        // after its creation. But after a run was killed, the server's list is the only source.
+        // Remove both the queues that the server lists and those that this run remembers. Neither source is enough alone.
+        // Amazon's list may lack a recently created queue, and the remembered queues are lost if the run was killed.
         let listed = queues_of(&mut link, &self.queues.space).await;
         let mut all = listed.map_err(|e| e.to_string())?;
         all.extend(self.queues.urls().values().cloned());

@@ -14,8 +14,8 @@ use crate::{
 /// The time within which a client must connect.
 const CONNECTS: Duration = Duration::from_secs(3);
 
-/// A note for reports of runs with FIFO queues. The reason is in DBMessage.scala, toInternalMessage: a message that was read from the
-/// database no longer knows that its queue is a FIFO queue.
+/// A note for reports of runs with FIFO queues. The cause is in ElasticMQ's `toInternalMessage` (DBMessage.scala): a message
+/// that is loaded from the database is no longer marked as belonging to a FIFO queue.
 const RESTORED: &str = "ElasticMQ 1.7.1 does not keep the order of a FIFO queue when it restarts: a message that was in flight \
                         is delivered after later ones";
 
@@ -113,7 +113,7 @@ impl kit::Product for Product {
     }
 }
 
-/// Returns the workload that the system supports, and the guarantee that it gives for this workload.
+/// Returns a service that runs the queue workload on `system`. The options determine which delivery guarantee is promised.
 fn serving(
     system: impl System + 'static,
     access: Access,
@@ -133,7 +133,7 @@ fn serving(
     let promise = match (options.fifo, options.acknowledge) {
         (false, _) => "at-least-once",
         (true, Acknowledge::After) => "producer-order",
-        // Only one consumer can delete a message.
+        // A consumer handles a message only after deleting it, and only one consumer can delete a given message.
         (true, Acknowledge::Before) => "exactly-once",
     };
     Service::new(system)

@@ -1,5 +1,5 @@
 //! The queue workload on SQS. A consumer receives a message and then deletes it. In between, the message is hidden from other
-//! consumers, up to the visibility timeout. A message that was not deleted is delivered again.
+//! consumers until the visibility timeout expires. A message that was not deleted is delivered again.
 
 use std::time::{Duration, Instant};
 
@@ -20,8 +20,8 @@ use crate::{
 const PATIENCE: Duration = Duration::from_secs(2);
 const PAUSE: Duration = Duration::from_millis(50);
 /// The time limit for receiving a message. If it expires, the call certainly had no effect: the consumer has deleted nothing, so
-/// a message that was on its way is delivered again. If the run's general time limit for calls ended the call instead, its
-/// outcome would be unknown.
+/// a message that was on its way is delivered again. Without this limit, the run's general time limit would end the call, and
+/// the outcome would be recorded as unknown.
 const RECEIVED: Duration = Duration::from_secs(3);
 /// The time limit for deleting a message.
 const DELETED: Duration = Duration::from_secs(1);
@@ -34,8 +34,8 @@ const COUNTS: [&str; 3] = [
     "ApproximateNumberOfMessagesDelayed",
 ];
 
-/// A client that creates all queues before the first call. A queue that is created while ElasticMQ restores its queues would keep
-/// the server from starting.
+/// A client that creates all queues before the first call. Creating them later is unsafe: if a queue is created while a
+/// restarting ElasticMQ server is restoring its queues, the server fails to start.
 pub(crate) struct Prepared(pub(crate) Via<SqsClient>);
 
 impl Client<ops::Queue> for Prepared {
@@ -113,8 +113,8 @@ impl SqsClient {
         Ok(())
     }
 
-    /// Returns the URL of a queue. If the server has lost queues for good, creates all of them again, like any application that
-    /// needs them. Clients then find them empty.
+    /// Returns the URL of a queue. If the server has permanently lost a queue, first creates all queues again, as a real
+    /// application would. Clients then find the lost queues empty.
     async fn url(&mut self, queue: &Key) -> Result<String, CallError> {
         if self.clients.queues.are_gone(Instant::now()) {
             let all: Vec<Key> = self.clients.queues.urls().keys().cloned().collect();
@@ -129,8 +129,8 @@ impl SqsClient {
         })
     }
 
-    /// Receives a message; `None` if the queue is empty. Waits for messages that other consumers have received and might never
-    /// delete.
+    /// Receives a message; `None` if the queue is empty. If other consumers have received messages but not deleted them, waits
+    /// for a while, because those messages may be delivered again.
     async fn take(&mut self, url: &str) -> Result<Option<Delivery>, CallError> {
         let began = Instant::now();
         while began.elapsed() < PATIENCE {
@@ -162,9 +162,9 @@ impl SqsClient {
         })
     }
 
-    /// Returns whether a queue has no messages, including messages that other consumers have received but not deleted. If the
-    /// server only estimates its counts, returns true without asking. The caller then relies on `Queues::are_certain`, which
-    /// checks that no message was sent or received for long enough.
+    /// Returns whether a queue is empty. A message that another consumer has received but not deleted is still in the queue. If
+    /// the server only estimates its counts, returns true without asking. The caller then relies on `Queues::are_certain`, which
+    /// checks that enough time has passed since a message was last sent or received.
     async fn has_nothing(&mut self, url: &str) -> Result<bool, CallError> {
         if self.clients.queues.estimated {
             return Ok(true);

@@ -12,8 +12,8 @@ use serde_json::{Value, json};
 
 use crate::Options;
 
-/// The time that a server may need to fill a queue after it has started again. ElasticMQ first answers, then creates its queues,
-/// and then restores their messages. It gives each of these steps five seconds (server/ElasticMQServer.scala, start;
+/// The time that a server may need to restore a queue after a restart. ElasticMQ first starts to answer requests, then creates its
+/// queues, and then restores their messages. It allows five seconds for each of these steps (server/ElasticMQServer.scala, start;
 /// SqlQueuePersistenceActor.scala, createQueues).
 const RESTORED: Duration = Duration::from_secs(5);
 
@@ -34,20 +34,21 @@ pub(crate) struct Queues {
 /// What clients have seen of the state of the server.
 #[derive(Debug, Default)]
 struct Seen {
-    /// The last moment at which something happened that makes queues look empty for a while.
+    /// The time of the last event, such as a restart, after which a queue may wrongly look empty for a while.
     doubt: Option<Instant>,
     /// The time since which the server has been answering that a queue does not exist.
     missing: Option<Instant>,
 }
 
-/// A guard for a request in progress. If it is dropped without an answer, it records that the server may be restarting.
+/// A guard for a request in progress. If the guard is dropped before an answer arrives, it records that the server may be
+/// restarting.
 pub(crate) struct Attempt<'a> {
     queues: &'a Queues,
     answered: bool,
 }
 
 impl Attempt<'_> {
-    /// Ends the attempt with an answer of the server.
+    /// Ends the attempt because the server has answered.
     pub(crate) fn answered(mut self) {
         self.answered = true;
     }
@@ -103,7 +104,7 @@ impl Queues {
         }
     }
 
-    /// Records that the server may have started again.
+    /// Records that the server may have restarted.
     pub(crate) fn restarted(&self) {
         if self.urls().is_empty() {
             // No queue was created yet, so the server has nothing to restore.
@@ -197,7 +198,7 @@ mod tests {
         assert!(!queues.are_gone(later()));
         queues.lacked(true);
         assert!(!queues.are_gone(Instant::now()) && queues.are_gone(later()));
-        // The server starts again, and restores its queues from then on.
+        // An unanswered request may mean a restart, so the server gets more time to restore its queues.
         drop(queues.attempt());
         assert!(!queues.are_gone(later()));
         queues.lacked(true);

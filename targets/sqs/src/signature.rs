@@ -25,7 +25,8 @@ pub(crate) struct Signer {
 }
 
 impl Signer {
-    /// Signs a request that has these headers, with names in lowercase, and this body. Returns the headers to add to it.
+    /// Signs a request with the given headers and body, and returns the headers to add to the request. The names in `headers` must
+    /// be lowercase.
     pub(crate) fn sign(
         &self,
         headers: &[(&'static str, &str)],

@@ -12,9 +12,9 @@ use kit::{JavaServer, Login, Server};
 
 use crate::{Options, configuration, connection::Access, jars::JARS, others, queues::Queues};
 
-/// The port at which the server serves clients.
+/// The port on which the server listens for clients.
 pub const PORT: u16 = 9324;
-/// The prefix of all names of queues.
+/// The prefix of all queue names.
 const SPACE: &str = "schism";
 
 const HOME: &str = "/var/lib/schism-sqs";
@@ -28,8 +28,8 @@ const TOLD: Duration = Duration::from_secs(3);
 /// Creates the directory of a node. The script reads the configuration from its standard input.
 const PREPARE: &str = r#"mkdir -p "$1/data" && cat >"$1/elasticmq.conf""#;
 
-/// Runs the server. The JVM options favour a quick start over peak performance, which would only pay off in a longer run than any
-/// test.
+/// Runs the server. The JVM options favour a quick start over peak performance, because tests are too short for full JIT
+/// optimization to pay off.
 const RUN: &str = r#"
 cd "$2" || exit 1
 exec java -Xmx256m -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:+ExitOnOutOfMemoryError -Djava.net.preferIPv4Stack=true \
@@ -46,7 +46,7 @@ pub struct Elasticmq {
 }
 
 impl Elasticmq {
-    /// Returns the server on this node. Does nothing on the node yet. An error says what is wrong with the nodes.
+    /// Returns the server on this node. Does nothing on the node yet. Fails if there is more than one node.
     pub fn new(nodes: Vec<Node>, options: &Options) -> Result<Self, String> {
         if nodes.len() > 1 {
             return Err(
@@ -70,7 +70,8 @@ impl Elasticmq {
         format!("{HOME}/data")
     }
 
-    /// Checks whether the server answers, and has restored the queues that the run has created.
+    /// Checks that the server answers and has restored the queues that the run created. A missing queue stops counting as an error
+    /// once it has been missing for so long that the server will not restore it.
     fn healthy(&self) -> Result<(), String> {
         let attempt = self.queues.attempt();
         let asked = async {

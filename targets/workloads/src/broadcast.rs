@@ -1,5 +1,5 @@
-//! Broadcast: clients give messages to any node, and in the end every node must have all messages. The workload follows
-//! `broadcast` of Maelstrom, by Kyle Kingsbury.
+//! The broadcast workload: clients send messages to any node, and in the end every node must have all messages. It is modelled on
+//! the `broadcast` workload of Kyle Kingsbury's Maelstrom.
 
 use checkers::{Everywhere, online};
 use generator::{GeneratorExt as _, from_fn};
@@ -42,8 +42,8 @@ impl Workload for Broadcasts {
         Ok(vec![Box::new(Everywhere)])
     }
 
-    /// Returns false, because in the histories of other tools, broadcasts look the same as sets. Such a history is judged as one
-    /// of sets, unless the user names this workload.
+    /// Returns false, because a broadcast history from another tool looks the same as a set history. It is therefore judged as a
+    /// set history, unless the user names this workload.
     fn fits(_: &Shape) -> bool {
         false
     }

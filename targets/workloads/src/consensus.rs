@@ -8,7 +8,7 @@ use history::{
 
 use crate::{Checks, Workload, reading::Assumed};
 
-/// Decisions that a group of nodes makes together.
+/// The workload `consensus`, in which a group of nodes must agree on each decision.
 #[derive(Debug)]
 pub struct Decisions;
 

@@ -1,4 +1,4 @@
-//! Counters: clients add to a number and read it. The workload follows `counter` of Jepsen.
+//! The counter workload: clients add to a number and read it. It is modelled on Jepsen's `counter`.
 
 use checkers::{Bounds, ConvergingBounds, EventualBounds, online};
 use generator::{GeneratorExt as _, Rng, from_fn};
@@ -92,8 +92,8 @@ impl Workload for Counters {
         shape.has("add") && (shape.reads_only_scalars() || shape.reads_nothing())
     }
 
-    /// Returns calls that add and read. No call subtracts, so that the checker can tell a sum that is too low from one that is
-    /// too high.
+    /// Returns calls that add and read. By default no call subtracts, so that the checker can tell a sum that is too low from one
+    /// that is too high. The setting `subtract` changes this only for a system with a single counter.
     fn load(settings: &CounterSettings, conditions: &Conditions) -> Option<Load<Counter>> {
         let CounterSettings { keys, amount, .. } = *settings;
         let mut rng = conditions.seed.derive("counter").rng();
@@ -125,7 +125,7 @@ impl Workload for Counters {
     }
 }
 
-/// Returns the calls for a system that has a single counter, of which every node may have a copy.
+/// Returns the calls for a system that has a single counter. Every node may have its own copy of the counter.
 fn only_one(settings: &CounterSettings, mut rng: Rng, conditions: &Conditions) -> Load<Counter> {
     let most = i64::from(settings.amount);
     let least = if settings.subtract { -most } else { 0 };

@@ -1,5 +1,5 @@
-//! The workload for search indexes: clients write documents and search for them, and at the end read them from every node. The
-//! workload follows `dirty-read` of Jepsen's Elasticsearch and Crate tests.
+//! The workload for search indexes: clients write documents and search for them, and at the end read them from every node. It
+//! is modelled on the `dirty-read` workload in Jepsen's tests of Elasticsearch and Crate.
 
 use checkers::CommittedReads;
 use history::{

@@ -1,5 +1,5 @@
-//! The echo workload: clients send a text and get it back. This is the first exercise of Maelstrom. It shows that a node can be
-//! reached and speaks the protocol.
+//! The echo workload: clients send a text and get it back. This is the first exercise of Maelstrom. The workload shows that a
+//! node can be reached and speaks the protocol.
 
 use checkers::Repeats;
 use generator::{GeneratorExt as _, from_fn};

@@ -25,7 +25,7 @@ const LENGTH: u64 = 1_000_000;
 
 type Answer<W> = Outcome<<<W as Workload>::Op as history::Operation>::Return>;
 
-/// The number of calls before the final ones.
+/// The number of calls in the main phase of a run. The final calls come after this phase.
 const CALLS: usize = 3000;
 
 /// Runs a workload against a system. Returns all events, and the time at which the final calls began.
@@ -42,7 +42,7 @@ fn recorded<W: Workload>(
             settle: std::time::Duration::from_secs(15),
         },
     );
-    let load = load.expect("it is driven");
+    let load = load.expect("the workload generates calls");
     let mut answer = |call: &CallOf<W>| (LENGTH, system(call));
     let mut events = simulate(clients, load.calls.limit(CALLS as _), &mut answer);
     let end = events.last().expect("calls").time.0 + LENGTH;
@@ -145,8 +145,8 @@ fn sets_and_counters() {
     });
 }
 
-/// The reads of this system miss the newest element, until the final calls begin. A check during the run must not report that as a
-/// loss.
+/// Simulates a set whose reads miss the newest element until the final calls begin. During the run, some checkers would report
+/// this element as lost. `ONLY_AT_THE_END` must list exactly the properties that these checkers decide.
 #[test]
 fn only_a_finished_run_shows_whether_a_late_element_is_lost() {
     let mut sets: BTreeMap<Option<Key>, Vec<i64>> = BTreeMap::new();

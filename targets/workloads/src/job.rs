@@ -19,7 +19,7 @@ use crate::{Checks, Conditions, Load, Settings, Workload, last, reading::Assumed
 
 /// The largest number of records in a job. It is limited, because every read stores the job's whole output in the history.
 const RECORDS: u32 = 10_000;
-/// The number of reads per second while the end of a run waits for jobs.
+/// The number of reads per second at the end of a run, while the clients wait for unfinished jobs.
 const WAITING: f64 = 2.0;
 
 /// Jobs that count records.
@@ -112,9 +112,9 @@ fn call(job: i64, op: JobOp) -> JobCall {
 struct Progress {
     /// The number of the newest job. The first job has the number 1.
     newest: i64,
-    /// Whether the newest job was refused, so that its number can be used again.
+    /// Whether the cluster refused the newest job. If so, the next job reuses its number.
     refused: bool,
-    /// The jobs that may still run.
+    /// The jobs that may still be waiting or running.
     unfinished: BTreeSet<i64>,
     /// The calls that have not ended.
     open: BTreeMap<Process, JobCall>,
@@ -130,7 +130,8 @@ impl Shared {
     }
 }
 
-/// A generator that reads the oldest unfinished job. If there is none, it submits a new job or ends.
+/// A generator that reads the output of the oldest unfinished job. When all jobs have finished, the generator submits a new job,
+/// or ends if `records` is `None`.
 struct Follower {
     progress: Shared,
     /// The number of records in new jobs; `None` if no jobs are submitted.

@@ -2,7 +2,7 @@
 //!
 //! Some keys are replaced during a single fault, and others stay in use over several faults. Short-lived and long-lived keys each
 //! find bugs that the other kind misses. Some keys are much more popular than others (a Zipf distribution). As a result, many
-//! calls use the same key, but the other keys are used, too.
+//! calls contend for the most popular key, while the other keys still get some calls.
 
 use std::sync::{
     Arc,
@@ -34,8 +34,7 @@ struct Live {
     value: i64,
 }
 
-/// The number `n` of keys that were ever in use. These keys are `0..n`. The final calls of a run use this number to read all of
-/// them.
+/// The number `n` of keys that were ever in use. These keys are `0..n`. The final calls of a run need `n` to read every key.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Begun(Arc<AtomicI64>);
 
@@ -107,8 +106,7 @@ impl Keys {
         }
     }
 
-    /// Picks a position at random. The second position is half as likely as the first, and the third is a third as likely as the
-    /// first.
+    /// Picks a position in `live` at random. The positions have the weights 1, 1/2, 1/3, and so on.
     fn place(&mut self) -> usize {
         let weight = |place: usize| 1.0 / (place + 1) as f64;
         let all: f64 = (0..self.live.len()).map(weight).sum();

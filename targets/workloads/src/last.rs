@@ -1,9 +1,9 @@
 //! The calls that a workload makes after all faults were healed, to find out which data the system has kept.
 //!
 //! Each call must succeed once: on any client, or on every client if the workload needs this. Every client must make at least one
-//! call. The reason is that a node may never catch up with the others, and only a client of that node would notice. A failed call
-//! is retried after a pause, since a cluster that was just healed may need a moment. The number of attempts is limited, since the
-//! cluster may never recover.
+//! call, because a node may never catch up with the others, and only a client of that node would notice. A failed call is retried
+//! after a pause, since a cluster that was just healed may need a moment. The number of attempts is limited, since the cluster may
+//! never recover.
 
 use std::{
     collections::{BTreeMap, VecDeque},
@@ -13,8 +13,8 @@ use std::{
 use generator::{Boxed, Context, Generator, Next, Worker, Workers};
 use history::{Event, Moment, Nanos, Operation, Outcome};
 
-/// How many times a call that failed is repeated on the client that it was meant for. If this does not help, any client may make
-/// the call, and the count starts again.
+/// The number of times that a failed call is retried on its assigned client. If all these retries fail, any client may make the
+/// call, and the count starts again.
 const TRIES: u32 = 12;
 /// The pause between two attempts.
 const PAUSE: Duration = Duration::from_millis(300);
@@ -27,8 +27,8 @@ pub(crate) fn each_once<O: Operation>(
     last(calls, |_| true, false)
 }
 
-/// Lets every client repeat every call until `enough` accepts an answer. Because all clients take part, this also finds data that
-/// only one client has, such as messages that it has fetched from a queue but not returned yet.
+/// Makes every client repeat every call until `enough` accepts an answer. Because all clients take part, the calls also find data
+/// that only one client has. For example, a client may have fetched messages from a queue but not returned them yet.
 pub(crate) fn until<O: Operation>(
     calls: impl FnOnce() -> Vec<O::Call> + Send + 'static,
     enough: fn(&O::Return) -> bool,
@@ -154,7 +154,7 @@ impl<O: Operation> Generator<O> for Last<O> {
             }
         }
         if task.tries > TRIES {
-            // Let any client try the call, since another client may get an answer. Give up if that was already allowed.
+            // Let any client try the call, since another client may get an answer. If any client could already try, give up.
             if task.on.take().is_none() {
                 return;
             }
@@ -244,6 +244,6 @@ mod tests {
         };
         let empty = |ret: &_| *ret == Value(None);
         let events = simulate(2, until::<Register>(|| reads(3), empty), countdown);
-        assert_eq!(seen(&events).2, 7 + 2 * 3, "every client, every call");
+        assert_eq!(seen(&events).2, 7 + 2 * 3, "each client makes each call");
     }
 }

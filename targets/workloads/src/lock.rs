@@ -1,7 +1,7 @@
 //! The lock workload: clients take a lock, write to the resource that it protects, and release the lock. The workload follows
 //! `lock` of Jepsen's etcd tests, and Martin Kleppmann, "How to do distributed locking", 2016.
 //!
-//! A few clients that hold a lock do nothing for some seconds between two writes, like a process that is paused or collects
+//! Now and then, a client takes a lock and waits several seconds before it writes, like a process that is paused or is collecting
 //! garbage. Most systems revoke the lock in the meantime and give it to another client.
 
 use std::{
@@ -23,7 +23,7 @@ use crate::{
     workload::zero,
 };
 
-/// The longest pause of a client that did not get a lock, because another client holds it.
+/// The longest time that a client waits after a failed call, for example when another client holds the lock.
 const PAUSE: Duration = Duration::from_millis(20);
 /// The largest number of writes while a client holds a lock.
 const WRITES: u32 = 4;
@@ -42,7 +42,7 @@ pub struct LockSettings {
     pub keys: u32,
     /// Whether a resource refuses a write if it has already seen a newer fencing token.
     pub fenced: bool,
-    /// The length of the long pause that a few lock holders make between two writes, in seconds.
+    /// The length of the long pause that a few lock holders make before their first write, in seconds.
     pub pause: u32,
     /// The largest number of times that a lock is taken before another lock replaces it.
     pub writes: u32,
@@ -150,7 +150,7 @@ impl Workload for Locks {
     }
 }
 
-/// A client that takes a lock, writes a few times to the resource that it protects, and releases the lock.
+/// A client that takes a lock, writes a few times to the protected resource, and releases the lock.
 struct Holder {
     rng: Rng,
     keys: Arc<Mutex<Keys>>,
@@ -202,8 +202,8 @@ impl Generator<Protected> for Holder {
             }
             Moment::Complete(Outcome::Ok(ProtectedReturn::Lock(LockReturn::Token(token)))) => {
                 self.token = Some(*token);
-                // Count only successful attempts. Otherwise, a lock for which many clients wait would be replaced before they
-                // get it.
+                // Count only successful attempts. Otherwise the failed attempts on a contended lock would use up its limit, and a
+                // new lock would replace it before the waiting clients got it.
                 if let Some(lock) = &self.lock {
                     let mut keys = self.keys.lock().unwrap_or_else(PoisonError::into_inner);
                     keys.wrote(lock);

@@ -1,6 +1,6 @@
 //! The timestamp workload: clients insert rows into tables. The value of each new row is the largest value in the table plus one,
-//! and the system adds a timestamp, which must grow with the values. The workload follows `monotonic` of Jepsen's CockroachDB
-//! tests.
+//! and the system adds a timestamp to the row. Rows with larger values must have later timestamps. The workload follows
+//! `monotonic` of Jepsen's CockroachDB tests.
 
 use checkers::TimestampOrder;
 use generator::{GeneratorExt as _, from_fn};

@@ -1,5 +1,5 @@
-//! Replaces the values in an imported history that are not integers. Some test tools write names into their registers, lists and
-//! queues, but the checkers can only judge numbers. So each name is replaced by a number, and the verdict says which number
+//! Replaces the non-integer values of an imported history with integers. Some test tools write names into their registers, lists
+//! and queues, but the checkers can only judge numbers. So each name is replaced by a number, and the verdict says which number
 //! stands for which name.
 
 use std::{collections::HashMap, path::Path};
@@ -14,7 +14,7 @@ use crate::reading::{brief, open};
 /// The largest number of names that the message to the user lists.
 const TOLD: usize = 8;
 
-/// A function that replaces every value in an op, which is a line of another tool's history.
+/// A function that replaces every value in an op with the result of a callback. An op is one line of another tool's history.
 pub(crate) type Places = fn(&mut Foreign, &mut dyn FnMut(&Datum) -> Datum);
 
 /// The numbers that stand for names.
@@ -64,7 +64,8 @@ impl Numbers {
     }
 }
 
-/// Reads a file again, and replaces names by numbers. The numbers start at 1 if all values are names.
+/// Reads a file and replaces its names by numbers. Call this after a normal import has failed. The numbers start at 1 if the file
+/// has no integer values.
 pub(crate) fn numbered<O: history::Operation>(
     path: &Path,
     places: Places,
@@ -104,7 +105,7 @@ pub(crate) fn numbered<O: history::Operation>(
 /// The value that stands for "nothing" in registers that can be deleted.
 pub(crate) const DELETED: i64 = i64::MIN;
 
-/// Reads a file again, for histories that delete registers. A delete becomes a write of [`DELETED`], which is also the initial
+/// Retries the import of a history that deletes registers. A delete becomes a write of [`DELETED`], which is also the initial
 /// value of each register. Returns `None` if there are no deletes, or if the file has another error.
 pub(crate) fn without_deletes(path: &Path) -> Option<Imported<Register>> {
     let mut deletes = false;
@@ -133,8 +134,8 @@ pub(crate) fn without_deletes(path: &Path) -> Option<Imported<Register>> {
     deletes.then_some(imported)
 }
 
-/// Replaces the values of a register op: the value that is read or written, with or without a key before it, or both values of a
-/// cas.
+/// Replaces the value that a register op reads or writes, or both values of a cas. If the op has the form `[key value]`, the key
+/// stays unchanged.
 pub(crate) fn of_registers(op: &mut Foreign, each: &mut dyn FnMut(&Datum) -> Datum) {
     let cas = op.f.as_deref() == Some("cas");
     let mut both = |pair: &Datum| match pair.as_seq() {
@@ -167,7 +168,7 @@ pub(crate) fn of_transactions(op: &mut Foreign, each: &mut dyn FnMut(&Datum) -> 
     op.value = Datum::vector(steps.iter().map(step).collect::<Vec<_>>());
 }
 
-/// Replaces one or several messages of a queue op that has no key.
+/// Replaces the message of a queue op, or each message if the op has a list of them. The op must have no key.
 pub(crate) fn of_queues(op: &mut Foreign, each: &mut dyn FnMut(&Datum) -> Datum) {
     op.value = match op.value.as_seq() {
         Some(all) => Datum::vector(all.iter().map(each).collect::<Vec<_>>()),

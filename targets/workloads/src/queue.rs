@@ -1,4 +1,4 @@
-//! Queues: clients put messages in and take them out. The workload follows `total-queue` of Jepsen.
+//! The queue workload: clients enqueue and dequeue messages. It is modelled on Jepsen's `total-queue`.
 
 use checkers::{Delivery, ProducerOrder};
 use generator::{GeneratorExt as _, from_fn};
@@ -81,8 +81,8 @@ impl Workload for Queues {
         reading::queues(text, how)
     }
 
-    /// Returns slightly more enqueues than dequeues, so that some messages wait while a fault lasts. The final calls empty all
-    /// queues.
+    /// Generates slightly more enqueues than dequeues, so that the queues hold messages during a fault. The final calls empty
+    /// all queues.
     fn load(settings: &QueueSettings, conditions: &Conditions) -> Option<Load<Queue>> {
         let keys = settings.keys;
         let mut rng = conditions.seed.derive("queue").rng();

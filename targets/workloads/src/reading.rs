@@ -27,7 +27,7 @@ use crate::{
     shape::{Keyed, Shape, is_inspection},
 };
 
-/// The facts about a history that the user has stated, because the file does not contain them.
+/// Facts that the user states about a history because its file does not contain them.
 #[derive(Debug, Clone, Copy, Default)]
 pub struct Reading {
     /// The initial value of each object.
@@ -66,7 +66,7 @@ impl Reading {
 pub enum Initial {
     /// Nothing: the objects are empty.
     Nothing,
-    /// This value.
+    /// The given value.
     Value(i64),
     /// An unknown value.
     Unknown,
@@ -108,10 +108,10 @@ pub struct Read<O: Operation> {
 }
 
 impl<O: Operation> Read<O> {
-    /// Returns a history without calls, which assumes nothing except that its times are real times.
+    /// Returns an empty history. Its only assumption is that calls are recorded in real-time order.
     pub fn nothing() -> Self {
         Self {
-            history: History::new(Nodes::default(), []).expect("no call contradicts another"),
+            history: History::new(Nodes::default(), []).expect("an empty history is valid"),
             assumed: Assumed {
                 real_time: true,
                 ..Assumed::default()
@@ -130,12 +130,11 @@ pub struct Assumed {
     pub start: Start,
     /// The initial value that the user stated.
     pub told: Option<Initial>,
-    /// Whether the order of the record is the order in real time.
+    /// Whether the calls are recorded in real-time order.
     pub real_time: bool,
 }
 
-/// A history of another test tool that is being read: its ops (the lines of the history), its notation, and the path of its
-/// file.
+/// An open history file from another test tool: its ops (the lines of the history), its format, and its path.
 pub struct Text<'a> {
     ops: Reader<Source>,
     format: Format,
@@ -152,7 +151,7 @@ pub fn open(path: &Path) -> Result<Option<Source>, Error> {
     files::open(path).map_err(|e| Error::Asked(format!("cannot read {}: {e}", path.display())))
 }
 
-/// Reads a history from a file. The file can be a journal of schism, or a history of another tool, which `import` converts.
+/// Reads a history from a file. The file is either a schism journal or another tool's history, which `import` converts.
 pub fn read<O: Codec>(path: &Path, how: &Reading, import: Import<O>) -> Result<Read<O>, Error> {
     let mut assumed = Assumed {
         initial: match how.initial {
@@ -230,7 +229,7 @@ fn ours<O: Codec>(path: &Path) -> Result<journal::Journal<O>, Error> {
     })
 }
 
-/// Describes where and why the text of another tool is malformed.
+/// Describes where and why another tool's history file is malformed.
 pub fn complaint(path: &Path, error: ForeignError) -> Error {
     let at = path.display();
     match error {
@@ -303,11 +302,11 @@ pub fn registers(
 /// The end of a read and the value that it saw.
 type Seen = (Index, Option<i64>);
 
-/// Returns the initial value of the registers. All reads that ended before the first write to their register began must have
-/// returned this value. Returns `None` if their values differ.
+/// Infers the initial value of the registers from the early reads. A read is early if it ended before the first write to its
+/// register began. Returns `None` unless all early reads returned the same value.
 fn first_read(history: &History<Register>) -> Option<i64> {
-    // For each register, the values that reads returned before its first write, each with the end of the earliest read that
-    // returned it. `None` once the first write has begun.
+    // For each register: the values that were read before its first write, or `None` once that write has begun. Each value is
+    // paired with the earliest time at which a read returned it.
     let mut early: FastMap<&Key, Option<Vec<Seen>>> = FastMap::default();
     let mut first = None;
     let mut agrees = |value: Option<i64>| *first.get_or_insert(value) == value;
@@ -339,7 +338,8 @@ fn first_read(history: &History<Register>) -> Option<i64> {
     first.flatten()
 }
 
-/// Reads a history of transactions. The file does not say what the registers contain at first, so this is assumed.
+/// Reads a history of transactions. The file does not say what the registers contain at first, so their initial values are
+/// assumed.
 pub fn transactions(text: Text<'_>, how: &Reading) -> Result<(Imported<Txn>, Vec<String>), Error> {
     let start = match how.initial {
         None => Start::of(text.format),
@@ -379,15 +379,15 @@ pub fn others<O: Codec>(
     Ok((imported, told))
 }
 
-/// Reads a history of logs or of watched keys. The values themselves name the keys, so there is no need to find out where the
-/// keys are.
+/// Reads a history of logs or of watched keys. In these histories the values themselves name the keys, so this function does not
+/// need to guess where the keys are.
 pub fn plain<O: Codec>(text: Text<'_>, _: &Reading) -> Result<(Imported<O>, Vec<String>), Error> {
     let ops = text.ops.filter(|op| !op.as_ref().is_ok_and(is_inspection));
     let imported = foreign::history(ops, Keys::InField).map_err(|e| complaint(text.path, e))?;
     Ok((imported, Vec::new()))
 }
 
-/// Reads a history of an operation whose objects may have a value at first. The checker takes this initial value from
+/// Reads a history of objects that may have an initial value. The checker takes that value from
 /// [`Assumed::told`].
 pub fn objects<O: Codec>(
     text: Text<'_>,
@@ -421,7 +421,7 @@ pub fn sets(text: Text<'_>, how: &Reading) -> Result<(Imported<Set>, Vec<String>
     Ok((imported, told))
 }
 
-/// Reads a history of queues. Messages that are names are replaced by numbers.
+/// Reads a history of queues. If the messages are names instead of integers, each name is replaced by a number.
 pub fn queues(text: Text<'_>, how: &Reading) -> Result<(Imported<Queue>, Vec<String>), Error> {
     let path = text.path;
     others(text, how).or_else(|error| {
@@ -443,9 +443,9 @@ pub fn snapshots(text: Text<'_>, _: &Reading) -> Result<(Imported<Snapshot>, Vec
 /// The largest history that [`sets_of_writes`] accepts, as the number of reads multiplied by the number of written values.
 const LOOKS: usize = 50_000_000;
 
-/// Reads a history of Jepsen's `causal-reverse` as a history of snapshots. In such a history, a write has the value `1`, or
-/// `[0 1]` if 0 is its key, and a read returns a set such as `[1 2]`. This function turns each value into a register of its own,
-/// which contains 1 once the value is written. Each read becomes a read of all these registers.
+/// Reads a history of Jepsen's `causal-reverse` as a history of snapshots. In Jepsen's history, a write has a value such as `1`
+/// (or `[0 1]`, with the key 0), and a read returns a set such as `[1 2]`. This function turns each value into a register of its
+/// own, which contains 1 once the value is written. Each read becomes a read of all these registers.
 fn sets_of_writes(text: &Text<'_>) -> Result<(Imported<Snapshot>, Vec<String>), Error> {
     let ops = || {
         let file = open(text.path)?.ok_or_else(|| {
@@ -547,7 +547,7 @@ fn number(op: &mut Foreign, numbers: &mut Numbers) {
     };
 }
 
-/// Decides where the ops have their keys. The user's options have priority over what the file looks like.
+/// Decides whether an op's key is part of its value or a separate field. `--keys` overrides the guess from the file's contents.
 fn keys(text: &Text<'_>, how: &Reading) -> Result<(Keys, Vec<String>), Error> {
     if how.initial.is_some() || how.nil.is_some() {
         return Err(Error::Asked(
@@ -588,7 +588,7 @@ fn noted(notes: Notes) -> Vec<String> {
     .collect()
 }
 
-/// Returns the first characters of a text, at most `most`, for a list of several texts.
+/// Shortens a text to `most` characters so that it fits in a list. Appends `…` if anything was cut off.
 pub(crate) fn brief(text: &str, most: usize) -> String {
     match text.char_indices().nth(most) {
         Some((end, _)) => format!("{}…", &text[..end]),

@@ -1,12 +1,12 @@
 //! The register workload: clients read, write and compare-and-set many independent keys, and the history must be linearizable.
 //!
-//! This is the first property to test in any store that claims to be consistent, and the cheapest to check. If the values are
-//! distinct per key ([`Values::Distinct`]), a history of any length and concurrency is decided in O(n log n), and a wrong value
-//! shows which write it came from. [`Values::Small`] writes a few values again and again. This finds bugs that only show if a
-//! key gets an old value again (ABA), but the check then needs a search.
+//! This is the first property to test in any store that claims to be consistent, and the cheapest to check. With
+//! [`Values::Distinct`], no value is written to a key twice. A history of any length and concurrency can then be checked in
+//! O(n log n), and each value identifies the write that it came from. [`Values::Small`] writes a few values again and again. This
+//! finds bugs that only show if a key gets an old value again (ABA), but the checker must then search for a legal order.
 //!
 //! A compare-and-set needs a guess of the key's current value. The generator remembers the last value that any client learned,
-//! so most guesses are right. A wrong guess ends as `fail`, which is no violation.
+//! so most guesses are right. A wrong guess ends as `fail`, which is not a violation.
 //!
 //! After the faults are healed, every worker reads every key: each acknowledged write must be visible on every node.
 
@@ -122,9 +122,9 @@ impl Workload for Registers {
         reading::registers(text, how)
     }
 
-    /// Turns a compare-and-set into a write of the same new value if the call that wrote its expected value is not in `part`.
-    /// Then `part` proves the violation without any other call. If a write was lost, also adds a second read that does not see
-    /// this write.
+    /// Adjusts the excerpt `part` so that it proves the violation without the rest of the history. If a compare-and-set expects a
+    /// value that was written outside `part`, turns the compare-and-set into a plain write of its new value. If a write was lost,
+    /// also adds a second read that does not see this write.
     fn alone(
         whole: &History<Register>,
         part: History<Register>,
@@ -203,9 +203,9 @@ impl Workload for Registers {
     }
 }
 
-/// Returns a second read that does not see the last change in `part`, if this change is lost. A change is lost if no call ever
-/// observed it, and no later change replaced it. With only one read that misses the change, the proof would only show a stale
-/// read.
+/// Returns a second read that misses the last change in `part`, if that change was lost. A change counts as lost if it was
+/// neither observed nor replaced by any call. The proof needs the second read, because a single read that misses the change would
+/// only show a stale read.
 fn missed_again(whole: &History<Register>, part: &History<Register>) -> Option<Index> {
     let change = |span: &Span<Register>| match (span.call.op, &span.outcome) {
         (RegisterOp::Read, _) | (_, Outcome::Fail(_)) => None,
@@ -331,7 +331,7 @@ struct Calls {
     written: Vec<i64>,
     /// For each key, the last value that any client has read or written.
     known: Vec<Option<i64>>,
-    /// For each open call, its key, and the value that the key has if the call succeeds.
+    /// For each open call, its key, and the value that the call writes (`None` for a read).
     open: BTreeMap<Process, (usize, Option<i64>)>,
 }
 

@@ -1,5 +1,5 @@
-//! The workload of transactions that read and write registers. It follows Elle (Kingsbury & Alvaro 2020). Registers show less
-//! about the order of writes than lists do, but most databases have them.
+//! The workload of transactions that read and write registers. It follows Elle (Kingsbury & Alvaro 2020). Registers reveal less
+//! about the order of writes than lists do, but most databases support registers.
 
 use generator::Rng;
 use history::{History, Txn, TxnCall, TxnOp, TxnStep, foreign::Imported};
@@ -52,8 +52,8 @@ impl Workload for RwRegister {
         reading::transactions(text, how)
     }
 
-    /// Returns calls in which half of the writes follow a read of the same key, since only such a read shows which value the
-    /// write replaced.
+    /// Returns transactions in which half of the writes directly follow a read of the same key. Only that read can show which value
+    /// the write replaced.
     fn load(settings: &TransactionSettings, conditions: &Conditions) -> Option<Load<Txn>> {
         let write = |keys: &mut Keys, rng: &mut Rng, steps: &mut Vec<TxnStep>| {
             let (key, value) = keys.write();

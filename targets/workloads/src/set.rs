@@ -1,4 +1,5 @@
-//! Sets: clients add elements, each once, and read the whole set. The workload follows `set-full` of Jepsen, by Kyle Kingsbury.
+//! The set workload: clients add unique elements to a set, and read the whole set. It is modelled on `set-full` in Kyle Kingsbury's
+//! Jepsen.
 
 use checkers::{SetFull, online};
 use generator::{GeneratorExt as _, Seed, from_fn};
@@ -29,7 +30,7 @@ pub struct Sets;
 pub struct SetSettings {
     /// The number of sets in use at a time.
     pub keys: u32,
-    /// The largest number of elements in a set before another set replaces it.
+    /// The number of elements after which a set is replaced by a new set.
     pub elements: u32,
 }
 
@@ -131,13 +132,13 @@ impl Workload for Sets {
     }
 }
 
-/// A read of the only set.
+/// A read of the whole set, for a system that has only one set.
 pub(crate) const WHOLE: SetCall = SetCall {
     key: None,
     op: SetOp::Read,
 };
 
-/// The functions that count the elements which calls add and reads return.
+/// The functions that count how many elements a call adds, and how many a read returns.
 pub(crate) const SIZES: spread::Sizes<Set> = spread::Sizes {
     added: |call| i64::from(call.op != SetOp::Read),
     shown: |ret| match ret {
@@ -147,7 +148,7 @@ pub(crate) const SIZES: spread::Sizes<Set> = spread::Sizes {
     shrinks: false,
 };
 
-/// Returns the calls for a system that has a single set, of which every node may have a copy.
+/// Returns the calls for a system that has a single set. Every node may hold its own copy of the set.
 fn only_one(seed: Seed, conditions: &Conditions) -> Load<Set> {
     let mut rng = seed.rng();
     let mut elements = 0;

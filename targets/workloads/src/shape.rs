@@ -73,8 +73,8 @@ impl Shape {
         for op in ops.take(ENOUGH) {
             let op = match op {
                 Ok(op) => op,
-                // Stop here. The code that reads the whole file later reports the error, or reports that the last line is
-                // incomplete.
+                // Stop here, and use the ops read so far. When the whole file is read later, the reader will report this error or
+                // note that the last line is incomplete.
                 Err(_) if !shape.functions.is_empty() => break,
                 Err(e) => return Err(reading::complaint(path, e)),
             };
@@ -137,7 +137,8 @@ impl Shape {
             values.others |= !is_pair;
             match op.kind {
                 Kind::Ok if &*f == "read" => reads.push(op.value.clone()),
-                // If the op has a key, the value in the invocation of a read is a pair of this key and nil.
+                // In a history of key-value pairs, a read is invoked with `[key nil]`. That does not count as a list of keys to
+                // read, so check that the last element is not nil.
                 Kind::Invoke if &*f == "read" => {
                     let last = op.value.as_seq().and_then(|keys| keys.last());
                     self.reads_name_keys |= last.is_some_and(|key| !key.is_nil());
@@ -197,8 +198,8 @@ impl Shape {
         self.steps.contains(name)
     }
 
-    /// Returns whether process 0 made all calls. This includes histories that do not name processes, because their calls follow
-    /// one another.
+    /// Returns whether process 0 made all calls. This is also true for a history that names no processes, because its calls
+    /// run one after another.
     pub fn is_of_one_process(&self) -> bool {
         self.callers.iter().eq([&0])
     }
@@ -213,7 +214,8 @@ impl Shape {
         self.seen.iter().eq([&Seen::List])
     }
 
-    /// Returns whether reads return sets: lists without duplicates, not all of them empty, from reads that name no keys.
+    /// Returns whether reads return sets, which are lists without duplicates. At least one list must have an element, and the
+    /// reads must not name keys.
     pub fn reads_sets(&self) -> bool {
         self.reads_lists() && !self.reads_name_keys && self.lists.hold && !self.lists.repeat
     }
@@ -223,7 +225,7 @@ impl Shape {
         self.seen.contains(&Seen::ListOfMaps) && !self.reads_only_scalars()
     }
 
-    /// Returns whether reads name their keys.
+    /// Returns whether some read is invoked with a list of the keys to read.
     pub fn reads_name_keys(&self) -> bool {
         self.reads_name_keys
     }
@@ -268,8 +270,8 @@ impl Shape {
     }
 }
 
-/// Returns whether an op only inspects the system, as in Jepsen's tests of Kafka. Such an op is only for people who read the
-/// record, and no checker judges it.
+/// Returns whether an op only inspects the system, as in Jepsen's tests of Kafka. These ops only help people who read the
+/// history, and no checker judges them.
 pub(crate) fn is_inspection(op: &Foreign) -> bool {
     op.f.as_deref() == Some("debug-topic-partitions")
 }

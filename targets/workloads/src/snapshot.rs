@@ -1,5 +1,5 @@
-//! The snapshot workload: clients write each register once, and read several registers at a time. It finds the anomalies long
-//! fork and causal reverse. The workload follows `long-fork`, `causal-reverse` and `sequential` of Jepsen.
+//! The snapshot workload: clients write each register once, and read several registers at a time. It finds two anomalies: *long
+//! fork* and *causal reverse*. The workload is modelled on Jepsen's `long-fork`, `causal-reverse` and `sequential`.
 
 use std::{collections::VecDeque, sync::{Arc, Mutex, PoisonError}};
 
@@ -61,7 +61,8 @@ impl Workload for Snapshots {
         (shape.reads_name_keys() || shape.reads_sets()) && !shape.reads_lists_of_maps()
     }
 
-    /// Returns strict serializability for Jepsen's `causal-reverse`, where reads return the set of the values that are present.
+    /// Returns strict serializability as the default level for histories of Jepsen's `causal-reverse`. In those histories, a read
+    /// returns the set of values that are present.
     fn usual(shape: &Shape) -> Option<&'static str> {
         shape.reads_sets().then_some("strict-serializable")
     }
@@ -73,8 +74,8 @@ impl Workload for Snapshots {
         reading::snapshots(text, how)
     }
 
-    /// Returns writes, each to a register of its own, and reads of several of the latest registers. Such a read can include the
-    /// register that will be written next.
+    /// Returns a random mix of writes and reads. Each write goes to a new register. Each read covers several of the latest
+    /// registers, and can include the register that will be written next.
     fn load((): &(), conditions: &Conditions) -> Option<Load<Snapshot>> {
         let mut rng = conditions.seed.derive("snapshot").rng();
         let recent = Arc::new(Mutex::new(VecDeque::from([Key::Int(0)])));

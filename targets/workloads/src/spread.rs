@@ -1,8 +1,8 @@
-//! The calls for systems in which every node has a copy of a single object, such as a set, a counter, or a list of messages.
+//! Generates calls for systems in which every node has a copy of a single object, such as a set, a counter, or a list of messages.
 //!
-//! Copies may lag behind, so the last reads must not come too early. Otherwise, a copy that is complete a second later looks as
-//! if it had lost something. Every client therefore reads until the copy on its node is complete. If the copy no longer changes,
-//! the client gives up once the system's time for recovery is over.
+//! Copies may lag behind, so the final reads must not come too early. Otherwise, a copy that is merely a second behind would
+//! seem to have lost data. Every client therefore reads until the copy on its node is complete. The client gives up if the copy
+//! stays unchanged for longer than the system's recovery time limit.
 
 use std::{
     collections::BTreeMap,
@@ -23,7 +23,7 @@ const PAUSE: Duration = Duration::from_millis(200);
 pub(crate) struct Sizes<O: Operation> {
     /// Returns how much a call adds.
     pub(crate) added: fn(&O::Call) -> i64,
-    /// Returns the size of the copy that an answer contains, or `None` if it contains no copy.
+    /// Returns the size of the copy that an answer contains, or `None` if the answer contains no copy.
     pub(crate) shown: fn(&O::Return) -> Option<i64>,
     /// Whether calls may also take something away. In this case, a copy that is too large is also incomplete.
     pub(crate) shrinks: bool,
@@ -67,7 +67,7 @@ impl Whole {
     }
 }
 
-/// A generator of calls that counts how much they add.
+/// A generator that passes calls through, and sums up how much the successful calls add.
 struct Growing<O: Operation> {
     calls: Boxed<O>,
     added: fn(&O::Call) -> i64,

@@ -23,7 +23,7 @@ use crate::{Conditions, Load, Settings, workload::zero};
 
 /// The pause of a consumer after a poll that returned nothing.
 const PAUSE: Duration = Duration::from_millis(10);
-/// The time without a new message after which the last consumers stop.
+/// How long a consumer at the end of a run waits for a new message before it gives up.
 const QUIET: Duration = Duration::from_secs(5);
 /// At the end, one in this many clients reads all logs from the start.
 const READ_ALL: usize = 8;
@@ -100,8 +100,8 @@ impl Streams {
         (0..i64::from(self.keys)).map(Key::Int).collect()
     }
 
-    /// Returns the generator of one client. The first client consumes and the second client sends, since a run may have only two
-    /// clients.
+    /// Returns the generator of one client. The first client consumes and the second client sends, so that even a run with only
+    /// two clients has both roles.
     fn client(self, worker: usize, rng: Rng, shared: &Shared) -> Boxed<Log> {
         let keys = self.all();
         match worker % 4 {
@@ -190,7 +190,7 @@ impl Generator<Log> for Producer {
     }
 }
 
-/// A client that polls the logs that it has chosen by its first call.
+/// A client that chooses logs with its first call, and then polls them.
 struct Consumer {
     /// The first call of the client, which assigns it to logs, or subscribes to them.
     begins: LogCall,
@@ -209,7 +209,7 @@ impl Consumer {
     }
 }
 
-/// Returns the messages of a poll by log; `None` if the event is not the answer to a poll.
+/// Returns the messages of a poll, grouped by log; `None` if the event is not the answer to a poll.
 fn polled(event: &Event<Log>) -> Option<&[(Key, Vec<Record>)]> {
     match &event.moment {
         Moment::Complete(Outcome::Ok(LogReturn::Did { steps, .. })) => match &**steps {
@@ -305,7 +305,7 @@ mod tests {
     use super::*;
     use crate::Lacks;
 
-    /// Runs the workload on correct logs. Every poll returns all messages from the start of the log.
+    /// Runs the workload on simulated logs that lose nothing. Every poll returns all messages from the start of the log.
     fn run(streams: Streams, clients: usize) -> (Vec<Event<Log>>, Vec<Event<Log>>) {
         let load = streams.load(&Conditions {
             seed: Seed(5),

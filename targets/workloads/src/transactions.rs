@@ -19,7 +19,8 @@ const READ_TOGETHER: usize = 8;
 pub struct TransactionSettings {
     /// The number of keys in use at a time.
     pub keys: u32,
-    /// The largest number of steps in a transaction.
+    /// The largest number of steps in a transaction. `rw-register` can exceed it by one, because it may add a read and a write
+    /// together.
     pub steps: u32,
     /// The largest number of writes to a key. After that, a fresh key takes its place.
     pub writes: u32,
@@ -54,8 +55,8 @@ impl Settings for TransactionSettings {
     }
 }
 
-/// Returns the names of the levels. Serializability comes first: it can be judged without real time, and most databases promise
-/// it.
+/// Returns the names of the isolation levels. Serializability comes first, because most databases promise it and it can be
+/// checked without knowing the real-time order of calls.
 pub(crate) fn levels() -> Vec<&'static str> {
     let rest = Level::ALL.iter().filter(|l| **l != Level::Serializable);
     [Level::Serializable]
@@ -75,7 +76,7 @@ pub(crate) fn writes(call: &TxnCall) -> bool {
     call.0.iter().any(|step| step.op != TxnOp::Read)
 }
 
-/// Returns the checker of a level.
+/// Returns the checker for the isolation level named by `expect`.
 pub(crate) fn checkers(assumed: &Assumed, expect: &str) -> Checks<Txn> {
     let level = Level::ALL.into_iter().find(|l| l.name() == expect);
     let level = level.expect("one of the workload's expectations");

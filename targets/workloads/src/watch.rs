@@ -1,5 +1,5 @@
 //! The watch workload: some clients change keys, and other clients watch the keys. The workload follows the robustness tests of
-//! etcd. As in a log, each change is a message, and its revision is the offset.
+//! etcd. Its calls are recorded as calls to a log: each change is a message, and the change's revision is the offset.
 
 use checkers::Streams as Judge;
 use history::{
@@ -14,7 +14,7 @@ use crate::{
     streams::{StreamSettings, Streams},
 };
 
-/// Watchers of changes.
+/// The watch workload.
 #[derive(Debug)]
 pub struct Watches;
 
@@ -45,8 +45,8 @@ impl Workload for Watches {
         Ok(vec![Box::new(Judge::default())])
     }
 
-    /// Returns false, so that no imported history is detected as this workload. The log workload has the same functions, and
-    /// judges such histories.
+    /// Returns false, so that no imported history is detected as this workload. The log workload has the same functions, so
+    /// an imported history with these functions is judged as a log.
     fn fits(_: &Shape) -> bool {
         false
     }

@@ -1,5 +1,5 @@
-//! Defines what a workload is: a question to a system, such as "is money ever lost?", with the calls that clients make, and the
-//! checkers that judge the answers.
+//! Defines the trait for workloads. A workload asks a question about a system, such as "is money ever lost?". It consists of the
+//! calls that clients make, and the checkers that judge the answers.
 
 use std::{fmt, sync::Arc, time::Duration};
 
@@ -26,7 +26,7 @@ pub type MakesJudge<O> = fn(&Assumed) -> Box<dyn Judge<O>>;
 /// The name of the property that a [`Workload::JUDGE`] checks.
 pub const LINEARIZABLE: &str = "linearizable";
 
-/// A question to a system. Each workload is a type without values, in its own file.
+/// A question about a system, with the calls and checkers that answer it. Each workload is a marker type in its own file.
 pub trait Workload: Send + Sync + 'static {
     /// The operation whose calls ask the question.
     type Op: Codec;
@@ -49,13 +49,13 @@ pub trait Workload: Send + Sync + 'static {
     const JUDGE: Option<MakesJudge<Self::Op>> = None;
     /// The names of the numeric settings that `schism shrink` lowers.
     const SMALLER: &'static [&'static str] = &[];
-    /// Whether the final calls must read every key again. If not, it is enough that they read something.
+    /// Whether the final calls, which follow the healing of all faults, must read every key again. If not, any read is enough.
     const READS_BACK: bool = true;
-    /// The properties that only a finished run can show, because their checkers take the newest reads for the final ones. During
-    /// the run, these checkers would report a replica that is merely late.
+    /// The properties that can be checked only after the run has finished. Their checkers treat the newest reads as the final
+    /// reads. During the run, they would therefore report a violation for a replica that is merely lagging.
     const ONLY_AT_THE_END: &'static [&'static str] = &[];
     /// A function that finds the periods of background work in a history, if the system does such work. A run with faults passes
-    /// only if a fault hit such a period.
+    /// only if a fault hit one of these periods.
     const AT_WORK: Option<AtWork<Self::Op>> = None;
 
     /// Returns the properties that a system may promise. The first one is the default.
@@ -64,8 +64,8 @@ pub trait Workload: Send + Sync + 'static {
     /// Returns whether a call reads the state of the system.
     fn is_read(call: &CallOf<Self>) -> bool;
 
-    /// Returns whether a call can change the state of the system. A run in which no such call succeeded proves nothing. By
-    /// default, every call can change the state.
+    /// Returns whether a call can change the state of the system. A run proves nothing unless at least one of these calls
+    /// succeeded. By default, every call can change the state.
     fn changes(_call: &CallOf<Self>) -> bool {
         true
     }
@@ -85,7 +85,7 @@ pub trait Workload: Send + Sync + 'static {
         true
     }
 
-    /// Returns the property to judge by default in a file of this shape, if it is not the first of [`expects`](Self::expects).
+    /// Returns the property to check by default in a file of this shape. `None` means the first of [`expects`](Self::expects).
     fn usual(_shape: &Shape) -> Option<&'static str> {
         None
     }
@@ -95,8 +95,8 @@ pub trait Workload: Send + Sync + 'static {
         reading::others(text, how)
     }
 
-    /// Changes a part of a history, if necessary, so that the part alone shows the violation. Also returns a description of the
-    /// change for the user.
+    /// Adjusts an excerpt of a history, if necessary, so that the excerpt shows the violation without the rest of the history. Also
+    /// returns a description of the change for the user.
     fn alone(
         _whole: &History<Self::Op>,
         part: History<Self::Op>,
@@ -111,7 +111,7 @@ pub trait Workload: Send + Sync + 'static {
         Duration::ZERO
     }
 
-    /// Returns the calls for a running system; `None` if the workload only judges histories.
+    /// Returns the calls to make against a running system, or `None` if the workload only judges recorded histories.
     fn load(_settings: &Self::Settings, _conditions: &Conditions) -> Option<Load<Self::Op>> {
         None
     }
@@ -133,7 +133,8 @@ pub trait Settings:
 /// The largest number of keys. It is limited, because every client reads all keys at the end.
 pub(crate) const KEYS: u32 = 100_000;
 
-/// Returns a complaint about the first of these settings that is zero, or about too many keys.
+/// Checks that none of these settings is zero, and that `keys` is at most `KEYS`. Returns the name of an invalid setting, and the
+/// reason.
 pub(crate) fn zero(settings: &[(&'static str, u32)]) -> Option<(&'static str, String)> {
     if let Some((name, _)) = settings.iter().find(|(_, value)| *value == 0) {
         return Some((name, "it must be at least 1".to_owned()));
@@ -182,10 +183,10 @@ impl Lacks {
 
 /// The calls of a run.
 pub struct Load<O: Operation> {
-    /// Endless calls without pauses. The program adds the rate and the time limit.
+    /// An endless stream of calls without pauses. The caller applies the rate and the time limit.
     pub calls: Boxed<O>,
-    /// The calls after all faults were healed. They end by themselves, read everything that was written, and include at least
-    /// one read by each client. The generator is first used when `calls` has ended.
+    /// The final calls, which are made after all faults are healed. This generator is finite, and starts only after `calls` has
+    /// ended. Its calls read everything that was written, and include at least one read by each client.
     pub last: Boxed<O>,
     /// A checker that judges while the run continues.
     pub watch: Option<Box<dyn Watch<O>>>,

@@ -10,7 +10,7 @@ use history::{
 
 use crate::{Checks, Conditions, Load, Workload, last, reading::Assumed};
 
-/// Inserts that are allowed only into an empty group.
+/// The workload in which a client may insert a row only into an empty group.
 #[derive(Debug)]
 pub struct WriteSkew;
 
@@ -41,7 +41,7 @@ impl Workload for WriteSkew {
         }])
     }
 
-    /// Returns two inserts into each group, one right after the other, so that two clients make them at the same time.
+    /// Generates two inserts for each group, one right after the other, so that two clients execute them at the same time.
     fn load((): &(), conditions: &Conditions) -> Option<Load<Guarded>> {
         let insert = |row: i64| GuardedCall {
             key: Key::Int(row / 2),
@@ -52,7 +52,7 @@ impl Workload for WriteSkew {
             next += 1;
             Some(insert(next - 1))
         });
-        // At the end, insert one row into each of some new groups. There are twice as many new groups as clients.
+        // At the end, use two new groups per client, and insert a single row into each group.
         let clients = conditions.clients as i64;
         Some(Load {
             calls: calls.boxed(),

@@ -1,5 +1,5 @@
-//! Tests the calls that schism reports as the proof of a violation: judged without all other calls, they must show the same
-//! violation.
+//! Tests the proofs of violations. A proof is the set of calls that schism reports with a violation. When these calls are judged
+//! without the rest of the history, they must still show the same violation.
 #![expect(clippy::unwrap_used, reason = "a test that cannot go on has failed")]
 
 use checkers::{Budget, Checker as _, Finding, Linearizable, Verdict};
@@ -10,7 +10,8 @@ use history::{
 use proptest::prelude::*;
 use schism_workloads::{Workload as _, reading::Assumed, register::Registers};
 
-/// The effect of a call. A number selects a written value: 0 is the last one, 1 is the one before it, and so on.
+/// The kind of a call. The number selects the value that a compare-and-set expects or a read returns: 0 is the value written
+/// last, 1 is the value before that, and so on.
 #[derive(Debug, Clone, Copy)]
 enum Does {
     Write,
@@ -27,7 +28,8 @@ fn does() -> impl Strategy<Value = Does> {
     ]
 }
 
-/// Returns a history of three processes that call one register. Each step begins a call of a process, or ends its open call.
+/// Returns a history of three processes that call one register. Each step names a process. The step ends the open call of
+/// that process, or begins a new call if none is open.
 fn history(steps: &[(u32, Does, u8)]) -> History<Register> {
     let mut written = 0;
     let mut open: [Option<RegisterReturn>; 3] = [const { None }; 3];
@@ -79,8 +81,7 @@ fn findings(history: &History<Register>) -> Vec<Finding> {
     }
 }
 
-/// Returns all findings in a history, after checking that the calls of each finding also show this finding when they are judged
-/// alone.
+/// Returns all findings in a history. Also judges the calls of each finding alone, and asserts that they produce the same finding.
 fn alone(steps: &[(u32, Does, u8)]) -> Vec<Finding> {
     let whole = history(steps);
     let all = findings(&whole);
@@ -98,8 +99,8 @@ fn alone(steps: &[(u32, Does, u8)]) -> Vec<Finding> {
     all
 }
 
-/// Tests that the proof of a lost write contains two reads. If one read misses the write, the read may only be stale. The second
-/// read shows that the write is lost.
+/// Tests that the proof of a lost write contains two reads. A single read that misses the write might just be stale. The
+/// second read shows that the write is lost.
 #[test]
 fn a_lost_write_is_lost_alone() {
     let write = [(0, Does::Write, 0), (0, Does::Write, 1)];

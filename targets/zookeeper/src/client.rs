@@ -29,7 +29,7 @@ pub struct ZookeeperClient {
     sync: bool,
     /// The znode that contains all other znodes of the workload.
     pub(crate) space: String,
-    /// The ID (`zxid`) of the last change to the znode that the last answer was about.
+    /// The `zxid` from the most recent answer. It identifies the last change to the znode that the call accessed.
     pub(crate) revision: Option<i64>,
     /// The znodes through which the client holds its locks.
     pub(crate) locks: BTreeMap<Key, String>,
@@ -88,8 +88,8 @@ impl ZookeeperClient {
         self.session()?.mkdir(path, &lasting).await.map_err(of_read)
     }
 
-    /// Creates a znode, and returns its state. Also returns the number of the znode, if `mode` tells the server to add a number
-    /// to the name.
+    /// Creates a znode, and returns its metadata. If `mode` is sequential, also returns the sequence number that the server
+    /// appended to the name.
     pub(crate) async fn make(
         &mut self,
         path: &str,
@@ -102,7 +102,7 @@ impl ZookeeperClient {
         Ok(made)
     }
 
-    /// Writes a znode, if it still has the given version.
+    /// Writes a znode. If `version` is given, the write succeeds only if the znode still has that version.
     pub(crate) async fn set(
         &mut self,
         path: &str,
@@ -131,7 +131,7 @@ impl ZookeeperClient {
         self.session()?.sync(&space).await.map_err(of_read)
     }
 
-    /// Reads a znode from this server's copy, which may be stale. Returns `None` if it does not exist.
+    /// Reads a znode from this server's copy, which may be stale. Returns `None` if the znode does not exist.
     pub(crate) async fn get(&mut self, path: &str) -> Result<Option<(String, Stat)>, CallError> {
         let found = self.session()?.get_data(path).await;
         match found {

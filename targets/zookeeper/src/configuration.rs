@@ -1,4 +1,4 @@
-//! Creates the configuration of the servers of an ensemble.
+//! Creates the configuration for the servers of a ZooKeeper ensemble (a cluster).
 
 use kit::Node;
 
@@ -10,14 +10,14 @@ pub const PEER_PORT: u16 = 2888;
 pub const ELECTION_PORT: u16 = 3888;
 
 /// Returns the text of `zoo.cfg`, which is the same on all nodes. A server is considered lost after two ticks of one second
-/// each. This is enough for servers that are close to each other. Faults last only seconds, and a lost leader should be replaced
-/// before the fault ends.
+/// each. The timeout is short because faults last only seconds, and a lost leader should be replaced before the fault ends. Two
+/// seconds are still enough for servers that are close to each other.
 pub(crate) fn text(nodes: &[Node], data: &str) -> String {
     let mut text = format!(
         "tickTime=1000\ninitLimit=10\nsyncLimit=2\ndataDir={data}\nclientPort={CLIENT_PORT}\nmaxClientCnxns=0\n\
          admin.enableServer=false\nelectionPortBindRetry=0\n"
     );
-    // A server that is configured without any others serves alone.
+    // A single server needs no `server.N` lines: without them, it runs standalone.
     if nodes.len() > 1 {
         for (number, node) in (1..).zip(nodes) {
             let address = match node.address.contains(':') {

@@ -7,8 +7,8 @@ use zookeeper_client::Client;
 
 use crate::status::Status;
 
-/// The time for which a session continues after its connection was lost. The client keeps its locks as long as its session. The
-/// driver sends heartbeats, so a session does not end while it is idle.
+/// The session timeout: how long a session survives after it loses its connection. A client keeps its locks until its session
+/// ends. The driver sends heartbeats, so an idle session does not expire.
 pub(crate) const SESSION: Duration = Duration::from_secs(4);
 
 /// The addresses of the servers, and the credentials for them.
@@ -26,13 +26,13 @@ impl Access {
         }
     }
 
-    /// Returns the port at which a node serves.
+    /// Returns the port on which a node's server listens.
     fn port(&self, node: &Node) -> Result<u16, String> {
         let server = self.servers.get(&node.name).ok_or("no such node")?;
         Ok(server.port)
     }
 
-    /// Opens a session at the server of a node. A majority of the servers must agree to this.
+    /// Opens a session with a node's server. Creating a session requires a quorum of the servers.
     pub(crate) async fn open(&self, node: &Node) -> Result<Client, String> {
         let port = self.port(node)?;
         if self.login.tls != Tls::Off {

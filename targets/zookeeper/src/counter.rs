@@ -1,5 +1,5 @@
-//! The counter workload on ZooKeeper, with one znode for each counter. A client writes the new number only if no other client
-//! has written a number in the meantime.
+//! The counter workload on ZooKeeper, with one znode for each counter. To add, a client reads the number and writes the sum. The
+//! write is conditional: it succeeds only if no other client has changed the znode since the read.
 
 use kit::{CallError, Counter, Key};
 use zookeeper_client::{CreateMode, Error};
@@ -12,8 +12,8 @@ impl Counter for ZookeeperClient {
         self.folder(&space).await
     }
 
-    /// Adds an amount, and tries again until the write is accepted. If the server refuses a write, it has already applied the
-    /// other client's change, so the next read returns the newer number.
+    /// Adds an amount, and tries again until the write is accepted. The server refuses the write if another client changed the
+    /// znode first. By then the server has applied that change, so the next read returns the newer number.
     async fn add(&mut self, counter: &Key, amount: i64) -> Result<Option<i64>, CallError> {
         let path = format!("{}/{counter}", self.space);
         loop {

@@ -1,6 +1,6 @@
-//! The election workload on ZooKeeper. Each candidate creates a znode, which gets a number from the server, and disappears with
-//! the candidate's session. The candidate with the lowest number leads. The term is the ID (`zxid`) of the change that created
-//! the leader's znode.
+//! The election workload on ZooKeeper. Each candidate creates an ephemeral sequential znode: the server numbers the znode, and
+//! deletes it when the candidate's session ends. The candidate with the lowest number leads. The election term is the ID (`zxid`)
+//! of the change that created the leader's znode.
 
 use history::ops::ElectionReturn;
 use kit::{CallError, Election, Key};
@@ -14,8 +14,8 @@ impl Election for ZookeeperClient {
         self.folder(&space).await
     }
 
-    /// Returns the leader that the client's server knows. The server may be behind and return an earlier leader, but it always
-    /// knows the znode of this client.
+    /// Returns the leader according to the server that this client is connected to. That server may lag behind and return an
+    /// earlier leader, but it always knows the znode of this client.
     async fn leader(&mut self) -> Result<ElectionReturn, CallError> {
         loop {
             self.stand().await?;
@@ -25,7 +25,7 @@ impl Election for ZookeeperClient {
                 self.candidate = None;
                 continue;
             };
-            // If the znode cannot be found, it has disappeared in the meantime.
+            // The znode may have disappeared since it was listed. In that case, try again.
             if let Some((name, stat)) = self.get(&format!("{space}/{first}")).await? {
                 return Ok(ElectionReturn {
                     term: stat.czxid,

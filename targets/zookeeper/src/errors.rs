@@ -11,7 +11,7 @@ pub struct Refusal {
     pub error: Error,
     /// A short name.
     pub class: &'static str,
-    /// The source that says that nothing was changed.
+    /// The place in ZooKeeper's source code that shows that nothing was changed.
     pub source: &'static str,
 }
 
@@ -28,9 +28,9 @@ const CREATE: &str =
 const CHANGE: &str =
     "server/PrepRequestProcessor.java, pRequest2Txn: checked before a transaction is created";
 
-/// The errors that prove that nothing was changed. After any other error, a change may have happened. Two errors are missing on
-/// purpose. A server reports "marshalling error" both before and after a change. When a session ends, the client library returns
-/// the same error for all its calls, whether or not they changed something.
+/// The errors that prove that nothing was changed. After any other error, a change may have happened. Two errors are left out on
+/// purpose. The first is "marshalling error", which a server can report either before or after a change. The second is the error
+/// for an ended session: the client library returns it for all calls of the session, whether or not they changed something.
 pub static REFUSALS: &[Refusal] = &[
     refusal(Error::BadVersion, "cas-mismatch", CHANGE),
     refusal(Error::InvalidAcl, "refused", CREATE),
@@ -61,7 +61,7 @@ pub(crate) fn of_change(error: Error) -> CallError {
 
 /// Converts the error of a request that only reads, or that only prepares a change.
 pub(crate) fn of_read(error: Error) -> CallError {
-    // After any error that is not a refusal, schism opens a new session.
+    // Any error other than a refusal gets the class `NO_CONNECTION`, which makes schism open a new session.
     let class = known(&error).map_or(NO_CONNECTION, |known| known.class);
     CallError::unsent(class, error.to_string())
 }

@@ -1,4 +1,4 @@
-//! Tests ZooKeeper: an ensemble that is started over SSH, or servers that other people run.
+//! Tests ZooKeeper: either an ensemble that schism starts over SSH, or servers that are already running.
 //!
 //! - [`Product`] is the entry point of `schism run zookeeper`, and [`Options`] are its settings.
 //! - [`Zookeeper`] manages the ensemble on its nodes: it installs, starts and kills the servers, finds the leader, and collects

@@ -1,6 +1,6 @@
-//! The lock workload on ZooKeeper. Each client that wants a lock creates a znode, which gets a number from the server, and
-//! disappears with the client's session. The client with the lowest number holds the lock. The fencing token is the ID (`zxid`)
-//! of the change that created the znode of this client.
+//! The lock workload on ZooKeeper. Each client that wants a lock creates a znode. The server gives the znode a sequence
+//! number, and deletes the znode when the client's session ends. The client with the lowest number holds the lock. The fencing
+//! token is the ID (`zxid`) of the change that created the holder's znode.
 //!
 //! The ZooKeeper client library sends heartbeats, so an idle client keeps its locks. A client that loses its connection loses its
 //! locks after [`SESSION`](crate::connection::SESSION), and is not notified.
@@ -27,7 +27,7 @@ impl Lock for ZookeeperClient {
         let prefix = format!("{owners}/o-");
         let made = self.make(&prefix, "", CreateMode::EphemeralSequential);
         let (stat, number) = made.await.map_err(of_change)?;
-        // From here on, the znode exists. If anything goes wrong, it disappears with the session.
+        // From here on, the znode exists. If a later step fails, the znode is deleted when the session ends.
         let own = format!("{prefix}{number}");
         let first = self.children(&owners).await.map_err(unknown)?;
         if first.first().is_some_and(|first| own.ends_with(first)) {
@@ -46,7 +46,8 @@ impl Lock for ZookeeperClient {
         let Some(own) = self.locks.remove(lock) else {
             return Ok(false);
         };
-        // If the session is not connected, schism gives up the session. The server then removes the client's locks.
+        // If the session is not connected, schism abandons it, and the server later removes the client's locks. So the release
+        // may take effect despite the error.
         match self.session().map_err(unknown)?.delete(&own, None).await {
             Ok(()) => Ok(true),
             Err(Error::NoNode) => Ok(false),
@@ -54,8 +55,8 @@ impl Lock for ZookeeperClient {
         }
     }
 
-    /// Adds the token to the list of written tokens. If the client's server is behind, the client reads an old version of the
-    /// znode, and its conditional write is refused.
+    /// Adds the token to the list of written tokens. If the client's server lags behind, the client reads an old version of
+    /// the znode. The write is conditional on that version, so ZooKeeper refuses it.
     async fn write(&mut self, lock: &Key, token: i64, fenced: bool) -> Result<bool, CallError> {
         let path = format!("{}/{lock}/tokens", self.space);
         let found = self.written(&path).await?;
@@ -64,7 +65,7 @@ impl Lock for ZookeeperClient {
             return Ok(false);
         }
         tokens.push(token);
-        let text = serde_json::to_string(&tokens).expect("numbers are JSON");
+        let text = serde_json::to_string(&tokens).expect("a list of numbers always serializes");
         let written = match version {
             Some(version) => self.set(&path, &text, Some(version)).await,
             None => {

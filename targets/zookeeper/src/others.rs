@@ -1,5 +1,5 @@
-//! Tests ZooKeeper servers that other people run. All znodes of a run are inside a single znode, which is removed at the end of
-//! the run.
+//! Connects a run to existing ZooKeeper servers, which schism did not start. All znodes of a run are under a single parent
+//! znode, which is removed at the end of the run.
 
 use std::sync::Arc;
 
@@ -12,7 +12,7 @@ use crate::connection::Access;
 /// The number of znodes that are removed at once.
 const MANY: usize = 500;
 
-/// The access to servers that other people run.
+/// The connection settings for servers that schism did not start.
 pub(crate) struct Others {
     pub(crate) access: Arc<Access>,
     /// The znode that contains all other znodes of the run.
@@ -46,8 +46,8 @@ impl Attachment for Others {
     }
 }
 
-/// Removes a znode and everything in it. Requests that clients no longer wait for may still arrive and create znodes. The
-/// removal then starts again.
+/// Removes a znode and everything in it. A request that a client has given up on may still arrive and create a znode
+/// during the removal. In that case, the removal starts again.
 async fn remove(session: &Client, root: &str) -> Result<(), Error> {
     loop {
         let mut all = vec![root.to_owned()];

@@ -17,7 +17,7 @@ pub struct Product;
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Options {
-    /// Whether a server catches up with the leader before each read, by `sync`.
+    /// Whether the client calls `sync` before each read, so that the server first catches up with the leader.
     pub sync: bool,
 }
 
@@ -96,7 +96,8 @@ fn serving(
         .promising::<Locks>("fenced")
         .serves::<Elections, _, _>(opens!(Elections))
         .serves::<UniqueIds, _, _>(opens!(UniqueIds));
-    // ZooKeeper Programmer's Guide, "Consistency Guarantees": writes are linearizable. Reads see them in order, but perhaps late.
+    // ZooKeeper Programmer's Guide, "Consistency Guarantees": writes are linearizable. Reads see the writes in order, but may be
+    // stale.
     match options.sync {
         true => service.promising::<Sets>("linearizable"),
         false => service

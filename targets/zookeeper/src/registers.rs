@@ -1,4 +1,4 @@
-//! The register workload on ZooKeeper, with one znode for each register. The znode has the value as a decimal number.
+//! The register workload on ZooKeeper, with one znode for each register. The znode stores the register's value as a decimal number.
 
 use kit::{CallError, Key, Registers};
 use zookeeper_client::{CreateMode, Error};

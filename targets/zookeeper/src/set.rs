@@ -1,4 +1,4 @@
-//! The set workload on ZooKeeper, with one znode for each element, inside the znode of its set.
+//! The set workload on ZooKeeper. Each set is a znode, with one child znode per element.
 
 use kit::{CallError, Key, Set};
 use zookeeper_client::CreateMode;

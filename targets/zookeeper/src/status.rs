@@ -1,5 +1,4 @@
-//! Reads the status of a ZooKeeper server from its answer to `srvr`. `srvr` is the only four-letter command that servers allow by
-//! default.
+//! Reads the status of a ZooKeeper server from its answer to `srvr`, the only four-letter command that servers allow by default.
 
 use tokio::{
     io::{AsyncReadExt as _, AsyncWriteExt as _},
@@ -11,9 +10,9 @@ use tokio::{
 pub(crate) struct Status {
     /// The version of the server.
     pub(crate) version: String,
-    /// Whether the server says that it leads: others follow it, or there are no others.
+    /// Whether the server says that it is the leader, or that it runs standalone.
     pub(crate) leads: bool,
-    /// The epoch of the last change that the server has seen. Each new leader increases it by one.
+    /// The epoch of the last change that the server has seen. Each new leader increases the epoch by one.
     pub(crate) epoch: u64,
 }
 

@@ -27,9 +27,8 @@ const ANSWER: Duration = Duration::from_secs(1);
 /// Creates the directory of a node. The script reads the configuration from its standard input.
 const PREPARE: &str = r#"mkdir -p "$1" && cat >"$1/zoo.cfg""#;
 
-/// Runs a server. The file with the server's number is written at each start, because a fault may have removed it with the other
-/// data. During an election, a server contacts the other servers again after at most a second, instead of the default of a
-/// minute.
+/// Runs a server. The script writes the server's number to `myid` at each start, because a fault may have removed this file along
+/// with the other data. It also limits the interval between a server's election messages to one second; the default is a minute.
 const RUN: &str = r#"
 mkdir -p "$1/data" && echo "$2" >"$1/data/myid" || exit 1
 exec java -Xmx256m -XX:+UseSerialGC -XX:-UsePerfData -cp "$3" -Dzookeeper.fastleader.maxNotificationInterval=1000 \
@@ -107,8 +106,8 @@ impl System for Zookeeper {
         })
     }
 
-    /// Returns the time that a recovery may take. A server that was cut off has to notice that its leader is missing, and then
-    /// looks for another one.
+    /// Returns the time that a recovery may take. A server that was cut off needs time to notice that it has lost its leader,
+    /// and more time to find the new leader.
     fn recovers_within(&self) -> Duration {
         Duration::from_secs(10)
     }

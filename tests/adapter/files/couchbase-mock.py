@@ -1,8 +1,8 @@
-"""Answers as Couchbase's query service does, according to its documentation, to the few kinds of statements that the adapter uses.
+"""A mock of Couchbase's query service, based on its documentation. It supports only the few statements that the adapter uses.
 
 Listens on this machine only, and prints its port. The user is `schism`, with the password `secret`; the only bucket is `schism`.
-`--errors 0.1` ends a tenth of all changes with an error that leaves open whether they happen: some do, some do later, some never.
-`--loses 0.1` forgets a tenth of all changes that it confirms.
+With `--errors 0.1`, a tenth of all changes end with an ambiguous error: the change may take effect at once, later or never.
+With `--loses 0.1`, the mock loses a tenth of the changes that it acknowledges.
 """
 import argparse
 import base64
@@ -33,11 +33,11 @@ OPEN = {
 # The errors after which a change has happened, but may not be visible yet. The second one is reported as a warning.
 COMMITTED = [(17018, "Failed post commit"), (17022, "Failed post commit")]
 
-documents, lock = {}, threading.Lock()  # each value is a new tuple, which stands for its CAS
+documents, lock = {}, threading.Lock()  # each write stores a new tuple, whose identity serves as the CAS value
 
 
 class Error(Exception):
-    """An error of the service: its code, its text, the status of the answer and that of HTTP."""
+    """An error of the service: its code, its text, the `status` field of the answer, and the HTTP status."""
 
     def __init__(self, code, text, status="errors", http=200):
         self.code, self.text, self.status, self.http = code, text, status, http
@@ -48,7 +48,7 @@ class Warned(list):
 
 
 def store(key, value, seen=None):
-    """Stores a value, if nobody changed it since it was `seen`. Returns whether it did."""
+    """Stores a value and returns True. If `seen` is given and the document has changed since, stores nothing and returns False."""
     with lock:
         if seen is not None and documents.get(key) is not seen:
             return False
@@ -58,14 +58,14 @@ def store(key, value, seen=None):
 
 
 def changed(change, transaction):
-    """Makes a change, which returns its rows. It may end with an error that leaves open what happened."""
+    """Calls `change` and returns its rows. With `--errors`, sometimes reports an ambiguous error or a warning instead."""
     if random.random() >= options.errors:
         return change()
     code, text = random.choice(OPEN[transaction] + COMMITTED * transaction)
     fate = random.choice(["now", "later"] if (code, text) in COMMITTED else ["now", "later", "never"])
 
     def surely():
-        """Repeats the change until nobody disturbs it, as a committed transaction does."""
+        """Retries the change until it meets no conflict, because a committed transaction always takes effect."""
         while True:
             try:
                 return change()
@@ -113,7 +113,7 @@ def execute(statement, args, transaction):
         if seen is None or parts["old"] and seen[0].get(field) != args[int(parts["old"]) - 1]:
             return []
         new = args[int(parts["new"]) - 1] + (seen[0][field] if parts["sum"] else 0)
-        time.sleep(0.0005)  # others may change the document between its reading and its writing
+        time.sleep(0.0005)  # lets other requests change the document between the read and the write
         if store(key, {field: new}, seen):
             return [new]
         raise Error(17020, "Transaction staging error") if transaction else Error(*OPEN[False][1])

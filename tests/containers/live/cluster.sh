@@ -7,8 +7,8 @@ mkdir -p $state/{cni,names}
 mount -t tmpfs none /var/lib
 mount -t tmpfs none /var/log
 mount --make-rshared /
-# The kubelet requires these sysctl values, which apply to the whole machine. Bind-mount files that contain these values over
-# /proc/sys, so that the real values stay unchanged.
+# The kubelet requires these sysctl values, but setting them would affect the whole machine. So write each value to a file, and
+# bind-mount the file over its entry in /proc/sys. The real values stay unchanged.
 for setting in vm/overcommit_memory=1 vm/panic_on_oom=0 kernel/panic=10 kernel/panic_on_oops=1; do
   echo "${setting#*=}" >"$state/${setting#*/}"
   mount --bind "$state/${setting#*/}" "/proc/sys/${setting%=*}"

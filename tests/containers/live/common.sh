@@ -1,4 +1,5 @@
-# The functions that the tests in this folder share. Each test takes the path of schism, and a new folder for its runs and logs.
+# Shared functions of the tests in this folder, which run schism against real containers. Each test takes two arguments: the path
+# of schism, and a new folder for the test's runs and logs.
 set -euo pipefail
 live=$(dirname "$(realpath "${BASH_SOURCE[0]}")")
 examples=$live/../../../examples/containers
@@ -8,7 +9,7 @@ fail() {
   exit 1
 }
 
-# Re-executes the test script in its folder and in namespaces of its own. The arguments are those of the test.
+# Creates the test's folder, and re-executes the test script there, in new namespaces. The arguments are those of the test.
 go_apart() {
   [ "${1:-}" != inside ] || return 0
   [ $# = 2 ] || fail "usage: $0 SCHISM FOLDER"
@@ -45,8 +46,8 @@ expect() {
   grep -qF -- "$2" schism.log || fail "schism did not say: $2"
 }
 
-# Checks that a fault of each kind in the arguments took effect in the latest run and was healed, and that no step of these faults
-# failed.
+# Checks the faults of the latest run. Each argument is a kind of fault. A fault of that kind must have taken effect and been
+# healed, and all steps of all faults of that kind must have succeeded.
 struck() {
   local kind steps='map(select(.kind == $kind)) | all(.ok) and ["verify", "heal-verify"] - map(.step) == []'
   for kind; do
@@ -65,8 +66,8 @@ verdicts() {
   struck partition kill pause
 }
 
-# Kills schism during a partition, and checks that the partition heals anyway. The test defines `tables`, which prints the tables
-# of the nodes' packet filters. The arguments are the flags that name the nodes.
+# Kills schism during a partition, and checks that the partition heals anyway. The calling test must define `tables`, which prints
+# the tables of the nodes' packet filters. The arguments are the flags that name the nodes.
 orphaned() {
   "$schism" run "$live/orphaned.yaml" "$@" >orphaned.log 2>&1 &
   local run=$!

@@ -1,4 +1,5 @@
-# One fault after the other. The pauses between them give a busy machine time to start a container again.
+# A test run against etcd in containers, which injects one fault after the other. The gaps between the faults give a busy machine
+# time to start a container again.
 target: etcd
 run: { time: 70s, rate: 100/s }
 schedule:

@@ -1,5 +1,5 @@
 #!/bin/bash
-# Tests schism against three etcd pods in a private Kubernetes cluster. Needs root.
+# Tests schism against three etcd pods in a Kubernetes cluster that this script starts. Needs root.
 #   kubernetes.sh SCHISM FOLDER
 . "$(dirname "$0")/common.sh"
 go_apart "$@"

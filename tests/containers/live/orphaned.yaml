@@ -1,4 +1,5 @@
-# A partition that is still in force when the test kills schism.
+# The run for the test `orphaned` in common.sh. The test kills schism during this long partition, and checks that the partition
+# heals anyway.
 target: etcd
 cluster: { lease: 8s }
 run: { time: 600s, rate: 20/s }

@@ -5,7 +5,7 @@
 go_apart "$@"
 needs podman runc etcd jq nft iptables /usr/lib/podman/{netavark,aardvark-dns}
 
-# Podman has no daemon, so separate files are enough to isolate this instance from the machine's Podman.
+# Podman has no daemon, so private storage and configuration directories are enough to isolate this instance from the host's.
 mount -t tmpfs none /var/lib
 mount -t tmpfs none /etc/containers
 echo '{ "default": [{ "type": "insecureAcceptAnything" }] }' >/etc/containers/policy.json

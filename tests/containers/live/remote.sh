@@ -1,5 +1,5 @@
 #!/bin/bash
-# Tests schism against three etcd containers of a Docker engine that it reaches only over SSH. Needs root.
+# Tests schism against three etcd containers whose Docker engine is reachable only over SSH. Needs root.
 #   remote.sh SCHISM FOLDER
 . "$(dirname "$0")/common.sh"
 go_apart "$@"

@@ -1,4 +1,5 @@
-# The other faults for pods. After them, no pod has the address that it had at first.
+# A run that kubernetes.sh makes on three etcd pods. The first three faults each replace a pod, so by the time of the partition,
+# every pod has a new address.
 target: etcd
 run: { time: 85s, rate: 50/s }
 schedule:

@@ -1,5 +1,5 @@
-# A node program for the tests of schism, which implements the workload `broadcast`.
-"""Every node tells its neighbours what they have not confirmed yet, until they confirm it."""
+# A node program that implements the workload `broadcast`. The tests of schism run it.
+"""Every node keeps sending each message to each neighbour until that neighbour confirms the message."""
 
 from node import Error, Node
 

@@ -1,5 +1,6 @@
 # A node for the workloads `g-counter` and `pn-counter`, which test replicated counters.
-"""Every node counts what it added and what it took away. Both sums only grow, so the larger of two copies is the newer one."""
+"""Every node keeps the sum of its increments and the sum of its decrements, and gossips all sums that it knows.
+A sum only grows, so when two copies of a sum differ, the larger copy is the newer one."""
 
 from node import Node
 

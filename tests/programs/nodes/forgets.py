@@ -1,5 +1,5 @@
-"""A broken node for `broadcast`. A node that hears nothing for a while believes that it was restarted, and begins with an empty list.
-The others only tell it what is new."""
+"""A deliberately broken node for the workload `broadcast`. If the node hears nothing for a while, it assumes that it was restarted,
+and forgets all messages. It never gets them back, because the other nodes only send new messages."""
 
 import time
 
@@ -42,7 +42,7 @@ def listen(_):
     global heard
     with node.lock:
         if time.monotonic() - heard > 0.5:
-            messages.clear()  # The mistake: the network was cut, and nobody will repeat the old messages.
+            messages.clear()  # The bug: the silence came from a partition, and no node will resend the old messages.
         heard = time.monotonic()
 
 

@@ -1,5 +1,5 @@
-# A node program for the tests of schism, which implements the workload `kafka`: append-only logs with offsets.
-"""Each log lives on one node, and the others pass requests on to it."""
+# A node program that implements the workload `kafka`: append-only logs with offsets. The tests of schism run it.
+"""Each log is stored on one node, its owner. The other nodes forward requests for that log to the owner."""
 
 from node import Node
 
@@ -12,7 +12,7 @@ def owner(key):
 
 
 def at_owner(key, kind, **fields):
-    """Asks the owner of a log, which may be this node."""
+    """Sends a request to the owner of a log, and returns the answer. The owner may be this node."""
     body = {"type": kind, "key": key, **fields}
     return node.handlers[kind](body) if owner(key) == node.id else node.ask(owner(key), body)
 

@@ -1,4 +1,4 @@
-"""Keeps all values in the service lin-kv, which is linearizable."""
+"""A correct node for the workload `lin-kv`. It stores all values in schism's linearizable service, also named lin-kv."""
 
 from node import Node
 

@@ -1,4 +1,4 @@
-"""Speaks Maelstrom's protocol, so that a program only has to say what a node does with each request."""
+"""Implements Maelstrom's protocol, so that a node program only has to define a handler for each type of request."""
 
 import itertools
 import json
@@ -9,7 +9,7 @@ import time
 
 
 class Error(Exception):
-    """An answer that says no. The code says whether the request may have had its effect: 0 and 13 mean that it may."""
+    """An error reply. The codes 0 (timeout) and 13 (crash) mean that the request may still have taken effect."""
 
     def __init__(self, code, text):
         super().__init__(text)
@@ -25,7 +25,7 @@ class Node:
         self.writing = threading.Lock()
 
     def on(self, kind):
-        """Registers the function for requests of a type. What it returns is the answer."""
+        """Returns a decorator that registers the handler for requests of this type. The handler's result is sent as the answer."""
         def register(function):
             self.handlers[kind] = function
             return function
@@ -52,7 +52,7 @@ class Node:
         return body
 
     def every(self, seconds, function):
-        """Calls a function again and again."""
+        """Calls a function periodically, in a background thread."""
         def repeat():
             while True:
                 time.sleep(seconds)

@@ -1,4 +1,4 @@
-"""A broken node for `unique-ids`: every node counts for itself."""
+"""A broken node for the workload `unique-ids`: each node has its own counter, so different nodes return the same ids."""
 
 import itertools
 

@@ -1,4 +1,4 @@
-"""A broken node for `lin-kv`: it keeps all values in the service seq-kv, which may answer reads with old ones."""
+"""A deliberately broken node for the workload `lin-kv`. It stores all values in the service seq-kv, whose reads may be stale."""
 
 from node import Node
 

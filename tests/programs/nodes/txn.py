@@ -1,5 +1,5 @@
 # A node for the workloads `txn-list-append` and `txn-rw-register`, which test transactions.
-"""The first node runs all transactions, one after the other. The others pass theirs on to it."""
+"""The first node runs all transactions, one at a time. The other nodes forward their transactions to the first node."""
 
 from node import Node
 

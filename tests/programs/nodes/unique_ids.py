@@ -1,5 +1,6 @@
 # A correct node for the workload unique-ids.
-"""The name of the node and a number are unique together. The time of the start tells a restarted node from its earlier self."""
+"""Each id consists of the node's name, its start time and a counter. The start time keeps ids unique when a restart resets the
+counter."""
 
 import itertools
 import time

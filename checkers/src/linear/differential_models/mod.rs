@@ -4,9 +4,9 @@
 //! Each history is recorded from a simulated object, which may refuse calls and whose answers may be lost. In most histories,
 //! one answer is replaced afterwards. The tests also check what the checker reports as proof:
 //! - The proof of a violation is its *witness*, which consists of some of the calls. These calls must be impossible on their
-//!   own, and each of them must be necessary.
-//! - The proof of a pass is a *certificate*, which is an order of the calls. It must be accepted as it is, and refused if a
-//!   call is missing or repeated.
+//!   own, and the witness must be minimal.
+//! - The proof of a pass is a *certificate*, which is an order of the calls. The checker must accept its own certificate, and
+//!   must refuse a copy in which a call is missing or repeated.
 
 mod trials;
 
@@ -39,7 +39,7 @@ type Answers<O> = fn(&CallOf<O>) -> Vec<ReturnOf<O>>;
 struct Trial<M: Object> {
     /// A function that returns a random call.
     ask: fn(&mut Pcg64Mcg) -> CallOf<M::Recorded>,
-    /// A function that returns answers to a call, both right and wrong ones.
+    /// A function that returns candidate answers to a call, both right and wrong ones.
     answers: Answers<M::Recorded>,
     /// The initial state of the objects: see [`Object::initially`].
     initial: Option<i64>,
@@ -177,7 +177,7 @@ where
     }
     assert!(
         (n / 20..=n * 19 / 20).contains(&good),
-        "{good} of {n} histories are legal, but there must be enough of both kinds"
+        "{good} of {n} histories are legal, but the test needs at least 5% legal and 5% illegal ones"
     );
 }
 
@@ -232,12 +232,12 @@ where
     }
     assert!(
         passed > n / 20 && failed > n / 20,
-        "{passed} of {n} histories passed and {failed} failed, but there must be enough of both kinds"
+        "{passed} of {n} histories passed and {failed} failed, but each count must be more than 5% of the total"
     );
 }
 
-/// Removes random units from an object whose calls have a legal order, and checks that the other calls still have one. A unit
-/// consists of calls that must be removed together.
+/// Takes an object whose calls have a legal order, and removes random units (groups of calls that must be removed together).
+/// Checks that the remaining calls still have a legal order.
 fn legal_calls_stay_legal_without_some_units<M: Object>(
     rng: &mut Pcg64Mcg,
     one: &One<'_, M>,
@@ -252,7 +252,7 @@ fn legal_calls_stay_legal_without_some_units<M: Object>(
             let rest: Vec<_> = (0..one.spans.len()).filter(|at| units.stays[*at]).collect();
             assert!(
                 legal(one, initial, |at| units.stays[at]),
-                "the calls {:#?} have no legal order, but they are a part of {:#?}, which have one",
+                "the calls {:#?} have no legal order, although the full list of calls has one: {:#?}",
                 rest.iter().map(|at| one.spans[*at]).collect::<Vec<_>>(),
                 one.spans
             );
@@ -261,7 +261,7 @@ fn legal_calls_stay_legal_without_some_units<M: Object>(
         let question = one.question(initial, |at| units.stays[at], until);
         assert!(
             brute::linearizable(&question.problem),
-            "the calls until event {until:?} have no legal order, but all calls have one: {:#?}",
+            "the calls until event {until:?} have no legal order, although the full list of calls has one: {:#?}",
             one.spans
         );
     }
@@ -342,7 +342,7 @@ fn certificates_can_be_relied_on<M: Object>(
     if ended(index) {
         let refused = checker
             .verify(history, &fewer)
-            .expect_err("a certificate without an answered call is refused");
+            .expect_err("a certificate that omits an answered call is refused");
         let why = matches!(refused, Refusal::Missing(_) | Refusal::Impossible(_));
         assert!(why, "{refused}");
     }

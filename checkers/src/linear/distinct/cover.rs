@@ -5,19 +5,20 @@
 //! between two neighbouring ranks: gap `g` lies between ranks `g` and `g + 1`. A call from rank `s` to rank `t` takes effect in
 //! one of the gaps `s .. t`.
 //!
-//! An element is certainly inside from the end of its insertion to the start of its removal: during the gaps `put.end ..
-//! taken.start`. If these intervals of several elements together cover a range of gaps, the object is certainly not empty
-//! during the whole range.
+//! An element is certainly inside the object from the end of its insertion to the start of its removal. This interval consists of
+//! the gaps `put.end .. taken.start`. If the intervals of several elements together cover a range of gaps, the object is certainly
+//! not empty during the whole range.
 
 use super::{Pattern, SHOWN, Violation, elements::Elements};
 
-/// The elements that are certainly inside during some gap, sorted by the first such gap.
+/// The elements that are certainly inside during at least one gap, sorted by the start of their intervals.
 pub(super) struct Cover {
-    /// For each element: the first gap in which it is certainly inside, the gap after the last, and the number of the element.
+    /// For each element: the first gap of its interval, the first gap after its interval, and the index of the element.
     by_start: Vec<(u32, u32, u32)>,
     /// For each prefix of `by_start`: the position in `by_start` of the element whose interval of gaps ends last.
     furthest: Vec<u32>,
-    /// For each element in `by_start`: the first gap after its start in which the object may be empty.
+    /// For each element in `by_start`: the first gap in which the object may be empty, searching from the start of the element's
+    /// interval.
     solid_until: Vec<u32>,
 }
 
@@ -65,7 +66,7 @@ impl Cover {
     }
 
     /// Returns as few elements as possible that together cover the gaps `from .. until`: in each gap, one of the elements is
-    /// certainly inside. Returns an empty list if some gap is covered by no element. O(log n) for each element.
+    /// certainly inside. Returns an empty list if some gap is covered by no element. Takes O(log n) per returned element.
     pub(super) fn chain(&self, from: u32, until: u32) -> Vec<usize> {
         let mut chain = Vec::new();
         let mut at = from;

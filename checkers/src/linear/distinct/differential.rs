@@ -1,5 +1,6 @@
-//! Compares the algorithms for distinct values with the oracle, which tries every order of the calls. Uses small random
-//! histories. Also checks the witnesses: the calls that prove a violation.
+//! Tests the linearizability algorithms for queues, stacks and sets whose values are all distinct. Compares their verdicts on
+//! small random histories with those of an oracle, which tries every order of the calls. Also checks each witness, which is the
+//! set of calls that proves a violation.
 
 use history::Operation;
 use rand::{RngExt, SeedableRng};
@@ -91,8 +92,8 @@ impl Model for Members {
     }
 }
 
-/// Returns the random starts and ends of `n` calls, all of them different. Also returns the order in which the calls take
-/// effect.
+/// Returns random start and end times for `n` calls. No two times are equal. Also returns the order in which the calls
+/// take effect.
 fn intervals(rng: &mut Pcg64Mcg, n: usize) -> (Vec<(u32, u32)>, Vec<usize>) {
     let lengths = rng.random_range(1..=10u32);
     // If there are more calls, spread them out, so that the number of concurrent calls stays the same.
@@ -119,8 +120,8 @@ fn intervals(rng: &mut Pcg64Mcg, n: usize) -> (Vec<(u32, u32)>, Vec<usize>) {
     (when, moments.into_iter().map(|(_, i)| i).collect())
 }
 
-/// Returns the calls on a correct object, some of them without an answer. In some histories, calls are then exchanged, or
-/// answers are replaced.
+/// Generates a random history of a correct object, in which some calls may get no answer. Then corrupts some of the histories by
+/// swapping calls or replacing answers.
 fn random(rng: &mut Pcg64Mcg, object: Object, most: usize) -> Vec<Call> {
     let n = rng.random_range(most / 2..=most);
     let (when, moments) = intervals(rng, n);
@@ -254,8 +255,8 @@ fn agree_with_the_search(object: Object, judge: fn(&[Call]) -> Decision, seed: u
     assert!(n / 20 < legal && legal < n * 9 / 10, "{legal} of {n}");
 }
 
-/// Checks that the witness alone is impossible. Also checks that the witness becomes possible if the calls on any one of its
-/// values are removed, or the call that returned "empty".
+/// Checks that the calls of the witness, taken alone, are not linearizable. Also checks that the witness is minimal: removing the
+/// calls on any one of its values must make it linearizable, and so must removing the call that returned "empty".
 fn witness(object: Object, calls: &[Call], violation: &Violation) {
     let told = || format!("{violation:#?} of {calls:#?}");
     assert!(

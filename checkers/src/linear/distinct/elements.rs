@@ -1,5 +1,5 @@
-//! Converts the calls on a queue, a stack or a priority queue into *elements*: values, each with the times at which it went in and
-//! came out. Also finds elements whose calls are impossible on their own.
+//! Converts the calls on a queue, a stack or a priority queue into *elements*. An element is a value with the times of its
+//! insertion and its removal. Also finds elements whose calls are impossible on their own, such as a value that was removed twice.
 
 use foldhash::fast::RandomState;
 use hashbrown::HashMap;
@@ -28,7 +28,7 @@ pub(super) struct Interval {
 }
 
 impl Element {
-    /// Returns whether there is a time at which the element is certainly inside: from `put.end` to `taken.start`.
+    /// Returns whether the element is certainly in the collection for some time, namely from `put.end` to `taken.start`.
     pub(super) fn is_solid(&self) -> bool {
         self.put.end < self.taken.start
     }
@@ -135,7 +135,7 @@ impl Elements {
         Ok((elements, found))
     }
 
-    /// Returns only the elements of this violation, and its "empty" calls.
+    /// Returns a copy that has only the elements and the "empty" calls that belong to this violation.
     pub(super) fn part(&self, of: &Violation) -> Self {
         Self {
             object: self.object,
@@ -178,7 +178,8 @@ impl Elements {
     }
 }
 
-/// Converts the starts and ends of calls from positions into ranks. [`NEVER`] stays as it is. Also returns the number of ranks.
+/// Converts the starts and ends of calls from positions in the history into ranks. [`NEVER`] stays as it is. Also returns the
+/// number of ranks.
 pub(super) fn ranked(calls: impl ExactSizeIterator<Item = (u32, u32)>) -> (Vec<Interval>, u32) {
     let mut points: Vec<(u32, u32, bool)> = Vec::with_capacity(2 * calls.len());
     let never = Interval {
@@ -187,7 +188,7 @@ pub(super) fn ranked(calls: impl ExactSizeIterator<Item = (u32, u32)>) -> (Vec<I
     };
     let mut intervals = vec![never; calls.len()];
     for (i, (start, end)) in calls.enumerate() {
-        debug_assert!(start < end, "a call starts before it ends");
+        debug_assert!(start < end, "a call must start before it ends");
         points.push((start, i as u32, false));
         if end != NEVER {
             points.push((end, i as u32, true));

@@ -5,20 +5,20 @@
 //! Since no value is put in twice, each value is an *element* with one insertion and perhaps one removal. From the end of its
 //! insertion to the start of its removal, an element is *certainly inside*. The algorithms only compare these intervals. The
 //! files `queue`, `stack`, `priority` and `set` prove that this is enough. If the insertion and the removal of an element
-//! overlap, there is no such interval: the element can go in and come out in one moment, and hardly restricts the order of the
-//! other calls.
+//! overlap, there is no such interval: the element can go in and come out at the same instant, and hardly restricts the order
+//! of the other calls.
 //!
 //! **Proofs consist of whole elements.** If all calls of an element are deleted from a legal order, the order remains legal. So
-//! if the calls of some elements have no legal order on their own, the whole history has none. A [`Violation`] consists of such
-//! calls. It can be reduced by removing one element after the other.
+//! if the calls of some elements have no legal order on their own, the whole history has none. A [`Violation`] consists of the
+//! calls of those elements. It can be reduced by removing elements one at a time.
 //!
 //! **Unknown outcomes.** If the answer to a call is lost, its outcome is unknown:
 //! - An insertion of unknown outcome happened if its element came out. Its end then counts as infinitely late. Otherwise the
 //!   insertion is ignored, because an element that never comes out can be deleted from every legal order.
-//! - A removal of unknown outcome may have taken any element that no other call removed. If the other calls have a legal order,
-//!   the whole history has one, too: the order in which the lost removals never happened. If the other calls have no legal order,
-//!   the algorithm judges only the answers "empty" and the elements that certainly came out. If these calls are impossible, this
-//!   is a violation, whatever the lost removals took. Otherwise the result is [`Decision::NotApplicable`].
+//! - A removal of unknown outcome may have taken any element that no other call removed. The algorithm first assumes that these
+//!   *lost removals* never happened. If the remaining calls have a legal order, so does the whole history. If they have none, the
+//!   algorithm tries again with only the answers "empty" and the elements that certainly came out. If even these calls have no
+//!   legal order, there is a violation, whatever the lost removals took. Otherwise the result is [`Decision::NotApplicable`].
 //! - A removal from a set names its element, so the algorithm for sets always reaches a decision despite unknown outcomes.
 //!
 //! **Sources.** The proofs here are our own, and all verdicts agree with the oracle of [`brute`](super::brute) on random
@@ -26,8 +26,8 @@
 //! - Henzinger, Sezgin & Vafeiadis, "Aspect-oriented linearizability proofs" (CONCUR 2013), lists the violations of a queue.
 //! - Bouajjani, Emmi, Enea & Hamza, "On reducing linearizability to state reachability" (ICALP 2015), lists the violations of a
 //!   stack, and finds them by saturation.
-//! - Lee & Mathur, "Efficient decrease-and-conquer linearizability monitoring" (arXiv 2410.04581), removes one harmless element
-//!   after the other, in log-linear time.
+//! - Lee & Mathur, "Efficient decrease-and-conquer linearizability monitoring" (arXiv 2410.04581), removes harmless elements one
+//!   at a time, in log-linear time.
 //! - Abdulla, Grahn, Jonsson, Krishna & Mishra, "Efficient linearizability monitoring" (PLDI 2025, arXiv 2509.17795), gives
 //!   counterexamples to earlier proofs.
 
@@ -78,10 +78,10 @@ pub enum What {
 pub enum Decision {
     /// There is a legal order.
     Linearizable,
-    /// There is no legal order. Each of these violations alone proves it, and the clearest is the first. The list is never empty.
-    /// It has only the first [`SHOWN`] violations of each kind.
+    /// There is no legal order. Each violation in the list is a proof by itself, and the clearest comes first. The list is never
+    /// empty. It has only the first [`SHOWN`] violations of each kind.
     Violation(Vec<Violation>),
-    /// The algorithm does not apply. The search must decide.
+    /// The algorithm does not apply. The general search for a legal order must decide.
     NotApplicable(Reason),
 }
 
@@ -155,7 +155,7 @@ fn decide(object: Object, calls: &[Call], judge: fn(&Elements) -> Vec<Violation>
     conclude(certain)
 }
 
-/// Converts the violations that were found into a decision. The violations that are easiest to believe come first: those with
+/// Converts the violations that were found into a decision. The most convincing violations come first: those with
 /// few elements, and among these, those with a wide [margin](Violation::margin).
 fn conclude(mut violations: Vec<Violation>) -> Decision {
     if violations.is_empty() {

@@ -1,25 +1,25 @@
-//! Decides whether a priority queue with distinct values is linearizable. The smallest value must come out first. O(n log n), and
-//! nearly linear after sorting by value.
+//! Decides whether a priority queue with distinct values is linearizable. The smallest value must come out first. The check takes
+//! O(n log n) time to sort the values, and nearly linear time after that.
 //!
 //! Time is cut into *gaps*, which lie between neighbouring starts and ends of calls (see `cover`). A value can come out in any
-//! gap, unless a smaller value stays inside for the whole gap. Larger values do not matter. So the algorithm places the values
-//! one after the other, from the smallest to the largest, and keeps each of them inside for as short a time as possible:
+//! gap, unless a smaller value stays inside the queue for the whole gap. Larger values do not matter. So the algorithm places the
+//! values in ascending order, and keeps each of them inside for as short a time as possible:
 //!
 //! 1. A gap is *free* if no smaller value stays inside for the whole gap. The value comes out in the first free gap that
-//!    belongs to its removal and is not before the start of its insertion. If there is no such gap, the value came out in the
-//!    wrong order.
+//!    lies both within the call that removes the value and after the start of its insertion. If there is no such gap, the value
+//!    came out in the wrong order.
 //! 2. If this gap is before the end of the insertion, the value goes in and comes out within the gap, and occupies no gap.
 //!    Otherwise the value goes in as late as possible, and occupies all gaps from the end of its insertion until it comes out.
 //!
-//! An answer "empty" is possible if and only if some gap of the call is occupied by no value.
+//! A call can answer "empty" if and only if some gap within the call is unoccupied.
 //!
 //! **Sound** (all reported violations are real): in every legal order, each value stays inside for at least the gaps that it
 //! occupies in the algorithm. This follows by induction from the smallest value to the largest. In a legal order, a value comes
-//! out in a gap for which no smaller value stays inside. By induction, this gap is free in the algorithm, too. The algorithm
-//! chooses the first free gap, so it takes the value out no later than the legal order does. It also puts the value in as late
-//! as possible. So a gap that is occupied in the algorithm is occupied in every legal order.
+//! out in a gap only if no smaller value stays inside for that whole gap. By induction, this gap is free in the algorithm, too.
+//! The algorithm chooses the first free gap, so it takes the value out no later than the legal order does. It also puts the value
+//! in as late as possible. So a gap that is occupied in the algorithm is occupied in every legal order.
 //!
-//! **Complete** (no violation is missed): if the algorithm finds no violation, the places of the values give a legal order.
+//! **Complete** (no violation is missed): if the algorithm finds no violation, its placement of the values gives a legal order.
 //! Within each gap, the values that were inside before come out first, in ascending order. Then come the answers "empty", and
 //! the values that go in and come out within the gap. The other insertions come last.
 //!
@@ -75,7 +75,7 @@ pub(super) fn violations(elements: &Elements) -> Vec<Violation> {
 
 /// The free gaps, and the values in the other gaps.
 struct Gaps {
-    /// Leads from each gap to the next free one. A free gap refers to itself, and any other gap refers to a later gap.
+    /// The links that lead from each gap to the next free gap. A free gap links to itself, and any other gap to a later gap.
     next: Vec<u32>,
     /// The smallest value that occupies each gap.
     owner: Vec<u32>,
@@ -110,9 +110,9 @@ impl Gaps {
         }
     }
 
-    /// Returns elements that prove on their own that none of these gaps is free. The proof begins with the elements that occupy
-    /// the gaps. For each element of the proof, it also has the smaller elements that kept this element from coming out
-    /// earlier.
+    /// Returns enough elements to prove that all gaps in `from..end` are occupied. The proof begins with the elements that occupy
+    /// these gaps. Whenever the proof includes an element, it also includes the smaller elements that kept that element from
+    /// coming out earlier.
     fn proof(&self, elements: &Elements, until: &[u32], from: u32, end: u32) -> Vec<usize> {
         let mut proof = hashbrown::HashSet::new();
         let mut order = Vec::new();

@@ -1,10 +1,10 @@
-//! Two segment trees that the linearizability check of stacks uses. One returns the largest key in a range of positions, and the
+//! Two segment trees for the linearizability check of stacks. One returns the largest key in a range of positions, and the
 //! other finds positions that no interval covers.
 
 /// A tree that stores a key at each position, and finds the largest key in a range of positions. O(log n) per operation.
 pub(super) struct Largest {
     leaves: usize,
-    /// The tree. Each node has the largest key below it, or 0 if there is none, and the position of this key. Node `i` has the
+    /// The tree. Each node holds the largest key in its subtree (0 if there is none) and that key's position. Node `i` has the
     /// children `2i` and `2i + 1`.
     nodes: Vec<(u32, u32)>,
 }
@@ -52,7 +52,7 @@ impl Largest {
 /// uncovered position. O(log n) per operation.
 pub(super) struct Depth {
     leaves: usize,
-    /// The smallest depth below each node, without the pending changes above it.
+    /// The smallest depth in each node's subtree, not counting the pending changes of the node's ancestors.
     least: Vec<i32>,
     /// The pending change for all positions below each node.
     pending: Vec<i32>,
@@ -117,7 +117,7 @@ impl Depth {
             node /= 2;
             above -= self.pending[node];
         }
-        unreachable!("nothing is inside after the last call")
+        unreachable!("no interval covers the position after the last call")
     }
 
     /// Returns the first uncovered position below this node. There must be such a position.

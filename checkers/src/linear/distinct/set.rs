@@ -1,5 +1,5 @@
-//! Judges whether the calls on a set are linearizable. The calls are add, remove and contains. O(n log n), and linear after
-//! sorting.
+//! Judges whether the calls on a set are linearizable. The calls are `add`, `remove` and `contains`. Sorting takes O(n log n),
+//! and the rest is linear.
 //!
 //! The elements of a set are independent of each other (Herlihy & Wing's locality), so each element is judged on its own. An
 //! element that is added once is first absent and then present. If it is removed, it is absent from then on. Let x be the
@@ -8,7 +8,7 @@
 //!
 //! - x is within the addition, and before the end of every call that saw the element.
 //! - y is within the removal, and after the start of every call that saw the element.
-//! - Each call that did not see the element has a moment before x or after y.
+//! - Each call that did not see the element starts before x or ends after y.
 //!
 //! The third condition is easiest to fulfil if the element is present as briefly as possible. So let X be the latest possible
 //! x, and Y the earliest possible y. If Y is not after X, it is possible that the element was present for only a single
@@ -16,9 +16,9 @@
 //! present from X to Y, and a call that lies completely within this time should have seen it.
 //!
 //! **Unknown outcomes.** An addition of unknown outcome happened if and only if the element was seen or removed. Its end then
-//! counts as infinitely late. A removal of unknown outcome may have happened at any time after its start, or never, which
+//! counts as infinitely late. A removal of unknown outcome may have happened at any time after its start, or never. "Never"
 //! counts as later than all events. If there are several such removals, only the one that started first matters, since it
-//! allows the most histories. If another call certainly removed the element, the removals of unknown outcome had no effect.
+//! allows the widest range for y. If another call certainly removed the element, the removals of unknown outcome had no effect.
 
 use foldhash::fast::RandomState;
 use hashbrown::HashMap;
@@ -36,7 +36,7 @@ pub struct SetCall {
     pub what: SetWhat,
     /// The time at which the call was made. All starts and ends must be different, except [`NEVER`].
     pub start: u32,
-    /// The time at which the call was answered; [`NEVER`] for an addition or a removal if it is unknown whether it happened.
+    /// The time at which the call was answered; [`NEVER`] for an addition or a removal of unknown outcome.
     /// Queries without an answer are left out.
     pub end: u32,
 }
@@ -46,7 +46,7 @@ pub struct SetCall {
 pub enum SetWhat {
     /// The call added this element, which was absent.
     Add(i64),
-    /// The call removed this element, which was present. If the call has no end, it is unknown whether it did.
+    /// The call removed this element, which was present. If the call has no end, the removal may or may not have happened.
     Remove(i64),
     /// The call saw this element: "contains" returned true, or an addition found the element present.
     Present(i64),
@@ -76,7 +76,7 @@ pub fn set(calls: &[SetCall]) -> Decision {
             return Decision::NotApplicable(reason);
         }
     }
-    // Judge each element without the calls that did not see it. Then check whether one of those calls lies completely within the
+    // First judge each element while ignoring its `Absent` calls. Then check whether an `Absent` call lies completely within the
     // time in which the element was certainly present.
     let mut found: Vec<Violation> = Vec::new();
     let mut sides: Vec<Side> = Vec::with_capacity(elements.len());
@@ -139,7 +139,7 @@ fn tell(
     }
 }
 
-/// A limit in time, with the call that determines it, if there is such a call.
+/// A bound on a time, together with the call that sets the bound, if any.
 type Limit = (Option<usize>, u32);
 
 /// All calls about one element.
@@ -159,12 +159,12 @@ struct One {
     ranks: u32,
 }
 
-/// The conclusion about one element, drawn from all its calls except those that did not see it.
+/// The conclusion about one element, drawn from all its calls except the `Absent` ones.
 enum Side {
     Impossible(Pattern, Vec<usize>, u32),
     /// The element need only be present for a single moment.
     Possible,
-    /// The element is present at least between these limits.
+    /// The element is certainly present between these bounds.
     There {
         from: Limit,
         until: Limit,
@@ -255,7 +255,7 @@ impl One {
     }
 }
 
-/// Returns the earlier of two limits.
+/// Returns the earlier of two bounds.
 fn earlier(a: Limit, b: Limit) -> Limit {
     if b.1 < a.1 { b } else { a }
 }

@@ -4,30 +4,31 @@
 //! insertion to the start of its removal, an element is *certainly inside*.
 //!
 //! **Elements without influence.** If the insertion and the removal of an element overlap, the element can go in and come out
-//! in one moment, whatever other elements are inside. So the element is ignored: the history has a legal order if and only if
+//! at the same instant, whatever else is inside. So the element is ignored: the history has a legal order if and only if
 //! the other calls have one. All other elements are certainly inside during some gaps.
 //!
 //! **Cutting.** The history is cut in each gap in which no element is certainly inside. All calls of an element can then take
 //! effect on the same side of the cut. The elements between two neighbouring cuts are called a *component*, and each component
-//! is judged separately. The legal orders of the components, one after the other, are a legal order of the whole history. This
+//! is judged separately. Concatenating the legal orders of the components gives a legal order of the whole history. This
 //! order respects real time, because all calls of the earlier elements start before the cut, and all calls of the later
-//! elements end after it. For the same reason, an answer "empty" is possible if and only if there is such a gap during its
-//! call.
+//! elements end after it. For the same reason, a call can answer "empty" if and only if there is a cut between its start and
+//! its end.
 //!
 //! **Peeling.** Between the first insertion and the last removal of a component, the stack is never empty. So the element that
 //! goes in first is at the *bottom* of the stack, and comes out last. This is only possible for an element with two properties:
 //! its insertion starts before any other insertion ends, and its removal ends after all other removals have started. If no
-//! element has both properties, this is a violation. If an element has them, it is put at the bottom, and the other elements
-//! are judged on their own. They may form several components.
+//! element has both properties, this is a violation. If an element has both, it is put at the bottom, and the remaining
+//! elements are judged without it. They may fall apart into several components.
 //!
-//! It is always possible to put such an element at the bottom. To see why, take a legal order of the other elements. If some of
-//! their calls take effect before the insertion of the bottom element starts, move these calls to just after that start. No
-//! other insertion ends before that start, so this is allowed. In the same way, move the calls that take effect after its
-//! removal ends to just before that end. The calls stay in the same sequence.
+//! An element E with both properties can always be put at the bottom. To see why, take a legal order of the other elements. If
+//! some of their calls take effect before E's insertion starts, move these calls to just after that start. The move is allowed,
+//! because no other insertion ends before that start. Likewise, if some calls take effect after E's removal ends, move them to
+//! just before that end. The calls stay in the same sequence.
 //!
-//! A violation is proved by a chain of elements: in each gap of the component, one of them is certainly inside. The chain
-//! contains the insertion that ends first and the removal that starts last. So the elements of the chain have no bottom on
-//! their own, either. The smallest example is a chain of two elements: a pushed, b pushed, a popped, b popped.
+//! A violation is proved by a chain of elements: in each gap of the component, one of these elements is certainly inside. The
+//! chain contains the insertion that ends first and the removal that starts last. These two calls decide which elements can be
+//! at the bottom, so the chain has no bottom either when it is judged alone. The smallest example is a chain of two elements:
+//! a pushed, b pushed, a popped, b popped.
 //!
 //! **Complexity.** A component begins where the earliest insertion ends. It ends at the next gap in which no element is
 //! certainly inside (a *hole*), which the tree `depth` finds. The candidates for the bottom are the elements whose insertion
@@ -36,7 +37,7 @@
 //! `candidates` only once. Each time that a component is judged, it loses an element or is a violation. So the algorithm takes
 //! O(n log n).
 //!
-//! The idea of removing one harmless element after the other is from Lee & Mathur (2024). The trees and the proof are ours.
+//! The idea of removing harmless elements one at a time is from Lee & Mathur (2024). The trees and the proof are ours.
 //! Abdulla et al. (2025) decide stacks in O(n²).
 
 use super::{
@@ -88,7 +89,7 @@ fn wrong_order(elements: &Elements) -> Vec<Violation> {
         {
             waiting.set(place, 0);
             let item = &items[at[place as usize]];
-            // The key 0 would mean "no key". It cannot occur here, because rank 0 is always the start of a call, never an end.
+            // In the tree, the key 0 means "no key". `taken.end` is never 0, because the earliest time is the start of a call.
             candidates.set(place, item.taken.end);
         }
         match candidates.within(first, hole) {
@@ -109,7 +110,7 @@ fn wrong_order(elements: &Elements) -> Vec<Violation> {
     tell(elements, found, &at, &present)
 }
 
-/// Returns a violation for each component without a bottom. The elements that are left in the component prove it.
+/// Returns a violation for each component without a bottom. The proof consists of elements that are left in the component.
 fn tell(
     elements: &Elements,
     components: Vec<(u32, u32)>,

@@ -79,7 +79,7 @@ fn empty_while_values_take_turns_to_be_inside() {
             "{text}"
         );
     }
-    // If there is a moment of the call at which neither value is certainly inside, the answer is possible.
+    // The answer "empty" is legal if both values may be absent at some moment during the call.
     let mut gap = history;
     (gap[1].end, gap[3].start) = (6, 5);
     for judge in [queue, stack, priority_queue] {
@@ -123,8 +123,9 @@ fn a_stack_that_takes_from_below() {
 #[test]
 fn a_stack_in_which_no_value_is_the_lowest() {
     // The value 1 is certainly inside from time 2 to time 6, the value 2 from time 5 to time 10, and the value 3 from time 9 to
-    // time 13. None of them can be at the bottom: 1 came out before any call tried to take 3, and 2 and 3 went in after 1. Any
-    // two of the values would be possible without the third.
+    // time 13. So the stack is never empty from time 2 to time 13, and one value must stay at the bottom all that time. It cannot
+    // be 1, which came out before any call tried to take 3. It cannot be 2 or 3, which went in after 1. The history becomes
+    // linearizable if any one of the three values is left out.
     let history = calls(&[
         (Insert(1), 0, 2),
         (Insert(2), 3, 5),
@@ -155,7 +156,7 @@ fn a_priority_queue_that_overlooks_the_smallest() {
 
 #[test]
 fn unknown_outcomes() {
-    // An insertion with a lost answer happened if its value came out, however late. Otherwise it has no influence.
+    // An insertion with a lost answer may take effect arbitrarily late. If its value is never removed, the insertion is ignored.
     let late = calls(&[(Insert(1), 0, NEVER), (Empty, 1, 2), (Remove(1), 8, 9)]);
     let never = calls(&[(Insert(1), 0, NEVER), (Empty, 1, 2)]);
     // A removal with a lost answer may have taken the value that would otherwise be inside.
@@ -208,7 +209,7 @@ fn sets() {
         judge(&[add, remove, (Absent(1), 7, 10)]),
         Decision::Linearizable
     );
-    // An addition and a removal without answers. The value was seen between them.
+    // The answers to the addition and the removal were lost. The value was seen before the removal began.
     let lost = [
         (Add(1), 0, NEVER),
         (Present(1), 3, 4),

@@ -1,4 +1,5 @@
-//! The violations of a queue, a stack, a priority queue or a set: a named pattern, and the calls that form it.
+//! Describes the linearizability violations of a queue, a stack, a priority queue or a set. Each violation consists of a named
+//! pattern and the calls that form the pattern.
 
 use super::elements::Elements;
 
@@ -27,15 +28,15 @@ pub enum Pattern {
     /// A call returned "empty", but at every moment of the call at least one of these values was certainly inside.
     NotEmpty,
     /// The values came out in the wrong order:
-    /// - Queue: the first value was in before any call tried to put in the second. But the second was out before any call tried
-    ///   to take the first.
+    /// - Queue: the first value was enqueued before any call tried to enqueue the second. But the second was dequeued before any
+    ///   call tried to dequeue the first.
     /// - Stack: the second value was put on top of the first. But the first came out while the second was certainly inside.
     /// - Priority queue: the first value came out. But at each moment at which this can have happened, one of the other values
-    ///   was certainly inside, and all of them are smaller.
+    ///   was certainly inside. All the other values are smaller than the first.
     WrongOrder,
     /// Stack: at every moment, at least one of these values was certainly inside. So one value must have been below all others
-    /// during the whole time. But each value went in after another one was in, or came out before any call tried to take
-    /// another one.
+    /// during the whole time. But no value can have been at the bottom. Each value was either pushed when another value had already
+    /// been pushed, or popped before any call tried to pop some other value.
     NoBottom,
     /// Set: the value was seen after it had been removed.
     TooLate,
@@ -52,15 +53,16 @@ pub struct Violation {
     pub pattern: Pattern,
     /// The values concerned.
     pub values: Vec<i64>,
-    /// The positions of the calls among the judged calls, in order of their starts. These calls are impossible on their own. If
-    /// all calls about one of the values are removed, the other calls are possible.
+    /// The calls that form the violation, as positions among the judged calls, in order of their starts. These calls are impossible
+    /// even without the rest of the history. Removing all calls about any one value makes the remaining calls possible.
     pub calls: Vec<usize>,
-    /// How far the starts and ends of the calls would have to move to make the calls possible, in positions of the record;
-    /// `u32::MAX` if the calls are impossible whatever their times are. A violation with a wide margin is easier to believe.
+    /// The distance by which the starts and ends of the calls would have to move to make the calls possible, counted in events of
+    /// the history. It is `u32::MAX` if the calls are impossible whatever their times are. A violation with a wide margin is
+    /// easier to believe.
     pub margin: u32,
 }
 
-/// The largest number of elements in a violation that is reduced. The reduction takes quadratic time.
+/// The size limit for shrinking. Violations with more elements are not shrunk, because shrinking takes quadratic time.
 const SHRINKABLE: usize = 256;
 
 impl Violation {
@@ -88,12 +90,12 @@ impl Violation {
     }
 
     /// Returns whether the violation needs all of its elements. Returns false for violations with more than 256 elements: they
-    /// are not reduced, so the answer is unknown.
+    /// are not shrunk, so the answer is unknown.
     pub fn is_minimal(&self) -> bool {
         self.values.len() <= SHRINKABLE
     }
 
-    /// Returns a short description of the anomaly: `dequeued in the wrong order`.
+    /// Returns a short description of the anomaly, such as `dequeued in the wrong order`.
     pub fn title(&self) -> String {
         let Verbs { removed, .. } = self.object.verbs();
         match self.pattern {

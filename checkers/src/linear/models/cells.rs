@@ -1,7 +1,8 @@
-//! The model of registers and lists that transactions read and write together. It combines the multi-register of Jepsen's checker
-//! Knossos with lists to which values are appended. For transactions, linearizable means strictly serializable.
+//! The model of registers and lists that transactions read and write together. It extends the multi-register model of Knossos
+//! (Jepsen's checker) with append-only lists. For transactions, linearizable means strictly serializable.
 //!
-//! Keys are judged separately unless transactions connect them, directly or through other keys. Connected keys are one object.
+//! Two keys are connected if one transaction uses both. Keys that are connected, directly or through other keys, are judged
+//! together as one object. All other keys are judged separately.
 
 use std::collections::BTreeMap;
 
@@ -11,10 +12,11 @@ use crate::linear::{Calls, Effect, Marks, Model, Names, Object, once};
 
 /// The content of each key. A key can be a register and a list at the same time, and a read says which of the two it saw.
 ///
-/// A transaction may be removed from a witness (the calls that prove a violation) if no other remaining transaction saw the
-/// values that it wrote or appended. To see why, take a legal order of all transactions. Appended values stay in a list forever.
-/// Since nobody saw them, no other transaction reads the list after the appends. Likewise, a register that the transaction wrote
-/// is overwritten before another transaction reads it. So all other reads return the same values without the removed transaction.
+/// A witness is a set of calls that proves a violation. A transaction T may be removed from a witness if no other remaining
+/// transaction saw the values that T wrote or appended. To see why, take a legal order of all transactions. Appended values stay
+/// in a list forever. Since nobody saw T's values, no other transaction reads the list after T's appends. Likewise, a register
+/// that T wrote is overwritten before another transaction reads it. So all other reads return the same values without T, and the
+/// order stays legal.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Hash)]
 pub struct Cells {
     initial: Option<i64>,

@@ -7,8 +7,8 @@ use history::{
 
 use crate::linear::{Calls, Effect, Model, Object, once};
 
-/// The value of a counter. Only reads may be removed from a witness (the calls that prove a violation), since every addition
-/// affects all later values.
+/// The value of a counter. When the calls that prove a violation are reduced to a smaller set, only reads may be removed,
+/// because every addition affects all later values.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Hash)]
 pub struct Count(i64);
 

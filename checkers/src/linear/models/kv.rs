@@ -14,13 +14,13 @@ use crate::linear::{Calls, Effect, Marks, Model, Names, Object, once};
 
 /// The content of one key of a store.
 ///
-/// A put or append of `s` may be removed from a witness (the calls that prove a violation) if no remaining get of its key
-/// returned a text that contains `s`. The reason: after the call, the text contains `s` until the next put. So in any legal
-/// order, no get comes between the call and the next put, and all gets return the same without the call.
+/// A witness is a set of calls that proves a violation. A put or append of `s` may be removed from a witness if no remaining get
+/// of its key returned a text that contains `s`. The reason: after the call, the text contains `s` until the next put. No get saw
+/// `s`, so in any legal order, no get comes between the call and the next put. Removing the call thus changes no get's result.
 ///
-/// The search is faster if there are fewer distinct states. If no returned text begins with the current text, no get can see
-/// the current text, not even after further appends. So all such texts count as one state. All other texts are stored as
-/// positions in the returned texts.
+/// The search is faster if there are fewer distinct states. Call a text *unseen* if it is not a prefix of any text that a get
+/// returned. An unseen text matches no get, even after further appends, so all unseen texts count as one state. All other texts
+/// are stored as positions in the returned texts.
 #[derive(Debug, Clone)]
 pub struct Text {
     has: Has,
@@ -210,8 +210,8 @@ mod tests {
         letters.collect::<String>().into()
     }
 
-    /// Compares texts that were prepared for the answers of a search (`foreseeing`) with complete texts. Both must allow the
-    /// same calls. Two prepared texts that are equal must stay equal after each call.
+    /// Compares texts that `foreseeing` has prepared for a search with texts that are stored in full. Both forms must allow the
+    /// same calls. If two prepared texts are equal, they must stay equal after each call.
     #[test]
     fn a_text_that_foresees_the_answers_allows_what_one_does_that_does_not() {
         let mut rng = Pcg64Mcg::seed_from_u64(27);

@@ -2,8 +2,8 @@
 //!
 //! Refused calls are recorded as failed, and say nothing about the lock. The owner of a lock is a *process*. If the answer to a
 //! call is lost, the client continues as a new process. The old process then holds its locks forever, unless the lost call was
-//! the release. So these models do not fit a system that revokes a lock when a lease ends or a session breaks: they report
-//! violations there. The checker [`MutualExclusion`] supports leases.
+//! the release. So these models would report false violations for a system that revokes a lock when a lease ends or a session
+//! breaks. The checker [`MutualExclusion`] supports leases.
 //!
 //! [`MutualExclusion`]: crate::MutualExclusion
 
@@ -65,10 +65,10 @@ impl Object for Mutex {
 
 /// A lock that only its owner may release.
 ///
-/// For this model and the two below, a *tenure* consists of all calls that a process makes from its acquire of the free lock to
-/// the release that frees the lock. All calls of a tenure may be removed from a witness (the calls that prove a violation)
-/// together. In any legal order, no calls of other processes stand between them, and the lock is free before and after them. If
-/// the process never frees the lock, no calls of others come after the tenure.
+/// For this model and the two below, a *tenure* consists of a process's calls from acquiring the free lock to freeing it again. A
+/// whole tenure may be removed from a witness (the calls that prove a violation), because a legal order stays legal without it.
+/// In any legal order, no other process has a call inside the tenure, and the lock is free before and after the tenure. If the
+/// process never frees the lock, no other process has a call after the tenure.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Hash)]
 pub struct OwnerMutex(Option<Process>);
 
@@ -138,7 +138,7 @@ fn owned(span: &Span<Lock>) -> Calls<Owned<Lock>> {
     Calls::<Owned<Lock>>::from_iter([(call, ret)])
 }
 
-/// Returns the same mark for all calls of a tenure, so that they can only be removed together.
+/// Gives all calls of a tenure the same mark, so that they can only be removed from a witness together.
 fn tenures(spans: &[&Span<Lock>], reentrant: bool) -> Vec<Marks> {
     let mut names = Names::default();
     let mut tenures: BTreeMap<_, (u32, u32)> = BTreeMap::new();

@@ -1,4 +1,4 @@
-//! The model of a log in which every message has an offset.
+//! The linearizability checker's model of an append-only log in which every message has an offset.
 
 use history::{
     Span,
@@ -7,8 +7,8 @@ use history::{
 
 use crate::linear::{Calls, Effect, Model, Object, once};
 
-/// The messages of a log. The first has offset 0, and there are no gaps. A poll returns any number of the messages from its
-/// offset on, but at least one if there are any.
+/// The messages of a log. The first has offset 0, and there are no gaps. A poll returns consecutive messages, starting at the
+/// requested offset. It may stop early, but must return at least one message if there is one at that offset.
 ///
 /// Only polls may be removed from a witness (the calls that prove a violation). If a send were removed, all later messages would
 /// have different offsets.

@@ -12,13 +12,13 @@
 //! impl models::Visitor for Drawn {
 //!     type Output = Verdict;
 //!     fn visit<O: Codec>(self, checker: &dyn Judge<O>) -> Verdict {
-//!         checker.check(&dsl::parse::<O>(self.0).expect("a drawing"), Budget::default())
+//!         checker.check(&dsl::parse::<O>(self.0).expect("a valid drawing"), Budget::default())
 //!     }
 //! }
 //!
 //! let drawing = "p0: |-acquire 1-|
 //!                p1:               |-acquire 1-|";
-//! let verdict = models::by_name("mutex", None, Drawn(drawing)).expect("that is a name");
+//! let verdict = models::by_name("mutex", None, Drawn(drawing)).expect("a known model");
 //! assert_eq!(verdict.word(), "fail");
 //! ```
 
@@ -110,8 +110,8 @@ pub trait Visitor {
     fn visit<O: Codec>(self, checker: &dyn Judge<O>) -> Self::Output;
 }
 
-/// Calls `visitor` with the checker of this name. `initial` is the initial state of the objects: the value of registers, or the
-/// number of permits of semaphores. Returns `None` if there is no such name.
+/// Calls `visitor` with the checker of the model `name`. `initial` is the initial state of each object: the value of a register,
+/// or the number of permits of a semaphore. Returns `None` if no model has this name.
 pub fn by_name<V: Visitor>(name: &str, initial: Option<i64>, visitor: V) -> Option<V::Output> {
     macro_rules! show {
         ($model:ty) => {

@@ -10,9 +10,9 @@
 //! - all calls about one message together: those that put it in, and those that took it out;
 //! - a dequeue that found the queue empty.
 //!
-//! To see why, take a legal order of all calls, and remove the message from each state. Of the other messages, the first, last
-//! or smallest is the same as before, and an empty queue stays empty. If a dequeue of unknown result took the message, this
-//! dequeue did not happen in the new order.
+//! To see why, take a legal order of all calls, and remove the message from each state. If another message was the first, last
+//! or smallest in a state, it keeps that position, and an empty queue stays empty. So the order is still legal. If a dequeue of
+//! unknown result took the removed message, that dequeue counts as not having happened in the new order.
 
 use std::collections::VecDeque;
 
@@ -39,7 +39,7 @@ pub struct Bag(Vec<i64>);
 #[derive(Debug, Clone, Default, PartialEq, Eq, Hash)]
 pub struct LeastFirst(Vec<i64>);
 
-/// Returns whether a dequeue can have returned this result if it took this message.
+/// Returns whether a dequeue's result `ret` is consistent with the message `taken`. An unknown result fits any message.
 fn fits(ret: Option<&QueueReturn>, taken: Option<i64>) -> bool {
     !matches!(ret, Some(QueueReturn::Message(told)) if *told != taken)
 }
@@ -62,11 +62,13 @@ impl Model for Fifo {
     }
 }
 
-/// If the result of a dequeue is unknown, it may have taken any message. This model lets it take the smallest one, and still
-/// allows all legal histories. To see why, take a legal order of all calls. Move each dequeue of unknown result to the place
-/// right before the next dequeue that found the queue empty. If there is none, the moved dequeue never happens. Until then, its
-/// message stays in the queue, which only gives the other dequeues more choice. Right before a dequeue that found the queue
-/// empty, the moved dequeues take all remaining messages, and it does not matter which of them takes which message.
+/// A dequeue of unknown result may have taken any message. This model always lets such a dequeue take the smallest message, and
+/// still allows all legal histories.
+///
+/// To see why, take a legal order of all calls. Postpone each dequeue of unknown result until right before the next dequeue that
+/// found the queue empty. If no later dequeue found the queue empty, the postponed dequeue never happens. Postponing keeps a
+/// message in the queue for longer, which only gives the other dequeues more choice. The postponed dequeues finally take all
+/// remaining messages together, so it does not matter which of them takes which message.
 impl Model for Bag {
     type Op = Queue;
 

@@ -8,8 +8,8 @@ use history::{
 
 use crate::linear::{Calls, CasRegister, Effect, Model, Object, once};
 
-/// Defines no rules for reducing a witness (the calls that prove a violation), since [`Linearizable`](crate::Linearizable)
-/// reduces the witnesses of registers itself.
+/// Keeps the default rules for reducing a witness (the calls that prove a violation), since
+/// [`Linearizable`](crate::Linearizable) reduces the witnesses of registers itself.
 impl Object for CasRegister {
     const NAME: &'static str = "cas-register";
     type Recorded = Register;

@@ -7,9 +7,9 @@ use history::{
 
 use crate::linear::{Calls, Model, Object, once};
 
-/// A number of permits that clients acquire and release. A client may release permits that another one acquired, but never more
-/// permits than are taken at the moment. No call may be removed from a witness (the calls that prove a violation), as for a
-/// [`Mutex`](super::Mutex).
+/// A number of permits that clients acquire and release. A client may release permits that another client acquired, but never
+/// more permits than are currently taken. As with a [`Mutex`](super::Mutex), it is unknown which release belongs to which acquire,
+/// so no call may be removed from a witness (the calls that prove a violation).
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub struct Permits {
     all: u64,

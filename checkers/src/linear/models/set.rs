@@ -1,5 +1,5 @@
-//! Two sequential models of sets, for linearizability checks: one whose reads return all elements, and one with add, remove and
-//! contains for single elements.
+//! Two sequential models of sets, for linearizability checks. In `Elements`, a read returns the whole set. `Membership` has the
+//! operations `add`, `remove` and `contains`, each on a single element.
 
 use std::collections::BTreeSet;
 
@@ -14,8 +14,8 @@ use crate::linear::{
 
 /// A set that only grows. A read returns all elements, each once.
 ///
-/// The additions of an element may be removed from a witness (the calls that prove a violation) if no remaining read saw the
-/// element. In any legal order, all remaining reads come before these additions.
+/// A witness is a set of calls that proves a violation. When a witness is shrunk, the additions of an element may be dropped if
+/// no remaining read saw the element. This is safe because any legal order puts all remaining reads before these additions.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Hash)]
 pub struct Elements(BTreeSet<i64>);
 
@@ -77,8 +77,10 @@ impl Object for Elements {
     }
 }
 
-/// A set with add, remove and contains. The additions and removals of an element may be removed together from a witness (the
-/// calls that prove a violation) if no remaining call asks whether the set contains it, since nothing else depends on them.
+/// A set with the operations `add`, `remove` and `contains`.
+///
+/// When a witness is shrunk, all additions and removals of an element may be dropped together if no `contains` call for that
+/// element remains. This is safe because no other call depends on these additions and removals.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Hash)]
 pub struct Membership(BTreeSet<i64>);
 

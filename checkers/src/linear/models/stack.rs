@@ -10,7 +10,7 @@ use crate::linear::{
 };
 
 /// A stack: last in, first out. The rules for removing calls from a witness (the calls that prove a violation) are the same as
-/// for queues: see the file of [`Fifo`](super::Fifo).
+/// for queues: see the comment at the top of `queue.rs`, which defines [`Fifo`](super::Fifo).
 #[derive(Debug, Clone, Default, PartialEq, Eq, Hash)]
 pub struct LastInFirstOut(Vec<i64>);
 

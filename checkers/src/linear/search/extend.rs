@@ -33,7 +33,8 @@ impl<M: Model> Search<'_, M> {
             self.steps += self.next.insert(target, &used, trail);
         }
         self.absorb(state, &row, trail, returning);
-        // Let other calls take effect. Among identical calls that are all free or all not free, only try the one that returns first.
+        // Let other calls take effect. Among identical calls, try at most two: the free call that returns first, and the due
+        // call that returns first. Overwriting calls all count as due here.
         let mut best: SmallVec<[(u32, bool, u32, u32); 16]> = SmallVec::new();
         for w in 0..n {
             let mut left = moves[w];
@@ -84,8 +85,8 @@ impl<M: Model> Search<'_, M> {
             if target == NONE || target == state && !(overwrites && self.overwriting_due(&row)) {
                 continue;
             }
-            // A call of unknown outcome that changes the state must be useful to another call. Otherwise it need not have taken
-            // effect.
+            // If a call of unknown outcome changes the state, use it only if another call can make use of the new state.
+            // Otherwise, the search can assume that the call has not taken effect.
             let idle = target != state && !self.useful(&row, target);
             if idle || overwrites && overwritten.contains(&target) {
                 continue;
@@ -101,8 +102,8 @@ impl<M: Model> Search<'_, M> {
     }
 
     /// Picks an overwriting call that leaves the current state unchanged, and lets it take effect permanently. All other
-    /// overwriting calls can then go right before it. This only helps if some overwriting call must still take effect, and it is
-    /// only possible before the state changes.
+    /// overwriting calls can then be placed right before the picked call, which hides their effects. This step helps only if some
+    /// overwriting call must still take effect, and is possible only before the state changes.
     fn absorb(&mut self, state: u32, row: &[u64], trail: u32, returning: u32) {
         if !self.overwriting_due(row) {
             return;
@@ -156,7 +157,8 @@ impl<M: Model> Search<'_, M> {
         used
     }
 
-    /// Marks the unused overwriting calls as free, because another overwriting call takes effect: they can go right before it.
+    /// Marks the unused overwriting calls as free when another overwriting call takes effect. They can be placed right before
+    /// that call, which hides their effects.
     pub(super) fn free_overwriting(&self, row: &mut [u64]) {
         let n = self.layout.words;
         for w in 0..n {

@@ -8,8 +8,8 @@ use super::NONE;
 pub(super) struct Layout {
     /// The number of words in one mask over the slots.
     pub(super) words: usize,
-    /// The number of words in a row: the masks of the free and of the used calls, and one counter for each class of identical
-    /// calls with unknown outcomes. The counter is the number of used calls of the class.
+    /// The number of words in a row. A row starts with two masks: the free calls and the used calls. One counter follows for each
+    /// class of identical calls with unknown outcomes. It counts how many calls of the class were used.
     pub(super) stride: usize,
 }
 
@@ -21,8 +21,8 @@ pub(super) struct Frontier {
     pub(super) states: Vec<u32>,
     /// For each row, its trail: the calls that led to this configuration.
     pub(super) trails: Vec<u32>,
-    /// For each row: the next row with the same state, or [`NONE`]. So the rows with the same state form a list, which begins
-    /// in `heads`.
+    /// For each row: the next row with the same state, or [`NONE`]. The rows of each state thus form a linked list, whose first
+    /// row is `heads[state]`.
     links: Vec<u32>,
     heads: Vec<u32>,
 }
@@ -102,8 +102,8 @@ impl Frontier {
             .map(|at| (self.row(at)[counts..].iter().sum(), at))
             .collect();
         let (_, _, others) = order.select_nth_unstable(width - 1);
-        // Reset the list heads of the removed rows here, because the next `clear` only resets those of the remaining rows. The
-        // lists are not used before that.
+        // Reset the list heads of the removed rows here, because the next `clear` only resets the heads of the remaining rows.
+        // This may cut off rows that remain, which is harmless: nothing uses the lists before the next `clear`.
         for (_, at) in others.iter() {
             self.heads[self.states[*at] as usize] = NONE;
             self.states[*at] = NONE;

@@ -3,33 +3,36 @@
 //! The method is just-in-time linearization (Lowe, "Testing for linearizability", 2017, section 5). The search goes through the
 //! events of the history and keeps every *configuration* that is still possible: a state of the model, and the set of open calls
 //! that took effect. Decisions are postponed as long as possible: the search decides which open calls took effect only when a
-//! call returns. If the returning call has not taken effect in a configuration, the search applies open calls to this
-//! configuration, in all orders that end with the returning call. If no configuration is left, the calls have no legal order.
+//! call returns. In some configurations, the returning call has not taken effect yet. The search extends each of these with
+//! every sequence of open calls that ends with the returning call. If no configuration is left, the calls have no legal order.
 //!
-//! In the worst case, the number of configurations is exponential in the number of open calls. The following rules keep it
-//! small. In each configuration, an open call is in one of three conditions:
+//! In the worst case, the number of configurations is exponential in the number of open calls. The following rules keep the
+//! number of configurations small. In each configuration, an open call is in one of three conditions:
 //!
 //! - *due*: it has not taken effect, and must do so before it returns;
 //! - *used*: it took effect, and other calls depend on it;
-//! - *free*: since its invocation, there was a moment at which it could have taken effect without any influence on other calls.
-//!   It may return as if it had taken effect then, or still take effect permanently later.
+//! - *free*: at some moment after its invocation, it could have taken effect without influencing any other call. It may return
+//!   as if it had taken effect at that moment. It may also still be used later.
 //!
-//! A call becomes free in two cases. First, the current state is one that the call would not change: a read with a matching
-//! result, or a write of the current value. Second, the call [overwrites](Effect::Overwrites) the state, and another
-//! overwriting call takes effect, even one that leaves the state unchanged. The first call can then go right before the other
-//! one. Neither case affects other calls, so any number of calls can become free. Being free is at least as good as being due
-//! or used: everything that can follow if a call is due or used can also follow if it is free. A call of unknown outcome is
-//! free from the start.
+//! A call becomes free in two cases:
 //!
-//! Hence, of two configurations with equal states, the first *dominates* the second if each call is free in the first, or in
-//! the same condition in both. Only configurations that are not dominated are kept.
+//! - The call would not change the current state. Examples are a read with a matching result and a write of the current value.
+//! - The call [overwrites](Effect::Overwrites) the state, and another overwriting call W takes effect, even if W leaves the state
+//!   unchanged. The call can be placed right before W, which hides its effect.
 //!
-//! There are three more rules. Each of them is correct because two calls can be exchanged in the order:
+//! Neither case affects other calls, so any number of calls can become free. A call of unknown outcome is free from the start.
 //!
-//! - Of identical open calls, the one that returns first is used first.
+//! Being free is at least as good as being due or used: every continuation that is legal with a due or used call is also legal
+//! if that call is free. So a configuration A *dominates* a configuration B with the same state if each call is either free in A
+//! or in the same condition in both. The search drops dominated configurations.
+//!
+//! There are three more rules. Each is correct because a legal order that breaks the rule can be made to obey it by swapping
+//! two calls:
+//!
+//! - Among identical open calls, the one that returns first is used first.
 //! - Identical calls of unknown outcome are counted, not distinguished.
-//! - An overwriting call is used only if it is the one that returns, or if some open call can use the state that it leaves.
-//!   Otherwise, it can wait until the next overwriting call makes it free.
+//! - An overwriting call is used only if it is the returning call, or if some open call can make use of the resulting state.
+//!   Otherwise, the call can wait until the next overwriting call makes it free.
 //!
 //! Calls of unknown outcome stay open forever, and often one of them can explain the same results as another. So there may
 //! still be many configurations that are not dominated, and most of them are unlikely. The search therefore starts with a
@@ -37,9 +40,9 @@
 //! (a beam search). If this search finds an order, the order is valid. If none of the followed configurations continues, the
 //! search is repeated with a larger bound, and finally without one.
 //!
-//! Representation: each open call has a slot, which is reused after the call has returned. A configuration is a row of words
-//! `free | used | counts`: the mask of the free slots, the mask of the used slots, and the number of used calls in each class
-//! with unknown outcomes. States are numbered, and transitions are cached.
+//! Representation: each open call has a slot, which is reused after the call has returned. Identical calls form a *class*. A
+//! configuration is a row of words, `free | used | counts`. The first two parts are bit masks of the free and the used slots.
+//! `counts` says, for each class, how many calls of unknown outcome were used. States are numbered, and transitions are cached.
 
 mod extend;
 mod frontier;
@@ -61,7 +64,7 @@ use super::{
 use crate::Budget;
 
 const NONE: u32 = u32::MAX;
-/// The largest number of configurations that are followed: in the first search, and in each repetition.
+/// The successive bounds on the number of configurations: one for the first search, and one for each repetition.
 pub(super) const WIDTHS: [usize; 5] = [8, 16, 32, 128, 512];
 
 /// Decides whether there is an order of the calls that respects real time and the model.
@@ -74,7 +77,7 @@ pub fn search<M: Model>(problem: &Problem<M>, budget: Budget) -> Answer {
 }
 
 /// Searches with a bound on the number of configurations. If none of the followed configurations continues, returns
-/// [`Answer::Exhausted`], because one that was dropped might have continued.
+/// [`Answer::Exhausted`], because a dropped configuration might have continued.
 pub(super) fn narrow<M: Model>(problem: &Problem<M>, budget: Budget, width: usize) -> Answer {
     let budget = Budget {
         steps: budget.steps / 16,
@@ -176,7 +179,7 @@ impl<'a, M: Model> Search<'a, M> {
         }
     }
 
-    /// Returns the answer. If an order was requested and there is a legal one, also returns this order.
+    /// Runs the search and returns the answer. If the caller asked for a legal order and one exists, also returns that order.
     fn run(mut self) -> (Answer, Option<Vec<u32>>) {
         let ops = &self.problem.ops;
         let mut ends: Vec<(u32, u32)> = ops
@@ -198,7 +201,7 @@ impl<'a, M: Model> Search<'a, M> {
                 trails.now = end;
             }
             self.give_back(slot_of[returned as usize]);
-            // Check the budget first: if it runs out in the middle of a step, an empty frontier has no meaning.
+            // Check the budget first: if it runs out in the middle of a step, an empty frontier proves no violation.
             let trails = self.trails.as_ref().map_or(0, Trails::bytes);
             let bytes = self.now.bytes() + self.work.bytes() + self.next.bytes() + trails;
             let known = self.states.states.len() * (std::mem::size_of::<M>() * 2 + 64);
@@ -224,7 +227,7 @@ impl<'a, M: Model> Search<'a, M> {
         (Answer::Linearizable, order)
     }
 
-    /// Records that a configuration follows from another by one more call, if an order is requested.
+    /// Extends the trail `from` by one call, and returns the new trail. Does nothing unless an order is requested.
     fn record(&mut self, from: u32, used: Used) -> u32 {
         match &mut self.trails {
             None => NONE,
@@ -244,7 +247,7 @@ impl<'a, M: Model> Search<'a, M> {
         self.problem.ops[self.slots[slot] as usize].class
     }
 
-    /// Adds a call to the open ones, and returns its slot. A call of unknown outcome has no slot: returns [`NONE`].
+    /// Adds a call to the open ones, and returns its slot. Returns [`NONE`] for a call of unknown outcome, which has no slot.
     fn call(&mut self, op: u32) -> u32 {
         let class = self.problem.ops[op as usize].class;
         if self.problem.ops[op as usize].end == NEVER {
@@ -257,7 +260,10 @@ impl<'a, M: Model> Search<'a, M> {
             return NONE;
         }
         self.epoch += 1;
-        let slot = self.vacant.pop().expect("as many slots as are ever open");
+        let slot = self
+            .vacant
+            .pop()
+            .expect("there is a slot for every open call");
         self.slots[slot as usize] = op;
         let (word, bit) = place(slot);
         let effect = self.problem.classes[class as usize].effect;
@@ -324,7 +330,8 @@ impl<'a, M: Model> Search<'a, M> {
         if row[word] & bit != 0 {
             let mut done: SmallVec<[u64; 8]> = SmallVec::from_slice(row);
             let mut trail = trail;
-            // A write of the current value may also take effect permanently. All other overwriting calls then go right before it.
+            // A write of the current value can take effect now. That frees all other overwriting calls, because they can be
+            // placed right before this write.
             if effect == Effect::Overwrites
                 && self.states.next(state, self.class(slot as usize)) == state
             {
@@ -345,7 +352,7 @@ fn place(slot: u32) -> (usize, u64) {
     (slot as usize / 64, 1 << (slot % 64))
 }
 
-/// Returns the largest number of calls with known ends that are open at once.
+/// Returns the largest number of calls that are open at once, not counting calls of unknown outcome.
 fn most_open<M: Model>(problem: &Problem<M>) -> usize {
     let known = || problem.ops.iter().filter(|op| op.end != NEVER);
     let mut ends: Vec<u32> = known().map(|op| op.end).collect();

@@ -1,5 +1,5 @@
-//! Numbers the states of a model and caches the transitions between them. Equal calls form a class, and the model computes the
-//! transition only once for each state and class.
+//! Gives each state of a model a number, and caches the transitions between states for the linearizability search. Equal calls
+//! form a class. With the cache, the model computes a transition only once for each pair of state and class.
 
 use hashbrown::HashMap;
 
@@ -9,7 +9,7 @@ use super::{
 };
 
 const UNASKED: u32 = u32::MAX - 1;
-/// The number of classes above which transitions are not cached.
+/// The largest number of classes for which transitions are cached.
 const REMEMBERED_CLASSES: usize = 512;
 
 /// The known states and the transitions between them.

@@ -1,15 +1,16 @@
 //! Reconstructs the linearization (the legal order of all calls) after a successful linearizability search.
 //!
-//! Whenever a call returns, the search decides which open calls took effect. It follows many *configurations*: possible states
-//! of the model, each with the open calls that took effect. Each configuration has a *trail*: the calls that took effect
-//! permanently, each with the return at which this was decided. In the order, a call of the trail takes effect just before this
-//! return, and after all calls that were decided earlier. This respects real time, because each call takes effect after it was
-//! made and before it returns.
+//! Whenever a call returns, the search decides which open calls took effect. The search follows many *configurations*. Each is a
+//! possible state of the model, together with the open calls that took effect. Each configuration has a *trail*: the list of
+//! calls that the search applied to reach it. For each call, the trail also records the return event at which the search applied
+//! the call. In the linearization, the call takes effect just before that event, and after all earlier calls of the trail. This
+//! placement respects real time, because each call takes effect after it was made and before it returns.
 //!
-//! The other calls were free when they returned: they can take effect without any influence on other calls. Each of them is
-//! placed between two calls of the trail, at a time at which it was open. At this place, the call changes nothing, or the next
-//! call of the trail overwrites the change. Calls in the same place stand in the order in which they were made. Different
-//! places belong to different moments, and each call was open at the moment of its place. So the order respects real time.
+//! The calls outside the trail were *free* when they returned: they could take effect without influencing any other call. Each
+//! free call goes into a gap between two calls of the trail. The gap is chosen so that the free call changes nothing there, or so
+//! that the next call of the trail overwrites the change. Within a gap, the calls that change nothing come first, and each of the
+//! two groups is in order of invocation. Different gaps belong to different moments, and each free call was open at the moment
+//! of its gap. So the whole linearization respects real time.
 
 use super::{
     super::{
@@ -67,8 +68,7 @@ impl Trails {
         (self.steps.capacity() * size_of::<Step>()) as u64
     }
 
-    /// Returns a legal order of all calls, in which the calls of a trail have the order of the trail. `last` is the last step
-    /// of the trail.
+    /// Returns a legal order of all calls, by inserting the free calls into a trail. `last` is the last step of the trail.
     pub(super) fn order<M: Model>(self, problem: &Problem<M>, last: u32) -> Option<Vec<u32>> {
         let trail = self.trail(problem, last);
         let mut used = vec![false; problem.ops.len()];
@@ -80,8 +80,8 @@ impl Trails {
             state = problem.classes[class as usize].step(&state)?;
             states.push(state.clone());
         }
-        // For each place between two calls of the trail: the calls that change nothing there, and those that the next call
-        // overwrites.
+        // For each gap (`place`) in the trail: the free calls that change nothing there, and the free calls whose change is
+        // overwritten by the next call of the trail.
         let mut still: Vec<Vec<u32>> = vec![Vec::new(); states.len()];
         let mut overwritten: Vec<Vec<u32>> = vec![Vec::new(); states.len()];
         for (number, op) in problem.ops.iter().enumerate() {
@@ -113,8 +113,8 @@ impl Trails {
         Some(order)
     }
 
-    /// Returns the calls of a trail, each with the return at which it was decided. In a class with unknown outcomes, the calls
-    /// that were made first took effect first.
+    /// Returns the calls of a trail, each with the return at which the search applied it. A step may name only a class of
+    /// identical calls of unknown outcome. The calls of that class are then assigned to its steps in order of invocation.
     fn trail<M: Model>(self, problem: &Problem<M>, last: u32) -> Vec<(u32, u32)> {
         let mut trail = Vec::new();
         let mut at = last;
@@ -132,7 +132,7 @@ impl Trails {
         }
         for (what, _) in trail.iter_mut().filter(|(what, _)| what & CLASS != 0) {
             let next = unknown[(*what & !CLASS) as usize].pop();
-            *what = next.expect("no more take effect than were called");
+            *what = next.expect("a class has a call for each of its steps");
         }
         trail
     }

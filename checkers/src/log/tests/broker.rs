@@ -29,7 +29,7 @@ enum Twin {
 #[derive(Default)]
 struct Consumer {
     subscribed: bool,
-    /// The logs that a subscriber asked for, or that a consumer was assigned.
+    /// The logs that the consumer subscribed to or was assigned.
     keys: Vec<i64>,
     position: BTreeMap<i64, i64>,
 }
@@ -46,7 +46,7 @@ struct Broker {
 impl Broker {
     fn append(&mut self, key: i64, value: i64) -> i64 {
         let next = self.next.entry(key).or_insert(0);
-        // The markers of transactions use offsets that no consumer sees.
+        // Sometimes skip an offset. In a real broker, transaction markers take up offsets that no consumer sees.
         *next += i64::from(self.rng.random_bool(0.2));
         let offset = *next;
         *next += 1;
@@ -65,7 +65,7 @@ impl Broker {
     fn poll(&mut self, process: u32) -> LogSeen {
         let consumer = self.consumers.entry(process).or_default();
         if consumer.subscribed && self.rng.random_bool(0.3) {
-            // Simulate a rebalance: the consumer gets some logs and loses others. New logs begin at the committed position.
+            // Simulate a rebalance: the consumer gets a random subset of its logs, and reads each from the committed position.
             let keys = consumer.keys.iter().filter(|_| self.rng.random_bool(0.5));
             let committed = |key: &i64| (*key, self.committed.get(key).copied().unwrap_or(0));
             consumer.position = keys.map(committed).collect();
@@ -102,7 +102,7 @@ impl Broker {
         let numbers = |keys: &[Key]| -> Vec<i64> {
             let number = |key: &Key| match key {
                 Key::Int(n) => *n,
-                Key::Text(_) => unreachable!("logs have numbers here"),
+                Key::Text(_) => unreachable!("this test uses only integer keys"),
             };
             keys.iter().map(number).collect()
         };
@@ -237,7 +237,7 @@ fn history(seed: u64, twin: Twin, lossy: bool) -> History<Log> {
             }
         };
     }
-    History::new(Nodes::new(["n1", "n2", "n3", "n4"]), events).expect("a history")
+    History::new(Nodes::new(["n1", "n2", "n3", "n4"]), events).expect("a valid history")
 }
 
 fn ask(rng: &mut Pcg64Mcg, fresh: &mut i64, end: bool) -> LogCall {
@@ -305,7 +305,7 @@ fn an_honest_broker_never_fails_and_each_broken_one_is_caught_by_name() {
     for ((twin, code), caught) in twins.iter().zip(caught) {
         assert!(
             caught * 2 > seeds,
-            "{twin:?} shows {code} in {caught} of {seeds}"
+            "the bug {twin:?} was reported as {code} for only {caught} of {seeds} seeds"
         );
     }
 }

@@ -1,6 +1,8 @@
-//! Finds violations in the reads of one list that can be proved without a cycle of transactions: reads that contradict the order
-//! of the elements, reads that show only a part of a transaction, reads that show later appends of the reader itself, and two
-//! updates of the same version.
+//! Checks the reads of one list for violations that can be proved without a cycle of transactions:
+//! - a read contradicts the order of the elements;
+//! - a read shows only a part of a transaction;
+//! - a read shows an element that the reader itself appends only later;
+//! - two transactions update the same version of the list.
 
 use super::{
     super::{
@@ -12,8 +14,8 @@ use super::{
 };
 
 impl<'h> Lists<'h> {
-    /// Returns for each read whether it contradicts the longest read, that is, whether it is not a prefix of it. Also records the
-    /// violations in the contradicting reads.
+    /// Returns, for each read, whether it is a *stray*: a read that is not a prefix of the longest read. Also records the
+    /// violations in the strays and in the reads of `self.broken`.
     pub(super) fn stray(
         &mut self,
         table: &Table<'h>,
@@ -82,7 +84,7 @@ impl<'h> Lists<'h> {
         strays
     }
 
-    /// Returns the previous append of the same transaction to the same list.
+    /// Returns the append to this list that precedes the append of `writer` in the same transaction.
     pub(super) fn earlier(
         &self,
         table: &Table<'h>,
@@ -102,7 +104,7 @@ impl<'h> Lists<'h> {
     }
 
     /// Finds elements in a read that the reader itself appended. The reader's earlier appends were already removed from the end
-    /// of the read, so these elements are wrong: the reader appends them only later, or they occur twice.
+    /// of the read. So any element found here is a violation: either the reader appends it only later, or it occurs twice.
     pub(super) fn own(
         &self,
         table: &Table<'h>,

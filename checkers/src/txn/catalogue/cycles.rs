@@ -1,6 +1,6 @@
-//! The rows of the catalogue of anomalies for cycles of dependencies between transactions. Each of the five kinds of cycles has
-//! three rows: for cycles of reads and writes only, for cycles that also need the order of sessions, and for cycles that also
-//! need real time.
+//! The rows of the anomaly catalogue that describe dependency cycles between transactions. There are five kinds of cycle, and
+//! each has three rows. The first is for cycles made of reads and writes only. The second is for cycles that also use session
+//! order, and the third for cycles that also use real-time order.
 
 use super::{CycleKind, CycleKind::*, Entry, Level, Level::*, Row, Tier, Tier::*};
 

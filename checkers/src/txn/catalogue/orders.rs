@@ -1,5 +1,5 @@
-//! Part of the catalogue of anomalies. These rows describe histories that have no certain cycle of dependencies, but that no
-//! order of transactions explains.
+//! Part of the catalogue of anomalies. In the histories that these rows describe, no single cycle of dependencies can be proven.
+//! Even so, no order of the transactions explains what they read.
 
 use super::{Entry, Level::*, Row, Rule, Tier, Tier::*};
 

@@ -1,5 +1,5 @@
-//! Describes the anomalies in which a transaction missed a write that it should have seen. Each is a row of the catalogue of
-//! anomalies.
+//! Describes the anomalies in which a transaction missed a write that it should have seen. Each of these anomalies is one row
+//! in the catalogue of transaction anomalies.
 
 use super::{Entry, Level, Level::*, Row, View};
 

@@ -1,5 +1,5 @@
-//! Decides whether read committed or read uncommitted allows a small history, by trying all orders of blocks. A block is what
-//! one transaction appends to a key.
+//! Decides whether read committed or read uncommitted allows a small history, by trying all orders of blocks. A block is the
+//! sequence of elements that one transaction appends to one key.
 
 use history::{History, Outcome, Txn, TxnOp};
 
@@ -34,8 +34,8 @@ pub(in crate::txn) fn block(txn: &Small, key: usize, lists: bool) -> Saw {
     block
 }
 
-/// Returns the dependencies between transactions on one key, for an order of its writers; `None` if some read does not end at a
-/// boundary between blocks.
+/// Returns the dependencies between transactions on one key, given an order of the key's writers. Returns `None` if this order
+/// cannot explain some read, for example because the read ends in the middle of a block.
 fn dependencies(
     txns: &[(usize, &Small)],
     key: usize,
@@ -43,7 +43,7 @@ fn dependencies(
     lists: bool,
 ) -> Option<Vec<(usize, usize)>> {
     let mut edges: Vec<(usize, usize)> = order.windows(2).map(|w| (w[0], w[1])).collect();
-    let small = |i: usize| txns.iter().find(|(j, _)| *j == i).expect("it is one").1;
+    let small = |i: usize| txns.iter().find(|(j, _)| *j == i).expect("known writer").1;
     for (i, txn) in txns {
         let mut own = Saw::new();
         for (_, does) in txn.steps.iter().filter(|(k, _)| *k == key) {
@@ -72,8 +72,9 @@ fn dependencies(
             if list != saw || source == Some(*i) {
                 return None;
             }
-            // An edge from the last block that was read is enough, because the edges of `order` lead from the earlier blocks to
-            // it. If one of these blocks is the reader's own, the reader saw its own future, and there is a cycle.
+            // The reader depends on every writer whose block it saw. One edge from the last of these writers is enough, because
+            // the edges of `order` already lead from the earlier writers to the last. If the reader is itself one of the earlier
+            // writers, it saw appends that it had not made yet, and the edges form a cycle.
             edges.extend(source.map(|writer| (writer, *i)));
         }
     }
@@ -97,7 +98,7 @@ fn acyclic(n: usize, edges: &[(usize, usize)]) -> bool {
 }
 
 /// Calls `test` with the transactions that committed. A transaction of unknown outcome may have committed or not, so all
-/// combinations are tried. Returns whether the test succeeds for one of them.
+/// combinations are tried. Returns whether `test` returns true for any combination.
 pub(in crate::txn) fn any_commit<'a>(
     txns: &'a [Option<Small>],
     mut test: impl FnMut(&[(usize, &'a Small)]) -> bool,
@@ -141,7 +142,7 @@ pub(super) fn read_committed(txns: &[Option<Small>], lists: bool) -> bool {
 }
 
 /// Returns whether read uncommitted allows a history: one order of the committed transactions explains all reads. Returns `None`
-/// if this search cannot decide it, for example because reads contradict each other or show elements of a failed call.
+/// if this search cannot decide, for example because reads contradict each other or show elements of a failed call.
 pub(super) fn read_uncommitted(history: &History<Txn>, txns: &[Option<Small>]) -> Option<bool> {
     let exists = |key: usize, v: i64| {
         let wrote =
@@ -157,7 +158,7 @@ pub(super) fn read_uncommitted(history: &History<Txn>, txns: &[Option<Small>]) -
             .flat_map(|s| &s.call.0)
             .any(|s| s.op == TxnOp::Append(v))
     };
-    // If a transaction does not see its own appends, this is a violation of read committed, which is not judged here.
+    // A transaction that does not see its own appends violates read committed. This function does not judge such histories.
     let blind = |t: &Small| {
         let mut own = [Saw::new(), Saw::new()];
         t.steps.iter().any(|(key, does)| match does {
@@ -171,7 +172,8 @@ pub(super) fn read_uncommitted(history: &History<Txn>, txns: &[Option<Small>]) -
     if txns.iter().flatten().any(blind) {
         return None;
     }
-    // The reads without the reader's own appends, which other transactions could not see yet.
+    // Returns the reads of a key. The reader's own appends are removed from each read, since other transactions could not see
+    // those appends yet.
     let reads = |key: usize| {
         let of_txn = move |t: &Small| {
             let mut own = 0;
@@ -212,8 +214,8 @@ pub(super) fn read_uncommitted(history: &History<Txn>, txns: &[Option<Small>]) -
             }
         }
     }
-    // A read must not show a later append of a transaction without the earlier ones, even if the transaction is aborted
-    // afterwards.
+    // A read that shows an append must also show the same transaction's earlier appends to that key. This holds even if the
+    // transaction aborts afterwards.
     let torn = |key: usize, t: &Small| {
         let whole = block(t, key, true);
         let own = |mut saw: Saw| {

@@ -1,4 +1,5 @@
-//! Searches for an order of the starts and commits of transactions that explains a history under snapshot isolation.
+//! Decides by brute force whether snapshot isolation allows a small history. Tests compare the result with the checker's
+//! verdict. The search looks for an order of transaction starts and commits that explains every read.
 
 use super::{Does, Small, Store, put};
 
@@ -27,7 +28,7 @@ impl Snapshots<'_> {
             return true;
         }
         for i in &all {
-            let txn = self.txns[*i].as_ref().expect("it is left");
+            let txn = self.txns[*i].as_ref().expect("`left` skips every `None`");
             if let Some(place) = began.iter().position(|(j, _)| j == i) {
                 let writes = |key: usize| {
                     let wrote = |s: &(usize, Does)| s.0 == key && matches!(s.1, Does::Write(_));

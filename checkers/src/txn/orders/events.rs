@@ -2,9 +2,9 @@
 //! known constraints on this order, and the choices that are still open.
 //!
 //! In a serial order, each transaction is one event. If transactions read from snapshots, each has two events: its beginning and
-//! its commit. A read of a version creates a choice for each other writer of the key: that writer comes either before the writer
-//! of the version, or after the reader. With snapshots, there is also a choice for each pair of writers of a key: one of them
-//! had committed when the other began.
+//! its commit. If R reads the version of a key that W wrote, there is a choice for every other writer of that key: it comes
+//! either before W or after R. With snapshots, there is also a choice for each pair of writers of a key: one of the two must
+//! commit before the other begins.
 
 use std::{cmp::Reverse, collections::BinaryHeap};
 
@@ -43,7 +43,7 @@ pub(super) enum Why {
 }
 
 impl Why {
-    /// Returns the same reason for another history, in which transactions and keys have other numbers.
+    /// Returns a copy for another history, with transactions renumbered by `txn` and keys renumbered by `of`.
     pub(super) fn renamed(self, txn: &dyn Fn(u32) -> u32, of: &dyn Fn(u32) -> u32) -> Self {
         match self {
             Self::Read {
@@ -175,7 +175,7 @@ impl<'a> Events<'a> {
         label.bit() & self.labels != 0
     }
 
-    /// Returns the events that an edge of the graph orders.
+    /// Converts an edge between two nodes of the graph into a constraint between their events.
     pub(super) fn arc(&self, from: u32, to: u32, label: Label) -> Arc {
         match label.is_rw() {
             true => (self.begin(from), self.commit(to)),
@@ -203,7 +203,8 @@ impl<'a> Events<'a> {
         }
     }
 
-    /// Returns the transaction of an event, and whether it writes in this event.
+    /// Returns the transaction of an event, and whether the event is a commit. In a serial order, the flag is always false,
+    /// because transactions have no separate commit events.
     pub(super) fn whose(&self, event: u32) -> Option<(u32, bool)> {
         let txns = self.txns();
         match self.rule {
@@ -235,8 +236,8 @@ impl<'a> Events<'a> {
         self.table.steps(txn).map(|(_, step)| step.key)
     }
 
-    /// Collects the transactions that read or wrote a key. The reads of a list are left out, because the graph already has their
-    /// order.
+    /// Collects the transactions that read or wrote a key. Reads of lists are left out, because the edges of the graph already
+    /// order them.
     fn take(&mut self, seen: &Seen<'_>, key: u32) {
         let register = match seen.table.kinds[key as usize] {
             Kind::Register => true,
@@ -296,8 +297,8 @@ impl<'a> Events<'a> {
         }
     }
 
-    /// Adds the choices on a key that an order of events does not satisfy: one for each read or write that contradicts the
-    /// order. O(n log n).
+    /// Checks the reads and writes of a key against an order, which `place` gives as the position of each event. For each read
+    /// or write that contradicts the order, adds the violated choice to `open`. O(n log n).
     pub(super) fn open(&self, key: u32, place: &[u32], open: &mut Vec<Choice>) {
         let parts = self.parts(key);
         // Sort all reads and writes by their positions in the order.
@@ -352,7 +353,7 @@ impl<'a> Events<'a> {
         all
     }
 
-    /// Returns the position of each event in an order that keeps the known constraints and is close to the order of the record.
+    /// Returns the position of each event in an order that satisfies the known constraints and stays close to the recorded order.
     /// If there is no such order, returns the transactions of a cycle. O(n log n).
     pub(super) fn sorted(&self) -> Result<Vec<u32>, Vec<u32>> {
         let time = |event: u32| match self.whose(event) {
@@ -388,8 +389,9 @@ impl<'a> Events<'a> {
         }
     }
 
-    /// Returns the transactions of a cycle. Each event with a count above 0 in `waits` has a predecessor whose count is above 0,
-    /// too. The search follows these predecessors until it meets an event for the second time.
+    /// Returns the transactions of a cycle. The topological sort leaves an event unplaced only if one of its predecessors is
+    /// unplaced, too. For each event, `waits` has the number of unplaced predecessors. The search follows these predecessors
+    /// until it meets an event for the second time.
     fn circle(&self, from: u32, waits: &[u32]) -> Vec<u32> {
         let mut met = vec![u32::MAX; waits.len()];
         let mut way = Vec::new();
@@ -399,7 +401,7 @@ impl<'a> Events<'a> {
             way.push(at);
             let before = self.before(at).iter();
             let waiting = before.copied().find(|event| waits[*event as usize] > 0);
-            at = waiting.expect("it waits for one that waits");
+            at = waiting.expect("an unplaced event has an unplaced predecessor");
         }
         let circle = way[met[at as usize] as usize..].iter();
         let mut txns: Vec<u32> = circle.filter_map(|e| Some(self.whose(*e)?.0)).collect();

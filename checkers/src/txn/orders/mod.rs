@@ -1,12 +1,11 @@
 //! Judges the isolation levels that require an order of transactions: snapshot isolation, serializability and their variants.
-//! The dependency graph of the transactions cannot always decide these levels, because it has only the dependencies that are
-//! certain.
+//! The dependency graph of the transactions is not always enough to judge these levels, because it contains only the dependencies
+//! that are certain.
 //!
-//! A cycle in the graph proves that there is no order. But there may be no order even without a cycle. The reason is that the
-//! graph does not have the complete order of a register's versions, and every possible order of them may lead to a cycle. So
-//! [`search`] looks for an order of transactions, from the strongest level to the weakest. If it finds one, this proves that the
-//! level allows the history. If there is none, the transactions that exclude an order are the proof, and [`proof`] gives the
-//! reasons.
+//! A cycle in the graph proves that no valid order exists. But an acyclic graph does not prove the opposite. The graph orders the
+//! versions of a register only partially, and every way to complete that order may create a cycle. So [`search`] looks for a
+//! valid order of transactions at each level, from the strongest to the weakest. If it finds an order, the level allows the
+//! history. If no order exists, the search returns a set of transactions that cannot be ordered, and [`proof`] explains why.
 
 mod events;
 mod proof;
@@ -44,13 +43,13 @@ const LEVELS: [(Rule, Tier, Level); 6] = [
 /// The largest number of transactions in a history for which [`proof`] tries to explain why there is no order.
 const PROVED: usize = 48;
 
-/// Transactions that no order explains.
+/// A set of transactions whose results cannot be explained by any order that a level allows.
 #[derive(Debug, Clone, PartialEq)]
 pub(super) struct Disorder {
     pub(super) rule: Rule,
     pub(super) tier: Tier,
     pub(super) txns: Vec<u32>,
-    /// The reason, if it can be shown in a few steps.
+    /// The reason why no order exists, if it can be shown in a few steps.
     pub(super) proof: Option<Proof>,
 }
 
@@ -75,7 +74,7 @@ impl Disorder {
 
 fn level(rule: Rule, tier: Tier) -> Level {
     let row = LEVELS.iter().find(|row| (row.0, row.1) == (rule, tier));
-    row.expect("each has a level").2
+    row.expect("`LEVELS` has a row for this rule and tier").2
 }
 
 /// The violations that were found, and the anomalies whose search was not completed.
@@ -96,7 +95,7 @@ impl Strict {
 }
 
 /// Searches for a serial order that respects real time. Such an order proves that all levels allow the history. Returns `None`
-/// if there are no registers, because lists do not need this search.
+/// if the history has only lists and no registers, because lists do not need this search.
 pub(super) fn strict(seen: &Seen<'_>, steps: u64) -> Option<Strict> {
     let registers = seen.table.kinds.contains(&Kind::Register);
     registers.then(|| {
@@ -124,7 +123,7 @@ pub(super) fn find(
             continue;
         }
         if rule == Rule::Serial && !registers {
-            // Without registers, any order that keeps the known constraints explains the reads.
+            // Without registers, any order that respects the known dependencies explains the reads.
             fine.push(level);
             continue;
         }
@@ -148,7 +147,7 @@ pub(super) fn find(
             }),
         }
     }
-    // If a level is violated, the levels that imply it are violated, too. Keep only the weakest ones.
+    // If a level is violated, the levels that imply it are violated, too. Report only the weakest violated levels.
     let levels: Vec<Level> = all.found.iter().map(Disorder::level).collect();
     let weaker = |level: Level| levels.iter().any(|l| *l != level && level.implies(*l));
     all.found.retain(|disorder| !weaker(disorder.level()));

@@ -1,10 +1,10 @@
-//! Builds a proof, for people to read, that no order of a few transactions explains their reads. Each step of the proof follows
+//! Builds a human-readable proof that no order of a small set of transactions explains their reads. Each step of the proof follows
 //! from the steps before it.
 //!
-//! A *choice* is a pair of constraints on the order, its *options*, of which at least one must hold (see `events`). The prover
-//! goes through all choices repeatedly, until it finds a choice whose options are both impossible. If a choice has only one
-//! option left, this option becomes a known fact. If no choice is decided in this way, the prover assumes one option of a choice.
-//! If the assumption leads to a contradiction, the other option holds.
+//! A *choice* is a pair of constraints on the order (see `events`). These constraints are its *options*, and at least one of them
+//! must hold. The prover goes through all choices repeatedly, until it finds a choice whose options are both impossible. If a
+//! choice has only one option left, this option becomes a known fact. If no choice is decided in this way, the prover assumes one
+//! option of a choice. If the assumption leads to a contradiction, the other option holds.
 
 use super::events::{Arc, Choice, Events, Why};
 use crate::txn::{graph::Label, views::Seen};
@@ -21,15 +21,16 @@ pub(in crate::txn) struct Fact {
 /// The origin of a fact.
 #[derive(Debug, Clone, PartialEq)]
 pub(super) enum Because {
-    /// The fact follows from the reads and writes of transactions, or from the record.
+    /// The fact is an edge of the dependency graph. It follows from reads and writes, from the order within a process, or from
+    /// real time.
     Edge(Label),
     /// A transaction begins before it commits.
     Itself,
-    /// The other option of a choice is impossible.
+    /// The fact is one option of a choice, and the other option is impossible.
     Left(Why),
     /// The fact is an assumption.
     Supposed(Why),
-    /// The other option of a choice leads to a contradiction, which is the last of these lines.
+    /// The fact is one option of a choice. The lines show that the other option leads to a contradiction, which is the last line.
     Refuted(Why, Vec<Line>),
 }
 
@@ -184,7 +185,7 @@ impl Prover<'_> {
 
     /// Returns the lines that lead to a contradiction, and the earlier facts that they depend on.
     fn refute(&mut self, depth: usize) -> Option<(Vec<Line>, Vec<usize>)> {
-        // The lines include the assumption, which is the last known fact.
+        // In a nested call, the last known fact is the caller's assumption. The returned lines may use it and all later facts.
         let since = match depth {
             DEEPEST => 0,
             _ => self.known.len() - 1,
@@ -225,7 +226,7 @@ impl Prover<'_> {
     }
 
     /// Returns the lines of a proof: each fact comes after the facts that it depends on, and the contradiction comes last. Also
-    /// returns the facts from before `since` that the proof depends on.
+    /// returns the facts with an index below `since` that the proof depends on. These facts get no lines.
     fn lines(&self, rests: &[usize], end: Line, since: usize) -> (Vec<Line>, Vec<usize>) {
         let (mut order, mut outside) = (Vec::new(), Vec::new());
         let mut left: Vec<(usize, bool)> = rests.iter().rev().map(|fact| (*fact, false)).collect();
@@ -243,7 +244,7 @@ impl Prover<'_> {
                 left.extend(rests.map(|fact| (*fact, false)));
             }
         }
-        let whose = |event| self.events.whose(event).expect("a transaction's");
+        let whose = |event| self.events.whose(event).expect("a transaction's event");
         let line = |fact: usize| {
             let Known { arc, because, .. } = &self.known[fact];
             Line::Fact(Fact {

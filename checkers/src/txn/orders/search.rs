@@ -1,5 +1,6 @@
-//! Searches for an order of events that keeps the known constraints and satisfies every choice. A choice has two options, and at
-//! least one of them must hold (see `events`). An option is a constraint, also called an arc: one event comes before another.
+//! Searches for an order of transaction events, such as beginnings and commits, that explains all reads. The order must satisfy
+//! the known constraints and every choice (see `events`). A constraint, also called an arc, says that one event comes before
+//! another. A choice offers two constraints as its options, and at least one of the two must hold.
 //!
 //! The search begins with an order that is close to the order in the recorded history. Key by key, it looks for choices that the
 //! order does not satisfy:
@@ -12,8 +13,8 @@
 //!
 //! When an arc is added, only the events between its two ends move (Pearce & Kelly 2006).
 //!
-//! In general, such an order is hard to find (Biswas & Enea 2019). In histories of real databases, the first order already
-//! satisfies most choices. The number of edges that the search follows is limited.
+//! In general, a valid order is hard to find (Biswas & Enea 2019). In histories of real databases, however, the initial order
+//! already satisfies most choices. The search gives up after following a given number of arcs.
 
 use std::rc::Rc;
 
@@ -27,21 +28,21 @@ use super::events::{Arc, Choice, Events};
 pub(super) enum End {
     /// There is an order, with this position for each event.
     Order(Vec<u32>),
-    /// There is no order. These transactions prove it.
+    /// There is no valid order, as these transactions prove.
     None(Vec<u32>),
     /// The result is unknown.
     GaveUp,
 }
 
-/// The reasons for an arc: the decisions that it depends on, and the transactions whose reads and writes require it. Both are
-/// sorted.
+/// The reasons for an arc: the decisions that it depends on, and the transactions whose reads and writes require it. Both lists
+/// are sorted.
 #[derive(Debug, Clone, Default, PartialEq)]
 struct Reason {
     decisions: Vec<u32>,
     txns: Vec<u32>,
 }
 
-/// Adds the elements of `more` that are new.
+/// Adds the elements of `more` to `all`, and keeps `all` sorted and free of duplicates.
 fn unite(all: &mut Vec<u32>, more: &[u32]) {
     if !more.is_empty() {
         all.extend_from_slice(more);
@@ -65,7 +66,7 @@ struct Added {
 
 /// A choice for which both options were possible, so that the search had to pick one.
 struct Decision {
-    /// The number of arcs that had been added before.
+    /// The number of arcs that had been added before this decision.
     added: usize,
     other: Arc,
     txns: SmallVec<[u32; 3]>,
@@ -101,7 +102,7 @@ enum Stop {
 }
 
 impl<'e> Search<'e> {
-    /// Searches for an order. `steps` limits the number of edges that are followed.
+    /// Searches for an order. `steps` limits the number of arcs that the search follows.
     pub(super) fn run(events: &'e Events<'e>, steps: u64) -> End {
         let place = match events.sorted() {
             Ok(place) => place,
@@ -195,7 +196,7 @@ impl<'e> Search<'e> {
                 return Err(Stop::None(reason.txns));
             };
             let mut undone = self.decisions.drain(last as usize..);
-            let decision = undone.next().expect("it was made");
+            let decision = undone.next().expect("the decision was recorded");
             drop(undone);
             self.undo(decision.added);
             unite(&mut reason.txns, &decision.txns);
@@ -250,7 +251,7 @@ impl<'e> Search<'e> {
         Ok(Ok(reached))
     }
 
-    /// Returns the reasons for the path between two events that `reach` has just found.
+    /// Returns the reasons for the path that `reach` has just found between two events.
     fn way(&self, from: u32, to: u32) -> Reason {
         let mut reason = Reason::default();
         let mut at = to;
@@ -275,7 +276,7 @@ impl<'e> Search<'e> {
         reason
     }
 
-    /// Adds an arc. `reached` has the event `to` and the events that must come after it. These events are moved after `from`
+    /// Adds an arc. `reached` holds the event `to` and the events that must come after it. These events are moved after `from`
     /// and after the events that must come before `from`.
     fn add(&mut self, (from, to): Arc, reached: Vec<u32>, reason: Rc<Reason>) -> Result<(), Stop> {
         self.steps = self

@@ -1,4 +1,5 @@
-//! Describes in words why no order of some transactions explains their reads.
+//! Writes the explanation for a set of transactions whose reads are impossible in every order. The explanation is a proof, put
+//! into English sentences.
 
 use super::{
     Disorder,
@@ -15,7 +16,7 @@ use crate::{
 };
 
 impl Teller<'_> {
-    /// Returns the finding for transactions without an order.
+    /// Returns the finding for transactions that have no valid order.
     pub(in crate::txn) fn disorder(&self, disorder: &Disorder, who: &[u32]) -> Finding {
         let words = Words {
             teller: self,
@@ -43,7 +44,7 @@ impl Teller<'_> {
     }
 }
 
-/// The words for a proof. The transactions in `who` are called `T1`, `T2` and so on.
+/// A formatter that puts a proof into words. The transactions in `who` are called `T1`, `T2` and so on.
 struct Words<'a> {
     teller: &'a Teller<'a>,
     rule: Rule,
@@ -53,7 +54,7 @@ struct Words<'a> {
 impl Words<'_> {
     fn of(&self, txn: u32) -> String {
         let at = self.who.iter().position(|t| *t == txn);
-        format!("T{}", at.expect("it is one of the witness") + 1)
+        format!("T{}", at.expect("the witness contains txn") + 1)
     }
 
     fn key(&self, key: u32) -> String {
@@ -132,7 +133,7 @@ impl Words<'_> {
         told.push(sentence);
     }
 
-    /// Explains why only one option of a choice is left.
+    /// Explains why `fact` is the only option left in a choice between two orders.
     fn left(&self, fact: &Fact, why: Why) -> String {
         match why {
             Why::Read {
@@ -169,7 +170,7 @@ impl Words<'_> {
         }
     }
 
-    /// Describes the choice that an assumption is about.
+    /// Describes a choice between two orders, before the proof assumes one of them.
     fn choice(&self, why: Why) -> String {
         match why {
             Why::Read {

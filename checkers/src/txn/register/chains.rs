@@ -1,12 +1,12 @@
 //! Infers additional constraints on the order of a register's versions, for snapshot isolation and stronger levels. At these
 //! levels, no transaction replaces a version that it did not see. So if a transaction read a version and then wrote, its new
-//! version comes directly after the one that it read. Such versions form a chain, and no other version comes between the links of
-//! a chain.
+//! version comes directly after the one that it read. Versions that follow each other in this way form a *chain*, and are its
+//! *links*. No other version comes between the links of a chain.
 //!
-//! The chain that begins with the initial value comes before all others. If session order or real time puts a link of one chain
-//! before a link of another, the whole first chain comes before the whole second one. This adds edges to the dependency graph.
-//! They lead from the transactions that wrote or read the last link of the first chain to the writer of the first link of the
-//! second. The cost is O(links), plus one step for each pair of chains that overlap.
+//! The chain that begins with the initial value comes before all others. If session order or real time puts a link of chain A
+//! before a link of chain B, then all of A comes before all of B. The dependency graph then gets an edge from each transaction
+//! that wrote or read A's last link to the writer of B's first link. The cost is O(links), plus one step for each pair of chains
+//! that overlap in time.
 
 use super::{Assumed, FIRST, Registers};
 use crate::txn::{
@@ -23,9 +23,9 @@ struct Chain {
     last: u32,
     /// Whether the chain has several versions.
     long: bool,
-    /// The time from which one of the versions was known to exist.
+    /// The earliest time at which any version of the chain was known to exist.
     known: u32,
-    /// The latest start among the writers.
+    /// The latest time at which a writer of the chain began.
     late: u32,
 }
 
@@ -89,8 +89,8 @@ impl Registers {
         Chains { all, of }
     }
 
-    /// Adds the edges that follow from the chains. `after` has pairs of a version and a transaction whose write comes later, by
-    /// the order of sessions.
+    /// Adds the edges that follow from the chains. Each pair `(version, writer)` in `after` means that session order puts the
+    /// write of the transaction `writer` after `version`.
     pub(super) fn chained(
         &self,
         table: &Table<'_>,
@@ -148,8 +148,7 @@ impl Registers {
         by_late.sort_unstable_by_key(|chain| chain.late);
         for chain in chains {
             let from = by_late.partition_point(|later| later.late <= chain.known);
-            // If a later chain L2 comes after another later chain L1, this chain needs no edge to L2: the path through L1 is
-            // enough.
+            // Skip transitive edges: if `chain` comes before L1 and L1 comes before L2, then `chain` needs no edge to L2.
             let mut known = u32::MAX;
             for later in &by_late[from..] {
                 if later.late > known {
@@ -166,15 +165,15 @@ impl Registers {
         }
     }
 
-    /// Adds edges from the transactions that read or wrote the last link of a chain to the first writers of other chains. These
-    /// writers must be sorted.
+    /// Adds edges from the transactions that read or wrote the last link of a chain to the transactions in `to`. The list `to`
+    /// holds the first writers of other chains, and must be sorted.
     fn between(&self, chain: &Chain, to: &[u32], [rw, ww]: [Label; 2], part: &mut Part) {
         part.fan(&self.readers[chain.last as usize], to, rw);
         let owner = self.owners[chain.last as usize];
         if owner != NOBODY {
             part.fan(&[owner], to, ww);
             if chain.long {
-                // The writer of the last link had read the previous link.
+                // The writer of the last link also read the previous link, so it gets rw edges like any other reader.
                 part.fan(&[owner], to, rw);
             }
         }

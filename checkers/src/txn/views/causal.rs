@@ -3,18 +3,19 @@
 //!
 //! The rule of the level (Biswas & Enea 2019): there is an order of commits that keeps the order of each session, and in which
 //! writers come before their readers. *If T3 read the value that T1 wrote to x, and T2 also wrote x and happened before T3, then
-//! T2 comes before T1.* One transaction happened before another if a chain of sessions and reads leads from it to the other.
-//! Bouajjani et al., "On verifying causal consistency", POPL 2017, call this causal convergence. Causal memory, where each
-//! session may have its own order, is different: see [`weak`](crate::weak).
+//! T2 comes before T1.* A transaction A happened before B if a chain of edges leads from A to B. Each edge goes to a later
+//! transaction of the same session, or from a writer to its reader. Bouajjani et al., "On verifying causal consistency", POPL
+//! 2017, call this level causal convergence. It differs from causal memory, where each session may have its own order: see
+//! [`weak`](crate::weak).
 //!
 //! For each transaction, a vector clock stores the prefix of each session that happened before the transaction. Among the writers
-//! of x in such a prefix, only the last one matters. O(n·k) for n steps in k sessions, times a logarithm for the look-up (Møldrup
-//! & Pavlogiannis 2025, section 4). Vectors are made for [`WIDTH`] sessions at a time, so that memory is linear. The search
-//! records a *tie* for each constraint that the rule adds (T2 comes before T1). Constraints that already follow from a vector are
-//! left out, so the history of a strong store has few ties.
+//! of x in such a prefix, only the last one matters. The check takes O(n·k) for n reads and writes in k sessions, times a
+//! logarithm for finding that writer (Møldrup & Pavlogiannis 2025, section 4). Vectors are computed for [`WIDTH`] sessions at a
+//! time, so that memory use is linear. Each constraint that the rule adds (T2 comes before T1) is recorded as a *tie*. Constraints
+//! that already follow from a vector are left out, so the history of a strongly consistent store has few ties.
 //!
-//! A read of a list saw all appends that it shows. In the happened-before relation, each append has an additional node, called a
-//! hub. It stands for this append and all earlier ones.
+//! A read of a list depends on the append of every element that it returns. To express this with one edge, the happened-before
+//! graph has an additional node for each append, called a *hub*. The hub stands for its append and all earlier appends to the list.
 
 use std::ops::Range;
 
@@ -31,13 +32,13 @@ const WIDTH: usize = 64;
 /// The number of transactions that one task processes.
 const CHUNK: usize = 1 << 14;
 
-/// The happened-before relation. The nodes are transactions, followed by hubs, and `order` is an order that respects the
-/// relation.
+/// The happened-before relation, as a graph. The transactions are numbered first, then the hubs. `order` lists the nodes in
+/// topological order.
 pub(super) struct Past<'f> {
     facts: &'f Facts,
     /// The number of the first hub of each list.
     hubs: Vec<u32>,
-    /// For each hub, the transaction that it adds, and whether it is the first hub of a list.
+    /// For each hub, the transaction that made the hub's append, and whether the hub is the first of its list.
     hub: Vec<(u32, bool)>,
     order: Vec<u32>,
 }
@@ -63,8 +64,8 @@ impl<'f> Past<'f> {
         self.facts.len() + self.hub.len()
     }
 
-    /// Returns entry `i` of a node's list of direct predecessors. The result is `None` if this entry is empty, although later
-    /// entries may not be. It is `Err` if `i` is past the end of the list.
+    /// Returns entry `i` of a node's list of direct predecessors. The list may have gaps, for which the result is `Ok(None)`.
+    /// Returns `Err` if `i` is past the end of the list.
     fn before(&self, node: u32, i: usize) -> Result<Option<u32>, ()> {
         let Some(hub) = (node as usize).checked_sub(self.facts.len()) else {
             return match i.checked_sub(1) {
@@ -90,8 +91,8 @@ impl<'f> Past<'f> {
         }
     }
 
-    /// Sorts the nodes by a depth-first search, from each node to its predecessors. It uses its own stack instead of recursion.
-    /// Returns false if there is a cycle.
+    /// Sorts the nodes by a depth-first search, from each node to its predecessors. The search uses an explicit stack instead of
+    /// recursion. Returns false if there is a cycle.
     fn sort(&mut self) -> bool {
         const OPEN: u8 = 1;
         const DONE: u8 = 2;
@@ -159,7 +160,7 @@ impl<'f> Past<'f> {
         seen
     }
 
-    /// Finds writers that happened before a transaction, although the transaction did not see them.
+    /// Finds the writers that happened before a reader, but whose writes the reader did not see.
     pub(super) fn find(&self, ties: &mut Ties) {
         let all = self.facts.sessions.len();
         for from in (0..all).step_by(WIDTH) {

@@ -1,7 +1,8 @@
-//! Compares the checks of read committed, read atomic, PRAM, causal and prefix consistency with a search through all orders of
-//! commits. The tests use small random histories, in which some calls fail and some answers are lost. A level allows a history
-//! if, in some order of commits, every read sees the newest of the writes that the level requires it to see. For each transaction
-//! of unknown outcome, the search tries both that it committed and that it did not.
+//! Tests the checks for read committed, read atomic, PRAM, causal and prefix consistency against a brute-force search of all
+//! commit orders. The tests use small random histories, in which some calls fail and some answers are lost.
+//!
+//! Each level defines which writes a read must see. The level allows a history if there is a commit order in which every read
+//! sees the newest of those writes. If the outcome of a transaction is unknown, the search tries both commit and abort.
 
 use history::{
     Event, History, Index, Key, Moment, Nanos, Nodes, Outcome, Process, Reason, Seen, Txn, TxnCall,
@@ -45,7 +46,7 @@ impl Case<'_> {
         a < b && self.process[a] == self.process[b]
     }
 
-    /// Returns the parts of a transaction's reads that come from other transactions; `None` if it did not see its own writes.
+    /// Returns what `txn` read from other transactions, or `None` if `txn` failed to see its own writes.
     fn reads(&self, txn: &Small) -> Option<Vec<(usize, Saw)>> {
         let mut own = [Saw::new(), Saw::new()];
         let mut reads = Vec::new();
@@ -63,8 +64,8 @@ impl Case<'_> {
         Some(reads)
     }
 
-    /// Returns the transactions whose writes a read shows. For levels below causal consistency, only the writer of the last
-    /// element counts.
+    /// Returns the transactions that wrote the values in the read result `saw`. For levels below causal consistency, only the
+    /// writer of the last element counts.
     fn sources(&self, saw: &Saw) -> Vec<usize> {
         let all = [Level::Causal, Level::PrefixConsistency].contains(&self.level);
         let shown = saw.iter().rev().take(if all { usize::MAX } else { 1 });
@@ -76,7 +77,7 @@ impl Case<'_> {
         shown.filter_map(|v| Some(writer(v)?.0)).collect()
     }
 
-    /// Returns all transactions that a transaction must see before a read, given its earlier reads.
+    /// Returns all transactions whose writes `txn` must see in its read number `until`, counting from 1.
     fn must_see(&self, txn: usize, until: usize, order: &[usize]) -> Vec<usize> {
         let before = |of: usize| {
             let all = self.committed.iter().map(|(i, _)| *i);
@@ -87,7 +88,7 @@ impl Case<'_> {
                 .committed
                 .iter()
                 .find(|(i, _)| *i == of)
-                .expect("one")
+                .expect("a committed transaction")
                 .1;
             let reads = self.reads(small).unwrap_or_default();
             let reads = reads.iter().take(until);
@@ -161,8 +162,8 @@ impl Case<'_> {
                         let held = newest.map_or(Saw::new(), |j| block(small(*j), *key, false));
                         return held == *saw;
                     }
-                    // The read must return the first blocks of appends in the order of commits. They must include the newest
-                    // block that the reader has to see.
+                    // A block is what one transaction appended to the key. The read must return a prefix of the blocks in commit
+                    // order, and this prefix must include the newest block that the reader has to see.
                     let mut list = Saw::new();
                     let mut enough = newest.is_none();
                     for j in order.iter().filter(wrote) {
@@ -192,7 +193,7 @@ fn allows(history: &History<Txn>, level: Level, lists: bool) -> bool {
     })
 }
 
-/// Returns a history of short transactions, one after the other, whose reads can see any earlier version.
+/// Returns a history of short transactions that run one at a time. Their reads can see any earlier version.
 fn adrift(rng: &mut Pcg64Mcg, lists: bool) -> History<Txn> {
     let mut versions = [vec![Saw::new()], vec![Saw::new()]];
     let mut names: Vec<u32> = (0..rng.random_range(1..=5)).collect();
@@ -291,23 +292,23 @@ fn agree(lists: bool, seed: u64, usual: u64) {
                 let found: Vec<&String> = found.collect();
                 format!("case {case}, {level}:\n{}{found:#?}", shown(&history))
             };
-            assert!(!(legal && accused), "accused: {}", told());
+            assert!(!(legal && accused), "false violation: {}", told());
             if !lists && level == Level::PrefixConsistency {
                 missed += u64::from(!legal && !accused);
             } else {
-                assert!(legal || accused, "missed: {}", told());
+                assert!(legal || accused, "missed violation: {}", told());
             }
             *illegal += u64::from(!legal);
         }
     }
     assert!(
         illegal.windows(2).skip(2).all(|w| w[0] < w[1]) && illegal[0] > cases(usual) / 50,
-        "of {} illegal: {illegal:?}, and {missed} missed: too easy",
+        "the {} histories are too easy: illegal per level: {illegal:?}, missed: {missed}",
         cases(usual)
     );
     assert!(
         missed * 20 <= illegal[6],
-        "{missed} of {} missed",
+        "the check missed {missed} of {} violations of prefix consistency",
         illegal[6]
     );
 }

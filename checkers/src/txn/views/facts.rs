@@ -1,8 +1,9 @@
-//! Collects the facts that are needed to check the isolation levels below snapshot isolation. For each committed transaction, the
-//! facts are its position in its session, its writes, and its reads of values from other transactions, each with the writer of
-//! the value. For each key, they are its writers, grouped by session.
+//! Collects the facts that are needed to check the isolation levels below snapshot isolation. For each committed transaction,
+//! records its position in its session, its writes, and its reads of values from other transactions. Each read names the writer
+//! of its value. For each key, records the transactions that wrote the key, grouped by session.
 //!
-//! A session is a client process. It ends with the first call whose outcome is unknown. O(n) for n steps of transactions.
+//! A session is a client process. It ends with the first call whose outcome is unknown. Collecting the facts takes O(n) time for n
+//! steps of transactions.
 
 use super::super::{
     fractured::Versions,
@@ -45,18 +46,19 @@ pub(super) struct Run {
     to: u32,
 }
 
-/// What a read shows about a *writer*: a transaction that wrote the same key, and that the reader should see.
+/// The result of comparing a read with a *writer*. The writer is a transaction that wrote the same key and should be visible to
+/// the reader.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Sight {
     /// The reader sees the writer, or nothing is known.
     Fine,
-    /// The reader does not see the writer: the version that it read is older in any order.
+    /// The reader does not see the writer: it read a version that is older than the writer's in every possible order.
     Missed,
-    /// The reader saw the version of another transaction instead. This transaction must have come after the writer.
+    /// The reader saw the version of another transaction instead. That other transaction must have come after the writer.
     Replaced,
 }
 
-/// The facts about a history, by sessions.
+/// The facts about a history, grouped by session.
 pub(super) struct Facts {
     /// The committed transactions of each session, in order.
     pub(super) sessions: Vec<Vec<u32>>,
@@ -64,7 +66,8 @@ pub(super) struct Facts {
     pub(super) session: Vec<u32>,
     /// The position of each transaction in its session, from 1.
     pub(super) place: Vec<u32>,
-    /// For each list, the transactions that appended to it, in the order of the elements, as far as they were seen.
+    /// For each key that holds a list, its elements in order, as pairs of a position and the appending transaction. Elements
+    /// whose position is unknown are left out. `None` for all other keys.
     pub(super) lists: Vec<Option<Vec<(u32, u32)>>>,
     reads: Rows<Read>,
     writes: Rows<Write>,
@@ -174,7 +177,8 @@ impl Facts {
         self.writes.all.append(&mut writes);
     }
 
-    /// Groups the writers by key, session and position. It uses a counting sort, since the sessions are processed in order.
+    /// Groups the writers by key, session and position. A counting sort by key is enough, because the transactions are visited
+    /// session by session, in order.
     fn find_writers(&mut self, keys: usize) {
         let mut starts = vec![0u32; keys + 1];
         for write in &self.writes.all {
@@ -223,12 +227,12 @@ impl Facts {
         self.session.len()
     }
 
-    /// Returns a transaction's reads of other transactions, in the order in which it made them.
+    /// Returns the reads in which `txn` saw values of other transactions, in the order of its steps.
     pub(super) fn reads(&self, txn: u32) -> &[Read] {
         self.reads.row(txn)
     }
 
-    /// Returns the writes of a transaction, by key.
+    /// Returns the writes of a transaction, sorted by key.
     pub(super) fn writes(&self, txn: u32) -> &[Write] {
         self.writes.row(txn)
     }
@@ -286,7 +290,7 @@ impl Facts {
         source.into_iter().chain(elements)
     }
 
-    /// Returns what a read shows about `writer`: a transaction that wrote the same key, and that the reader should see.
+    /// Compares a read with `writer`. That transaction wrote the same key, and should be visible to the reader.
     pub(super) fn sight(&self, reader: u32, read: Read, writer: Writer) -> Sight {
         if writer.txn == reader || writer.txn == read.source {
             return Sight::Fine;

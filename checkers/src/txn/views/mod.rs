@@ -4,18 +4,19 @@
 //! All these levels have the same form (Biswas & Enea, "On the complexity of checking transactional consistency", OOPSLA 2019).
 //! There must be an order of all commits that respects the order of each session, and in which every writer comes before its
 //! readers. This order must also satisfy a rule: *if T3 read the value that T1 wrote to x, and T2 also wrote x, and T3 should see
-//! T2, then T2 comes before T1*. The levels differ in the transactions that a transaction should see, and each level has its own
-//! file.
+//! T2, then T2 comes before T1*. The levels differ only in how they define "should see". Each level has its own file.
 //!
-//! The module `facts` collects the reads and writes. The file of each level finds its *ties*, which are the constraints that the
-//! rule adds: T2 comes before T1. Then [`ties`] looks for a cycle, which proves that no order satisfies all constraints. No cycle
-//! is needed if a read saw the initial value although it should have seen a write.
+//! The module `facts` collects the reads and writes. The file of each level finds that level's *ties*. A tie is a constraint
+//! "T2 comes before T1" that follows from the rule. Then [`ties`] looks for a cycle, which proves that no order satisfies all
+//! constraints. If a read saw the initial value although it should have seen a write, that is a violation even without a cycle.
 //!
-//! **Sound and complete** for registers if each value is written once per key. Prefix consistency is an exception: for registers
-//! it is NP-complete, so the check is sound, but misses some violations. For lists, the order of versions is known, so the check
-//! is complete for all levels. There is one limit: for read committed, read atomic and PRAM, a reader of a list counts as having
-//! seen only the transaction that appended the last element. The earlier elements were part of the version that this transaction
-//! made. O(n·k) for n steps in k sessions. If no rule is violated, a single search for cycles shows this for all levels.
+//! The check is **sound and complete** for registers if each value is written once per key. Prefix consistency is an exception:
+//! deciding it for registers is NP-complete, so the check is sound, but misses some violations. For lists, the order of versions
+//! is known, so the check is complete for all levels. There is one limit: for read committed, read atomic and PRAM, a reader of a
+//! list counts as having seen only the transaction that appended the last element. The earlier elements count as part of the
+//! version that this transaction wrote.
+//!
+//! The check takes O(n·k) for n steps in k sessions. If the history satisfies all levels, one search for cycles is enough.
 
 mod causal;
 mod facts;
@@ -51,10 +52,10 @@ pub(super) type Hop = (u32, u32, Label);
 /// The reason why one transaction must come before another.
 #[derive(Debug, Clone, PartialEq)]
 pub(super) enum Link {
-    /// The second transaction read from the first, wrote a later version, or came later in the same session; or it replaced a
-    /// version that the first one had read.
+    /// An edge of the dependency graph. The second transaction read from the first, wrote a later version, came later in the same
+    /// session, or replaced a version that the first had read.
     Edge(u32, u32, Label),
-    /// The rule of a level determines the order. Includes the path from the writer to the reader that should see it.
+    /// An order that follows from the rule of a level. The hops lead from the writer to the reader that should see the write.
     Tie(Tie, Vec<Hop>),
     /// The reader read the version of `source`, which the writer replaced. The writer came after `source` because of a tie, or
     /// because both are in one session.
@@ -163,7 +164,7 @@ pub(super) struct Seen<'a> {
 pub(super) struct Ought {
     facts: Facts,
     ties: Ties,
-    /// Whether no violation of prefix consistency was found. Then the weaker levels have none, either.
+    /// Whether the history passed the check for prefix consistency. If so, it also satisfies all weaker levels.
     fine: bool,
 }
 
@@ -183,25 +184,26 @@ impl Ought {
         Self { facts, ties, fine }
     }
 
-    /// Collects the ties if the history has registers. Registers always need this check, whereas for lists, the graph of
-    /// transactions may already show that no write was missed.
+    /// Collects the ties if the history has registers, because registers always need them. For lists, the graph of transactions
+    /// alone may show that no write was missed.
     pub(super) fn of_registers(seen: &Seen<'_>) -> Option<Self> {
         let registers = seen.table.kinds.contains(&Kind::Register);
         registers.then(|| Self::of(seen))
     }
 }
 
-/// Returns whether no transaction can have missed an element of a list. The graph has the order of a list's versions. So a
-/// transaction that missed an element would be in a cycle, even without the edges of real time.
+/// Returns whether the graph proves that no transaction missed an element of a list. The graph contains the order of each list's
+/// versions, so a transaction that missed an element has an anti-dependency on the element's writer. If the transaction should
+/// have seen that writer, this edge closes a cycle, even without real-time edges.
 fn lists_are_fine(graph: &Graph, cyclic: bool) -> bool {
     let labels = [Label::Ww, Label::Wr, Label::Rw, Label::Process];
     let labels = labels.into_iter().fold(0, |all, label| all | label.bit());
     !cyclic || components(graph.with(labels)).1 == graph.nodes()
 }
 
-/// Returns one violation for each violated level, unless the level is already `known` to be violated. If one violated level
-/// implies another, only the weaker one is reported. `ought` is the result of [`Ought::of_registers`]. `cyclic` is whether the
-/// graph has a cycle, with any kinds of edges. `steps` limits the search for short cycles.
+/// Returns one violation for each violated level, unless the level is already `known` to be violated. If two levels are
+/// violated and one implies the other, only the weaker is reported. `ought` is the result of [`Ought::of_registers`]. `cyclic`
+/// says whether the graph has a cycle of any kind. `steps` limits the search for short cycles.
 pub(super) fn find(
     seen: &Seen<'_>,
     ought: Option<Ought>,

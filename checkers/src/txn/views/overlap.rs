@@ -1,5 +1,5 @@
-//! Finds the keys that a transaction (the reader) read and that one of its sources wrote. A source is a transaction from which
-//! the reader read a value. The search iterates over the smaller of the two sets of keys.
+//! Intersects the keys that one transaction (the *reader*) read with the keys that another transaction (a *source*) wrote. The
+//! sources are the transactions from which the reader read a value. The search iterates over the smaller of the two sets of keys.
 
 use super::facts::{Facts, Read, Writer};
 use crate::txn::incident::NOBODY;
@@ -14,7 +14,7 @@ pub(super) struct Keys {
 }
 
 impl Keys {
-    /// Replaces the content by the keys of another transaction.
+    /// Replaces the stored keys with the keys of these reads.
     pub(super) fn take(&mut self, reads: &[Read]) {
         self.sorted.clear();
         let keyed = reads.iter().zip(0..).map(|(read, at)| (read.key, at));
@@ -37,7 +37,7 @@ impl Keys {
     }
 }
 
-/// Returns the transactions whose writes were read, each with the position of the first such read.
+/// Returns the sources of `reader`, each with the position of the first read that returned one of the source's writes.
 pub(super) fn sources(reads: &[Read], reader: u32) -> Vec<(usize, u32)> {
     let seen = reads.iter().enumerate().map(|(at, read)| (read.source, at));
     let mut seen: Vec<(u32, usize)> = seen

@@ -1,9 +1,11 @@
 //! Judges PRAM consistency of transactions, with one order of commits for all sessions. At this level, a session sees its own
-//! earlier transactions, and the writes of each other session in their order.
+//! earlier transactions, and sees the writes of any other session in the order in which that session made them.
 //!
-//! The rule of the level: there is an order of commits that keeps the order of each session, and in which writers come before
-//! their readers. *If T3 read the value that T1 wrote to x, and T2 also wrote x, then T2 comes before T1 in two cases: T2 comes
-//! before T3 in the same session; or T3's session has by then read from T2, or from a later transaction of T2's session.*
+//! The level requires an order of commits that respects the order of each session, and in which writers come before their
+//! readers. Suppose that T3 read the value that T1 wrote to x, and that T2 also wrote x. Then T2 must come before T1 in each of
+//! these cases:
+//! - T2 comes before T3 in the same session.
+//! - T3 or an earlier transaction of its session read from T2, or from a later transaction of T2's session.
 //!
 //! Lipton & Sandberg ("PRAM: a scalable shared memory", 1988) allow each session its own order (see [`weak`](crate::weak)). With
 //! one order for all sessions, causal consistency implies PRAM. The definition with a single order is that of Viotti & Vukolić
@@ -11,7 +13,7 @@
 //!
 //! The check keeps a vector for each session. The vector stores, for every other session, the last transaction that this session
 //! has read from. For causal consistency, a session would also take over the vectors of the transactions that it reads from. For
-//! PRAM, it does not. O(n·k) for n steps in k sessions.
+//! PRAM, it does not. The check takes O(n·k) for n steps in k sessions.
 
 use super::{Ties, View, facts::Facts};
 use crate::txn::incident::NOBODY;

@@ -1,4 +1,5 @@
-//! Judges prefix consistency: a transaction sees a prefix of one order of commits, and the past of its own session.
+//! Judges prefix consistency: all commits form one order, and each transaction sees a prefix of that order. The prefix includes the
+//! earlier transactions of the same session.
 //!
 //! The rule of the level: there is an order of commits that keeps the order of each session, and in which writers come before
 //! their readers. A transaction T3 must see the transactions that it read from, the earlier transactions of its session, and all
@@ -7,13 +8,13 @@
 //! protocol).
 //!
 //! The level can also be defined by dependencies. An anti-dependency leads from a read to the write that replaced the value.
-//! Then the rule is: there is no cycle in which every anti-dependency comes directly after a session-order edge or a write-read
-//! edge (Bernardi & Gotsman, "Robustness against consistency models with atomic visibility", CONCUR 2016). The level excludes
-//! long forks and allows lost updates. Snapshot isolation also excludes lost updates, and is the same otherwise.
+//! A cycle is forbidden if each of its anti-dependencies comes directly after a session-order edge or a write-read edge
+//! (Bernardi & Gotsman, "Robustness against consistency models with atomic visibility", CONCUR 2016). The level excludes long
+//! forks and allows lost updates. Snapshot isolation differs only in that it excludes lost updates, too.
 //!
 //! The check is exact if the order of versions is known, as for lists. For registers, the problem is NP-complete, and the check
-//! only uses anti-dependencies that are certain. They follow from the initial value, from a transaction that read and then
-//! wrote, from the constraints of causal consistency (ties), or from sessions. This is sound, and takes O(steps).
+//! only uses anti-dependencies that are certain. These have four sources: the initial value, a transaction that read a key and
+//! then wrote it, the constraints of causal consistency (ties), and the order of sessions. The check is sound, and takes O(steps).
 
 use super::{
     Tie,
@@ -22,7 +23,7 @@ use super::{
 };
 use crate::txn::incident::NOBODY;
 
-/// Returns the reads of versions that another transaction replaced, sorted by reader. The order of the versions follows from
+/// Returns the reads whose version was replaced by another transaction, sorted by reader. The order of the versions follows from
 /// sessions and from `ties`, the constraints of causal consistency.
 pub(super) fn newer(facts: &Facts, ties: &Sorted<Tie>) -> Sorted<Newer> {
     let mut all = Vec::new();

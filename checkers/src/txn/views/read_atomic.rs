@@ -5,9 +5,9 @@
 //! to x, and T2 also wrote x, and T3 read something from T2 or comes after T2 in the same session, then T2 comes before T1*
 //! (Biswas & Enea 2019). Without sessions, this is the definition of Bailis et al. 2014, 3.1.
 //!
-//! Among the earlier transactions of a session, only the last writer of x matters, because the order of commits keeps the order
-//! of the session anyway. O(n^1.5) as for read committed (Møldrup & Pavlogiannis 2025, section 3). The writes of a session are
-//! found by a look-up.
+//! Among the transactions that precede T3 in its session, only the last writer of x needs to be checked: the order of the session
+//! already puts all earlier writers before it. This last writer is found by a look-up. Like the check for read committed, this
+//! check takes O(n^1.5) time for n steps (Møldrup & Pavlogiannis 2025, section 3).
 
 use super::{
     Ties, View,

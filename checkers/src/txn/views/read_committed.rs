@@ -3,14 +3,14 @@
 //!
 //! The rule of the level: there is an order of commits that keeps the order of each session. *If T3 read something from T2, and
 //! afterwards read the value that T1 wrote to x, and T2 also wrote x, then T2 comes before T1.* This is the definition of read
-//! committed by Biswas & Enea, "On the complexity of checking transactional consistency", OOPSLA 2019. Without the order of
-//! sessions, Bailis et al. 2013 call it monotonic atomic view. It is stronger than Adya's PL-2, which ignores the order of
-//! reads.
+//! committed by Biswas & Enea, "On the complexity of checking transactional consistency", OOPSLA 2019. Bailis et al. 2013 define
+//! the same level without the order of sessions, and call it monotonic atomic view. The level is stronger than Adya's PL-2, which
+//! ignores the order of reads.
 //!
-//! After a transaction has seen T2, only its next read of x must be checked. By the same rule, the values of x that it reads
-//! after that come from later writers. For each transaction that was seen, the check goes through its writes or through the
-//! reader's keys, whichever are fewer. O(n^1.5) for n steps (Møldrup & Pavlogiannis, "AWDIT", PLDI 2025, section 3), times a
-//! logarithm for the look-up.
+//! After T3 has read from T2, it is enough to check T3's next read of x. Suppose that this read returns the value of T1. If T3
+//! later reads x from another writer, the same rule puts that writer after T1, and therefore after T2. For each pair of T2 and T3,
+//! the check goes through T2's writes or through T3's keys, whichever are fewer. This takes O(n^1.5) time for n steps (Møldrup &
+//! Pavlogiannis, "AWDIT", PLDI 2025, section 3), times a logarithmic factor for the look-up.
 
 use super::{
     Ties, View,

@@ -1,5 +1,5 @@
-//! Explains violations of the isolation levels from read committed to prefix consistency. The text names the transaction that
-//! should have been seen, the reason, and the value that was read instead.
+//! Explains violations of the isolation levels from read committed to prefix consistency. The text says which transaction a
+//! reader should have seen and why, and which value the reader got instead.
 
 use std::collections::VecDeque;
 
@@ -56,10 +56,10 @@ fn by_sessions(facts: &Facts, from: u32, reader: u32) -> Vec<Hop> {
             }
         }
     }
-    best.expect("a session saw what its vector says")
+    best.expect("a read of the session explains each entry of its vector clock")
 }
 
-/// Returns the shortest path through sessions and reads. Uses a breadth-first search backwards from the reader.
+/// Returns the shortest path of session edges and write-read edges. Uses a breadth-first search backwards from the reader.
 fn by_anything(facts: &Facts, from: u32, reader: u32) -> Vec<Hop> {
     let mut next: HashMap<u32, (u32, Label), foldhash::fast::FixedState> = HashMap::default();
     let mut queue = VecDeque::from([reader]);
@@ -114,7 +114,7 @@ impl Teller<'_> {
     }
 }
 
-/// Describes transactions by their positions in a witness.
+/// A helper that names transactions T1, T2 and so on, by their positions in the witness (the transactions that prove a violation).
 struct Names<'a> {
     teller: &'a Teller<'a>,
     who: &'a [u32],
@@ -123,7 +123,7 @@ struct Names<'a> {
 impl Names<'_> {
     fn of(&self, txn: u32) -> String {
         let at = self.who.iter().position(|t| *t == txn);
-        format!("T{}", at.expect("it is one of the witness") + 1)
+        format!("T{}", at.expect("the transaction is in the witness") + 1)
     }
 
     fn hop(&self, (from, to, label): Hop) -> String {
@@ -203,7 +203,7 @@ impl Names<'_> {
         format!("{made} {values} to key {name}")
     }
 
-    /// Describes what `txn` read of a key, such as `3 from key x`. This is a value that `source` wrote, or the initial value.
+    /// Describes what `txn` read from a key, such as `3 from key x`. The value was written by `source`, or is the initial value.
     fn saw(&self, txn: u32, key: u32, source: u32) -> String {
         let teller = self.teller;
         let of = |at: u32| teller.versions.source(at).unwrap_or(NOBODY);

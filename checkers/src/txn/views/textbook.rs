@@ -1,5 +1,5 @@
-//! Tests textbook anomalies of the levels from read committed to prefix consistency. Each history is drawn as a diagram. Each
-//! test states the weakest levels that the history violates, and the strongest levels that it does not violate.
+//! Tests textbook anomalies of the isolation levels from read committed to prefix consistency. Each history is drawn as a diagram.
+//! Each test states the weakest levels that the history violates, and the strongest levels that it does not violate.
 
 use history::{Txn, dsl::parse};
 
@@ -9,7 +9,7 @@ use crate::{
 };
 
 fn judge(drawing: &str) -> Judgement {
-    let history = parse::<Txn>(drawing).expect("a good drawing");
+    let history = parse::<Txn>(drawing).expect("the diagram is valid");
     Isolation::expecting(Level::Serializable)
         .without_real_time()
         .judge(&history, Budget::default())
@@ -34,7 +34,7 @@ use Level::*;
 
 #[test]
 fn a_monotonic_view_that_fits_no_order_of_commits() {
-    // T3 saw T1's x and T2's y. T4 saw T2's x and T1's y.
+    // T1 to T4 are the transactions of p0 to p3. T3 saw T1's x and T2's y. T4 saw T2's x and T1's y.
     let finding = expect(
         r#"p0: |-txn [["w","x",1],["w","y",1]]-|
            p1: |-txn [["w","x",2],["w","y",2]]-|
@@ -79,7 +79,7 @@ fn fractured_reads_are_two_halves_of_two_transactions() {
 
 #[test]
 fn information_that_flows_back_into_a_session() {
-    // The first transaction of process 0 read y from process 1. But before it wrote y, process 1 had read x from the second
+    // The first transaction of process 0 read y from process 1. But process 1 wrote y only after it had read x from the second
     // transaction of process 0.
     let drawing = r#"p0: |-txn [["r","y"]] -> [["r","y",1]]-| |-txn [["w","x",1]]-|
                      p1: |-txn [["r","x"]] -> [["r","x",1]]-| |-txn [["w","y",1]]-|"#;

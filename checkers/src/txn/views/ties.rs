@@ -1,12 +1,13 @@
-//! Stores ties, which are the constraints that an isolation level adds between transactions, and finds contradictions among
-//! them. A contradiction is a cycle in the graph of transactions with these ties.
+//! Stores ties and finds contradictions among them. A tie is an ordering constraint that an isolation level adds between two
+//! transactions. A contradiction is a cycle in the dependency graph of the transactions, with the ties as extra edges.
 //!
-//! For most levels, a cycle is a contradiction if each step follows the order of a session, a read, the order of versions, or a
+//! For most levels, a cycle is a contradiction if each step is a session-order edge, a write-read edge, a write-write edge or a
 //! tie. For prefix consistency, the cycle may also contain anti-dependencies, which lead from a read to the write that replaced
-//! the value. Each of them must come directly after a step that follows a session or a read. The reason: a transaction that sees
-//! another one also sees everything that was committed before that one. So writes that it does not see were committed later. To
-//! find such cycles, the search has two copies of each node, called states. The second copy is for paths whose last step followed
-//! a session or a read.
+//! the value. Each anti-dependency must come directly after a session-order or write-read edge. The reason is that if T2 sees T1,
+//! then T2 also sees everything that was committed before T1. So a write that T2 does not see was committed after T1.
+//!
+//! To find such cycles, the search keeps two copies of each node, called states. A path reaches the second copy if its last step
+//! was a session-order or write-read edge.
 
 use petgraph::visit::{GraphBase, GraphRef, IntoNeighbors, NodeIndexable};
 use rayon::prelude::*;
@@ -21,13 +22,13 @@ use crate::txn::{
     scc::components,
 };
 
-/// The constraint that the transaction `from` comes before the transaction `to`. Both wrote the same key. By the rule of a
-/// level, the reader should see `from`, but it read the value of `to`. So `to` must be newer. If `to` is `NOBODY`, the version
-/// that was read is certainly older than `from`'s, which is a violation.
+/// The constraint that the transaction `from` comes before the transaction `to`. Both wrote the same key. The isolation
+/// level requires `reader` to see `from`, but `reader` read the value that `to` wrote. So `to` must be newer. If `to` is `NOBODY`,
+/// the version that was read is certainly older than `from`'s, which is a violation.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(in crate::txn) struct Tie {
     pub(in crate::txn) from: u32,
-    /// The transaction whose value was read; [`NOBODY`] if the version is certainly older.
+    /// The transaction whose value was read; [`NOBODY`] if that value is certainly older than the one that `from` wrote.
     pub(in crate::txn) to: u32,
     pub(in crate::txn) key: u32,
     pub(in crate::txn) why: View,
@@ -62,7 +63,7 @@ impl<T> Sorted<T> {
         Self { all, starts }
     }
 
-    /// Returns the positions of a transaction's items. Nodes that are not transactions have none.
+    /// Returns the positions of a transaction's items. The range is empty for a graph node that is not a transaction.
     pub(super) fn of(&self, txn: u32) -> std::ops::Range<usize> {
         let at = |i: usize| self.starts.get(i).map_or(self.all.len(), |at| *at as usize);
         at(txn as usize)..at(txn as usize + 1)
@@ -97,7 +98,7 @@ impl Ties {
         }
     }
 
-    /// Returns the ties without duplicates, sorted by the first transaction.
+    /// Returns the ties without duplicates, sorted by `from`.
     pub(super) fn sorted(&self, txns: usize) -> Sorted<Tie> {
         let mut ties = self.ties.clone();
         ties.par_sort_unstable();
@@ -111,7 +112,8 @@ impl Ties {
     }
 }
 
-/// A read of a version that another transaction replaced, according to a tie or a session.
+/// An anti-dependency: `reader` read the version that `source` wrote, and `writer` replaced that version. A tie or the session
+/// order shows that `writer` came after `source`.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Newer {
     pub(super) reader: u32,
@@ -126,11 +128,11 @@ pub(super) struct Newer {
 #[derive(Clone, Copy)]
 pub(super) struct Layer<'a> {
     pub(super) graph: &'a Graph,
-    /// The ties, by their first transaction.
+    /// The ties, sorted by `from`.
     pub(super) ties: &'a Sorted<Tie>,
-    /// The reads of replaced versions, by reader.
+    /// The reads of replaced versions, sorted by reader.
     pub(super) newer: &'a Sorted<Newer>,
-    /// Whether the order of sessions counts.
+    /// Whether session-order edges count.
     pub(super) sessions: bool,
     /// The rules whose ties count, as a set of [`View::bit`]s.
     pub(super) whys: u8,
@@ -196,14 +198,14 @@ impl Layer<'_> {
         }
     }
 
-    /// Returns whether there is a cycle. O(nodes + edges).
+    /// Returns whether there is a cycle. Takes O(nodes + edges) time.
     pub(super) fn is_cyclic(&self) -> bool {
         let (component, count) = components(Searched { layer: self });
         count as usize != component.len()
     }
 
-    /// Returns a short cycle, and the number of other components with cycles. Uses a breadth-first search from each state of
-    /// each component, until `budget` steps are used up.
+    /// Returns a short cycle, and the number of other strongly connected components that have cycles. Runs a breadth-first search
+    /// from each state that lies on a cycle, until `budget` steps are used up.
     pub(super) fn cycle(&self, mut budget: u64) -> Option<(Vec<Link>, u64)> {
         let (component, count) = components(Searched { layer: self });
         if count as usize == component.len() {
@@ -224,11 +226,11 @@ impl Layer<'_> {
             let found = self.back_to(start, length, &component, &mut parents, &mut budget);
             best = found.or(best);
         }
-        let walk = best.expect("a component of several has a cycle");
+        let walk = best.expect("a component with several states has a cycle");
         Some((self.links(&walk), cyclic - 1))
     }
 
-    /// Returns the shortest path from a state back to itself, as states with the steps that leave them.
+    /// Returns the shortest path from a state back to itself. Each element is a state and the step that leaves it.
     fn back_to(
         &self,
         home: u32,
@@ -289,7 +291,9 @@ impl Layer<'_> {
         let first = (0..walk.len()).find(|i| txn(*i)).unwrap_or(0);
         for i in (first..first + walk.len()).filter(|i| txn(*i)) {
             let (state, step) = walk[i % walk.len()];
-            let end = (i + 1..).find(|j| txn(*j)).expect("one is a transaction");
+            let end = (i + 1..)
+                .find(|j| txn(*j))
+                .expect("the walk has a transaction");
             let to = walk[end % walk.len()].0 / 2;
             links.push(match step {
                 Step::Edge(label) => Link::Edge(state / 2, to, label),

@@ -1,5 +1,5 @@
-//! A minimal program that has only the helpers, which are the subcommands of `schism node`. The tests of this crate run this
-//! program instead of the whole `schism`.
+//! A minimal program that has only the subcommands of `schism node`, the helpers that schism runs on nodes. The tests of this
+//! crate run this program instead of the whole `schism`.
 
 use std::{
     env,

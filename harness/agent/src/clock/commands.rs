@@ -32,8 +32,8 @@ use super::{
 const FIRST_LOOK: Duration = Duration::from_secs(15);
 /// The pause between two measurements while `probe` waits for a strobe to show a wrong time.
 const GLANCE: Duration = Duration::from_millis(2);
-/// The upper limit on a strobe's period when `probe` computes its timeout. The timeout is two periods plus [`SLACK`], and `probe`
-/// must end within five seconds.
+/// The longest strobe period that `probe` uses to compute its timeout, which is two periods plus [`SLACK`]. Longer periods are
+/// capped, because `probe` must end within five seconds.
 const LONGEST_HALF: Duration = Duration::from_secs(1);
 /// The additional time that `probe` waits, in case the machine is busy.
 const SLACK: Duration = Duration::from_secs(2);
@@ -197,7 +197,7 @@ pub(super) fn processes(count: usize) -> String {
     }
 }
 
-/// Starts a keeper, and ends an earlier keeper with the same name. Returns after the new keeper has changed the clocks.
+/// Ends any earlier keeper with the same name, and starts a new one. Returns after the new keeper has changed the clocks.
 fn apply(options: &Options) -> Result<String, String> {
     let asked = options.asked()?;
     let home = Home::of(&asked.name);
@@ -268,7 +268,7 @@ struct Shown {
     holder: String,
     offset: f64,
     uncertainty: f64,
-    /// Whether the clock has the error that was requested from the keeper.
+    /// Whether the clock is wrong by the amount that the fault asked for.
     as_asked: bool,
 }
 
@@ -367,7 +367,7 @@ fn probe(options: &Options) -> Result<String, String> {
         .iter()
         .max_by(|a, b| a.uncertainty.total_cmp(&b.uncertainty))
     else {
-        // Without processes, no clock is wrong.
+        // No process was found, so there is no wrong clock to report.
         return Ok("0 ms (no process)\n".into());
     };
     let ours = all.iter().filter(|shown| shown.holder == wanted).count();

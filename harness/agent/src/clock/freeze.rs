@@ -1,6 +1,6 @@
 //! Stops all threads of a process for a moment, so that its memory can be changed safely. The caller can forbid some addresses,
-//! such as those of code that will be changed. If a thread is at a forbidden address, the process continues, and is stopped
-//! again a moment later.
+//! such as those of the code that it will overwrite. If a thread has stopped at a forbidden address, this module resumes the
+//! process and tries again a moment later.
 //!
 //! This module uses `PTRACE_SEIZE` and `PTRACE_INTERRUPT` instead of `SIGSTOP`, for three reasons:
 //!
@@ -9,7 +9,7 @@
 //! - If schism dies, the kernel lets the process continue.
 //!
 //! A single thread of schism, the tracer, attaches to all threads of the process. When the tracer ends, for whatever reason, the
-//! kernel releases all of them.
+//! kernel releases all these threads.
 
 #![allow(unsafe_code)]
 
@@ -21,11 +21,11 @@ use std::{
     time::{Duration, Instant},
 };
 
-/// The longest time for all attempts together.
+/// The time limit for all attempts together.
 const PATIENCE: Duration = Duration::from_secs(5);
 /// The longest wait for the slowest thread in one attempt. A thread in an uninterruptible sleep does not stop.
 const STOP: Duration = Duration::from_secs(1);
-/// How many times to check without a pause whether a thread has stopped.
+/// The number of checks that the tracer makes without pausing, while it waits for a thread to stop.
 const SPIN: u32 = 20;
 /// The pause between later checks.
 const GLANCE: Duration = Duration::from_micros(20);
@@ -154,8 +154,8 @@ impl Ice {
         Ok(false)
     }
 
-    /// Writes to the process's memory through ptrace. This also works on kernels where `/proc/PID/mem` can only write to pages
-    /// that the process itself may write.
+    /// Writes to the process's memory through ptrace. This works even for read-only pages, which some kernels do not allow
+    /// `/proc/PID/mem` to change.
     pub(super) fn poke(&self, address: u64, bytes: &[u8]) -> io::Result<()> {
         let tid = *self.held.keys().next().expect("some thread was stopped");
         let word = mem::size_of::<libc::c_long>() as u64;
@@ -276,8 +276,8 @@ fn wait(tid: i32) -> io::Result<Stop> {
             error if error.raw_os_error() == Some(libc::ECHILD) => Ok(Stop::Ended),
             error => Err(error),
         },
-        // The upper bits of the status are the ptrace event. With an event, this program caused the stop. Without one, a signal
-        // caused the stop, and the thread must still receive this signal.
+        // The upper bits of the status are the ptrace event. If there is an event, the tracer caused the stop. Otherwise, a
+        // signal caused the stop, and the thread must still receive this signal.
         _ if libc::WIFSTOPPED(status) && status >> 16 == 0 => Ok(Stop::At(libc::WSTOPSIG(status))),
         _ if libc::WIFSTOPPED(status) => Ok(Stop::At(0)),
         _ => Ok(Stop::Ended),

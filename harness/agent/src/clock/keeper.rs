@@ -4,8 +4,8 @@
 //! Each keeper has a directory, [`PLACE`]`/NAME`. It contains the request (`asked.json`), the identity of the keeper (`pid`: its
 //! process ID and start time), and its results (`done.json`).
 //!
-//! The keeper ends when `asked.json` is deleted. If the processes were chosen by process ID, and not by a pid file, the keeper
-//! also ends when all of them have ended: a restarted process has a new ID, so the keeper could not find it.
+//! The keeper ends when `asked.json` is deleted. If the processes were chosen by process ID instead of by a pid file, the keeper
+//! also ends when all of them have ended. It has no way to find a restarted process, which has a new ID.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -110,7 +110,7 @@ impl Home {
     /// Creates the directory and writes the request.
     pub(super) fn prepare(&self, asked: &Asked) -> io::Result<()> {
         let asked = serde_json::to_vec(asked)?;
-        // Try twice: the undo of another fault may remove the parent directory at this moment, because it is still empty.
+        // Try twice: while the parent directory is still empty, the cleanup of another fault may remove it.
         fs::create_dir_all(&self.0).or_else(|_| fs::create_dir_all(&self.0))?;
         self.write("asked.json", &asked)
     }
@@ -175,8 +175,8 @@ fn missing_is_fine(result: io::Result<()>) -> io::Result<()> {
 struct Keeper {
     vdso: Vdso,
     asked: Asked,
-    /// The processes whose clocks this keeper has changed, each with its *turn*. This byte says which of two slots in the
-    /// process's memory has the current clock error (see [`shim`](super::shim)).
+    /// The processes whose clocks this keeper has changed, each with its *turn*. The turn says which of two slots in the
+    /// process's memory holds the current clock error (see [`shim`](super::shim)).
     held: BTreeMap<Identity, (Victim, u8)>,
     /// The processes whose clocks could not be changed, each with the earliest time for the next attempt, and the reason.
     waiting: BTreeMap<Identity, (Instant, String)>,
@@ -264,15 +264,16 @@ impl Keeper {
             || self.asked.strobe.is_some())
     }
 
-    /// Forgets processes that have started another program (execve(2)). This has made their clocks right, so the keeper must
-    /// change them again.
+    /// Forgets processes that have started another program (execve(2)). Starting a program restores the true time, so the
+    /// keeper must change the clocks of these processes again.
     fn renounce(&mut self) {
         let vdso = &self.vdso;
         self.held
             .retain(|_, (victim, _)| matches!(victim.state(vdso), Ok(Some(_))));
     }
 
-    /// Returns whether there is nothing left to do: all processes have ended, and restarted ones could not be found.
+    /// Returns whether there is nothing left to do: all processes have ended, and there is no pid file that would name a
+    /// restarted process.
     fn bereft(&self) -> bool {
         let mortal = self.asked.aim.pid_files.is_empty();
         mortal && self.held.is_empty() && self.waiting.is_empty()

@@ -1,4 +1,4 @@
-//! Makes clocks wrong with libfaketime, a preloaded library that changes the time that the C library returns. This is the
+//! Makes clocks wrong with libfaketime, a preloaded library that changes the time returned by the C library. This is the
 //! fallback for machines on which schism cannot change the clocks of running processes.
 //!
 //! ```text
@@ -15,7 +15,7 @@
 //! files.
 //!
 //! libfaketime has two builds, with and without a lock. Schism prefers the build with the lock. Without the lock, threads
-//! disturb each other's reads, and in a Java virtual machine, one clock reading in a thousand shows the true time.
+//! disturb each other's reads. In a Java virtual machine, one clock reading in a thousand then shows the true time.
 //!
 //! libfaketime reads the clock file whenever a process asks for the wall time (`FAKETIME_NO_CACHE`). So a new offset takes
 //! effect as soon as the new file is renamed into place. Without the file, processes see the true time. The monotonic clock and
@@ -27,8 +27,8 @@
 //! - Some programs hang when they start with libfaketime, such as Redis with jemalloc.
 //! - If a process with many threads forks a child, the child may hang when it asks for the time. This does not happen after the
 //!   child has started another program. Python's `multiprocessing` is affected.
-//! - Clocks can have an offset, but no drift. libfaketime counts a drift from the start of each process. So when a drift begins,
-//!   each clock would first jump, and each by a different amount.
+//! - Clocks can have an offset, but no drift. libfaketime counts a drift from the start of each process. If a drift were turned on
+//!   later, each clock would first jump, by an amount that depends on how long its process has been running.
 //!
 //! # How it is measured
 //! `probe` starts a small process with the same variables. This process prints its time, which `probe` compares with the true
@@ -61,8 +61,8 @@ use super::{
 
 /// The builds of libfaketime, the better one first.
 const LIBRARIES: [&str; 2] = ["faketime/libfaketimeMT.so.1", "faketime/libfaketime.so.1"];
-/// The directories with libraries. libfaketime lies below one of them, or below a subdirectory that Debian names after the
-/// architecture.
+/// The library directories to search for libfaketime. Their subdirectories are searched too, because Debian installs libraries in
+/// a subdirectory named after the architecture.
 const PLACES: [&str; 4] = [
     "/usr/lib",
     "/usr/lib64",
@@ -315,9 +315,9 @@ fn is_go(program: &[u8]) -> bool {
     File::parse(program).is_ok_and(|file| file.section_by_name(".go.buildinfo").is_some())
 }
 
-/// Measures the clock of a system, and returns `5000 ms, give or take 0.4 ms (3 processes)`. If the clock file has a wrong time,
-/// first checks that all processes have loaded libfaketime, and that one of them opens the file while `probe` watches. If a
-/// check fails, returns the reason instead, which does not begin with a number.
+/// Measures the clock of a system, and returns a text such as `5000 ms, give or take 0.4 ms (3 processes)`. If the clock file has
+/// a nonzero offset, two checks come first: all processes must have loaded libfaketime, and one of them must open the file while
+/// `probe` watches. If a check fails, returns the reason instead. Unlike a measurement, the reason does not begin with a number.
 fn probe(environment: &Path, pid_file: &str) -> Result<String, String> {
     let tree = tree(pid_file)?;
     let clock = clock(environment);
@@ -344,7 +344,7 @@ fn probe(environment: &Path, pid_file: &str) -> Result<String, String> {
     ))
 }
 
-/// Reads the variables of an environment file. Returns none if the file does not exist.
+/// Reads the variables of an environment file. Returns an empty list if the file does not exist.
 fn own_variables(environment: &Path) -> Result<Vec<(String, String)>, String> {
     let text = match fs::read_to_string(environment) {
         Err(e) if e.kind() == io::ErrorKind::NotFound => String::new(),

@@ -91,8 +91,8 @@ impl Executable {
             tv_nsec: 0,
         };
         // SAFETY: `measure` has checked the image byte by byte. The image is the kernel's, except for our replacement code (the
-        // shim) and our jumps into the shim. So a function of this type begins here. It jumps into the shim and uses nothing
-        // else of the vDSO.
+        // shim) and our jumps into the shim. So a function with this signature begins at offset `at`. That function jumps into
+        // the shim and uses no other part of the vDSO.
         let function: extern "C" fn(libc::clockid_t, *mut libc::timespec) -> libc::c_int =
             unsafe { std::mem::transmute(self.begin.byte_add(at)) };
         function(libc::CLOCK_REALTIME, &raw mut time);

@@ -1,6 +1,6 @@
-//! Restores (*mends*) the clocks that a fault has made wrong. First, the *keeper* is stopped, which is the daemon that keeps the
-//! clocks wrong. Then the wrong clocks are found by examining the memory of all visible processes, and not by reading the
-//! keeper's files. So no clock is forgotten, even if the keeper died in the middle of a change.
+//! Restores (*mends*) the clocks that a fault has made wrong. Each fault has a daemon, the *keeper*, that keeps the clocks wrong.
+//! Mending first stops the keeper. It then finds the wrong clocks by examining the memory of all visible processes, and not by
+//! reading the keeper's files. So no clock is missed, even if the keeper died in the middle of a change.
 
 use std::{
     io, thread,
@@ -16,9 +16,9 @@ use super::{
     victim::{LEAVE, Trouble, Victim},
 };
 
-/// The time that a keeper has to end by itself. After this time, it is killed.
+/// The grace period in which a keeper may exit by itself. After this period, the keeper is killed.
 const OWN_ACCORD: Duration = Duration::from_millis(500);
-/// The longest time until a killed keeper has ended.
+/// The longest total wait for a keeper to end, including the time after it was killed.
 const DEATH: Duration = Duration::from_secs(5);
 /// The largest number of rounds. While some processes are mended, others may fork, and their children inherit the wrong clock.
 /// So several rounds may be necessary.
@@ -76,7 +76,7 @@ pub(super) fn mend(name: &str) -> Result<Mended, String> {
 pub(super) fn held(vdso: &Vdso, name: &str) -> Result<Vec<Victim>, String> {
     let mut held = Vec::new();
     for who in tree::all().map_err(|e| format!("/proc: {e}"))? {
-        // A process that cannot be opened or read was never changed by us.
+        // Changing a clock needs access to the process. So a process that cannot be opened or read still has its true clock.
         let Ok(Some(victim)) = Victim::open(who) else {
             continue;
         };

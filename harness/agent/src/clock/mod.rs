@@ -1,4 +1,4 @@
-//! `schism node clock …`: skews the clocks of single processes, while the machine's own clock stays correct.
+//! `schism node clock …`: skews the clocks of individual processes, while the machine's own clock stays correct.
 //!
 //! ```text
 //! apply --name N (--pid-file FILE | --pid PID)… [--offset MS] [--drift PPM] [--strobe-to MS --period MS]
@@ -12,21 +12,21 @@
 //! With `--strobe-to`, the clocks switch back and forth between two offsets. This is called a *strobe*.
 //!
 //! In containers and namespaces, all nodes share the clock of the machine. Root in a container is not allowed to set this clock,
-//! and nobody should change it on a shared machine. But a process almost always reads the time with code from the vDSO. This is
-//! a small library that the kernel maps into the memory of each process ([`vdso`]). Schism replaces this code in single
-//! processes ([`shim`]).
+//! and nobody should change it on a shared machine. But a process almost always reads the time with code from the vDSO. The vDSO
+//! is a small library that the kernel maps into the memory of each process ([`vdso`]). Schism replaces the vDSO's clock code in
+//! individual processes ([`shim`]).
 //!
-//! - `apply` starts a daemon, the *keeper*. It replaces the code in a whole tree of processes, whatever language they are
+//! - `apply` starts a daemon, the *keeper*. The keeper replaces the code in a whole tree of processes, whatever language they are
 //!   written in ([`keeper`]).
 //! - `undo` ends the keeper and restores the original code ([`mend`]).
 //! - `probe` prints one clock error for all processes together, and `read` prints the error of each process ([`measure`]).
-//! - `check` finds out whether clocks can be changed on this machine, by trying it on a child process of its own.
-//! - `library` makes clocks wrong on machines where the vDSO cannot be changed. It only affects processes that are started with
+//! - `check` finds out whether clocks can be changed on this machine, by trying to change the clock of its own child process.
+//! - `library` skews clocks on machines where the vDSO cannot be changed. It only affects processes that are started with
 //!   libfaketime ([`library`]).
 //!
 //! # How exact it is
-//! The replaced code adds an offset in whole nanoseconds, and a drift with a resolution of 2⁻³². Once the keeper has changed a
-//! clock, the error of this clock differs from the requested one by at most [`ERROR`].
+//! The replacement code adds an offset in whole nanoseconds, and a drift with a resolution of 2⁻³². Once the keeper has changed a
+//! clock, the actual skew differs from the requested skew by at most [`ERROR`].
 //!
 //! The keeper looks for new processes once every [`keeper::LOOK`]. On an idle machine, a new process sees the true time for at
 //! most twice this period. A strobe may switch late if the keeper has to wait for the processor.
@@ -56,5 +56,5 @@ use std::time::Duration;
 
 pub(crate) use commands::node_main;
 
-/// The greatest difference between the requested and the real error of a clock.
+/// The greatest difference between the requested and the actual skew of a clock.
 const ERROR: Duration = Duration::from_millis(1);

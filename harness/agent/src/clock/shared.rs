@@ -1,17 +1,18 @@
 //! Creates the objects that libfaketime shares between processes: a semaphore and some memory. libfaketime is a library that
 //! shows a wrong time to the processes that load it. It needs these objects for clocks that advance with each reading.
 //!
-//! Schism does not use such clocks, but version 0.9.10 of libfaketime creates the objects in any case. Only the user who created
-//! them may open them. If a process then changes its user (`su`, `setpriv`), it cannot open them any more, and libfaketime ends
-//! the process. Killed processes leave the objects behind. So schism creates the objects in advance, for all users, in
-//! `/dev/shm`.
+//! Schism does not use such clocks, but version 0.9.10 of libfaketime creates the objects in any case. This causes two
+//! problems. First, only the user who created the objects may open them. A process that changes its user (`su`, `setpriv`) loses
+//! access, and libfaketime then ends the process. Second, killed processes leave the objects behind. So schism creates the
+//! objects itself in `/dev/shm`, in advance and accessible to all users, and removes them afterwards.
 
 #![allow(unsafe_code)]
 
 use std::{ffi::CString, fs, io, os::unix::fs::PermissionsExt, path::Path};
 
 /// The initial value of the semaphore. Each process decreases the semaphore by one when it starts, and increases it again
-/// immediately. A process that is killed in between does not increase it, so the value must be large.
+/// immediately. A process that is killed in between lowers the value for good. The value is large so that it never drops to
+/// zero, which would block every new process.
 const COUNT: libc::c_uint = 1_000_000;
 const ALL: libc::c_uint = 0o666;
 

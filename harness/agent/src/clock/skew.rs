@@ -1,4 +1,4 @@
-//! The error of a clock: an offset, and a drift that accumulates from a base time.
+//! The skew of a simulated faulty clock: a fixed offset from the true time, plus a drift that accumulates from a base time.
 
 use std::time::{SystemTime, UNIX_EPOCH};
 
@@ -13,13 +13,13 @@ pub(super) struct Skew {
     pub(super) rate: i64,
 }
 
-/// The largest offset: fifty years. With a larger one, a clock could show a time before 1970 or after 2262.
+/// The largest offset: fifty years. With a larger offset, a clock could show a time before 1970 or after 2262.
 pub(super) const MOST_MILLISECONDS: i64 = 50 * 365 * 86_400_000;
-/// The largest drift, in parts per million. The clock then runs at half or at one and a half times its normal speed.
+/// The largest drift, in parts per million. At this limit, the clock runs at 0.5 or 1.5 times its normal speed.
 pub(super) const MOST_PPM: f64 = 500_000.0;
 
 impl Skew {
-    /// Returns the error for values from the command line: an offset in milliseconds, and a drift in parts per million that
+    /// Creates a skew from command-line values: an offset in milliseconds, and a drift in parts per million that
     /// starts at `base`.
     pub(super) fn new(milliseconds: i64, ppm: f64, base: i64) -> Self {
         #[expect(clippy::cast_possible_truncation, reason = "at most 2^31")]
@@ -31,7 +31,7 @@ impl Skew {
         }
     }
 
-    /// Returns the clock error at the time `now`, in nanoseconds.
+    /// Returns how far the clock is ahead at the true time `now`, in nanoseconds.
     pub(super) fn at(&self, now: i64) -> i64 {
         let gained = (i128::from(now - self.base) * i128::from(self.rate)) >> 32;
         self.offset + i64::try_from(gained).unwrap_or(i64::MAX)

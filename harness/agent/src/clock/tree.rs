@@ -51,7 +51,7 @@ impl Identity {
     }
 }
 
-/// Returns the name of a process, without control characters: a process can choose any name.
+/// Returns the name of a process. Replaces control characters and spaces with `_`, because a process can choose any name.
 pub(super) fn name(pid: i32) -> String {
     let name = fs::read_to_string(format!("/proc/{pid}/comm")).unwrap_or_default();
     let plain = |c: char| if c.is_control() || c == ' ' { '_' } else { c };
@@ -63,8 +63,8 @@ impl Stat {
         Self::parse(&fs::read(format!("/proc/{pid}/stat")).ok()?)
     }
 
-    /// Parses `/proc/PID/stat`. The file has the name of the process in brackets. The name may contain anything, even brackets
-    /// and line ends.
+    /// Parses `/proc/PID/stat`. The file has the name of the process in parentheses. The name may contain anything, even
+    /// parentheses and newlines.
     fn parse(stat: &[u8]) -> Option<Self> {
         let behind = stat.iter().rposition(|byte| *byte == b')')? + 1;
         let rest = std::str::from_utf8(&stat[behind..]).ok()?;

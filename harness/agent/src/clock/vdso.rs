@@ -1,12 +1,12 @@
 //! The vDSO: a small shared library that the kernel maps into every process, so that reading the time needs no system call. This
 //! module computes the patches to the vDSO that make a clock wrong, and recognises a patched vDSO.
 //!
-//! There are two kinds of patch. Replacement code for the clock functions, the *shim*, is written into free space after the
-//! library. A *detour* is a jump into the shim, which overwrites the start of an original function.
+//! There are two kinds of patch. The *shim* is replacement code for the clock functions, and is written into free space after
+//! the library. A *detour* overwrites the start of an original function with a jump into the shim.
 //!
 //! The kernel gives the same image of the vDSO to all processes of one architecture, at different addresses. Schism never
-//! changes the image in its own process. It compares the images in other processes with its own image, and uses its own image to
-//! restore them.
+//! changes the image in its own process. That image is the reference: schism compares the images of other processes with it, and
+//! restores them from it.
 //!
 //! When schism writes to the image of a process through `/proc/PID/mem`, the process gets a private copy of the changed page. So
 //! other processes do not change. Children inherit the copy, and `execve` starts with a new image.
@@ -23,13 +23,13 @@ use super::shim::{self, STATE, Shim, State};
 /// Bytes of an image, and their position in it.
 pub(super) type Piece = (usize, Vec<u8>);
 
-/// The original image of the kernel, and the planned changes to it.
+/// The original image of the vDSO, and the planned changes to it.
 pub(super) struct Vdso {
     image: Vec<u8>,
     shim: Shim,
     /// The jumps into the shim, one for the start of each function.
     detours: Vec<Piece>,
-    /// The position of the shim. All parts that the vDSO needs are before it.
+    /// The position of the shim. Everything that the vDSO needs at run time lies before this position.
     at: usize,
 }
 
@@ -38,8 +38,8 @@ pub(super) struct Vdso {
 pub(super) enum Condition {
     /// The image is as the kernel made it.
     Pristine,
-    /// The functions are the kernel's, but there are unknown bytes in the place of the shim. If a state can be decoded from
-    /// them, they are the remains of an old shim.
+    /// The functions are the kernel's, but the space for the shim contains unknown bytes. If a state can be decoded from these
+    /// bytes, they are the remains of an old shim.
     Littered(Option<State>),
     /// The image has our shim.
     Ours(State),
@@ -160,7 +160,7 @@ impl Vdso {
         self.detours.iter().map(original).collect()
     }
 
-    /// Returns the original bytes in the place of the shim.
+    /// Returns the original bytes that the shim overwrites.
     pub(super) fn nothing(&self) -> Piece {
         (self.at, self.image[self.room()].to_vec())
     }

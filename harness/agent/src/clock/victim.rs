@@ -1,8 +1,8 @@
 //! Skews the clock of one process, and later restores it.
 //!
 //! Processes read the time with code from the vDSO, a small library that the kernel maps into their memory. To make a clock
-//! wrong, schism writes replacement code there, the *shim*. This stops the process for a moment. Later changes only write new
-//! parameters, and normally stop nothing (see [`shim`](super::shim)).
+//! wrong, schism writes replacement code there, the *shim*. Installing the shim pauses the process for a moment. Later changes
+//! only write new parameters, and normally do not pause the process (see [`shim`](super::shim)).
 //!
 //! Making the clock right again (mending) has two steps. First the original functions are restored, so that no thread enters the
 //! shim any more. A moment later, when all threads have left the shim, the shim itself is removed.
@@ -23,11 +23,11 @@ use super::{
     vdso::{Condition, Piece, Vdso, mapping},
 };
 
-/// The time that threads have to leave the shim. Waiting is necessary because a signal handler may have interrupted a thread in
-/// the shim, which cannot be seen from outside.
+/// The time that threads are given to leave the shim. Checking where each thread is would not be enough: a signal handler may
+/// have interrupted a thread in the shim, and from outside one cannot see that the thread will return there.
 pub(super) const LEAVE: Duration = Duration::from_millis(20);
 
-/// A process whose clock can be changed, with its memory open.
+/// A process whose clock can be changed, with an open handle to its memory.
 pub(super) struct Victim {
     pub(super) who: Identity,
     memory: File,
@@ -123,7 +123,7 @@ impl Victim {
         Ok(State::decode(&bytes))
     }
 
-    /// Makes the clock wrong. If the fault with this name has already changed the clock, only updates its error. Returns how
+    /// Makes the clock wrong. If the fault with this name has already changed the clock, only updates the skew. Returns how
     /// long the process was stopped.
     pub(super) fn install(&self, vdso: &Vdso, name: &str, skew: Skew) -> Result<Duration, Trouble> {
         match self.condition(vdso)? {
@@ -157,7 +157,7 @@ impl Victim {
         )
     }
 
-    /// Changes the error of a clock that is already wrong. Stops the process only if the kernel refuses to write while the
+    /// Changes the skew of a clock that is already wrong. Stops the process only if the kernel refuses to write while the
     /// process runs. Returns the new value of the counter `turn`, which selects the slot with the current parameters.
     pub(super) fn update(&self, vdso: &Vdso, turn: u8, skew: Skew) -> Result<u8, Trouble> {
         let next = turn.wrapping_add(1);
@@ -218,7 +218,8 @@ impl Victim {
         frozen(self.who.pid, &inside, &act).map_err(|error| self.trouble(error))
     }
 
-    /// Writes through `/proc/PID/mem`. If the kernel refuses because the process itself may not write there, uses ptrace.
+    /// Writes through `/proc/PID/mem`. Falls back to ptrace if the kernel refuses because the memory is read-only for the
+    /// process.
     fn write(&self, (at, bytes): &Piece, ice: Option<&Ice>) -> io::Result<()> {
         let address = self.base + *at as u64;
         match (self.memory.write_all_at(bytes, address), ice) {

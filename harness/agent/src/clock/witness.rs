@@ -41,7 +41,7 @@ impl Witness {
             .stdout(Stdio::piped())
             .spawn()?;
         let pipes = child.stdin.take().zip(child.stdout.take());
-        let (ask, answer) = pipes.expect("both were asked for");
+        let (ask, answer) = pipes.expect("stdin and stdout are piped");
         Ok(Self {
             child,
             ask,
@@ -49,7 +49,7 @@ impl Witness {
         })
     }
 
-    /// Returns the error of the witness's clock, in milliseconds.
+    /// Returns the offset of the witness's clock from the true time, in milliseconds.
     fn wrong_by(&mut self) -> io::Result<i64> {
         let before = now();
         self.ask.write_all(b"\n")?;
@@ -72,7 +72,7 @@ impl Drop for Witness {
     }
 }
 
-/// Checks whether clocks can be changed. If not, the error has the reason, and says what to do about it.
+/// Checks whether clocks can be changed. If not, the error says why, and what to do about it.
 pub(super) fn check() -> Result<(), String> {
     let io = |e: io::Error| format!("the process that tests clock changes failed: {e}");
     if !rustix::process::geteuid().is_root() {

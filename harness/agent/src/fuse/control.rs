@@ -18,7 +18,7 @@ use super::{
     survival::Survive,
 };
 
-/// The longest time for an answer. Some requests first write all unsynced changes to the disk.
+/// The longest wait for an answer. It is long because some requests first write all unsynced changes to the disk.
 const PATIENCE: Duration = Duration::from_secs(20);
 
 /// A request to a mount.
@@ -32,7 +32,7 @@ pub(super) enum Request {
         /// The seed for choosing the surviving changes at random.
         seed: u64,
     },
-    /// Add a rule, which makes operations fail or slow.
+    /// Add a rule, which makes operations fail or slows them down.
     Fail(Rule),
     /// Remove the rule of one fault, or all rules.
     Clear(Option<String>),

@@ -1,5 +1,5 @@
-//! One file of the filesystem with disk faults. Changes to the file stay in memory until the file is synced, and are then
-//! written to the disk. A simulated power failure can lose them before that.
+//! One file of the FUSE filesystem that injects disk faults. Changes to the file stay in memory until the file is synced, and are
+//! then written to the disk. A simulated power failure can lose unsynced changes.
 
 use std::{
     fs::File,
@@ -101,7 +101,7 @@ impl Content {
     }
 
     /// Writes the unsynced changes to the file on the disk. Returns the number of bytes that are no longer held in memory. This
-    /// does not flush the disk's own cache. To flush it without blocking other users of the file, sync the handle that
+    /// does not flush the disk's own cache. To flush that cache without blocking other users of the file, sync the handle that
     /// [`Content::disk`] returns.
     pub(super) fn sync(&mut self) -> io::Result<u64> {
         let bytes = self.held();
@@ -124,7 +124,7 @@ impl Content {
     }
 
     /// Simulates a power failure: afterwards, processes see only what the disk has. Returns the number of bytes that are no
-    /// longer held in memory, and the loss.
+    /// longer held in memory, and a summary of what was lost.
     pub(super) fn lose(&mut self, how: Survive, rng: &mut impl Rng) -> io::Result<(u64, Loss)> {
         let (log, bytes) = (self.image.unsynced(), self.held());
         let kept = survivors(log, how, rng);
@@ -162,7 +162,7 @@ fn reopen(at: BorrowedFd<'_>, writable: bool) -> io::Result<File> {
     )?))
 }
 
-/// Fills the buffer from the disk. The rest is zeros if the disk's file is shorter.
+/// Fills the buffer from the disk. If the file on the disk ends early, fills the rest of the buffer with zeros.
 fn read_at(disk: &File, at: u64, out: &mut [u8]) -> io::Result<()> {
     let mut done = 0;
     while done < out.len() {

@@ -1,8 +1,8 @@
-//! Answers the kernel's requests to the filesystem with disk faults (fuse(4); libfuse's `fuse_lowlevel.h` describes each
-//! request). Changes to names, modes, owners and times go to the disk immediately. Changes to the contents and sizes of files go
+//! The request handlers of the FUSE filesystem that injects disk faults. See fuse(4); libfuse's `fuse_lowlevel.h` describes each
+//! request. Changes to names, modes, owners and times go to the disk immediately. Changes to the contents and sizes of files go
 //! to `state`, which keeps them in memory until a sync.
 //!
-//! The kernel keeps file contents in its page cache, and sends each write to the filesystem immediately. So data that was just
+//! The kernel sends each write to the filesystem immediately, but also keeps the data in its page cache. So data that was just
 //! written can be read again without a request. A memory mapping also sees data from write(2), which etcd's bbolt requires. The
 //! kernel itself checks permissions and locks.
 //!

@@ -1,9 +1,9 @@
-//! Patterns that choose files by their path. `*` stands for any characters except `/`, `**` for any characters, and `?` for one
-//! character except `/`.
+//! Glob patterns that select files by their path. `*` matches any characters except `/`, `**` matches any characters, and `?`
+//! matches one byte other than `/`.
 
 use serde::{Deserialize, Serialize};
 
-/// A pattern for the path of a file, relative to the top of the mount: `member/wal/*.wal`.
+/// A pattern for the path of a file, relative to the root of the mount, such as `member/wal/*.wal`.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(transparent)]
 pub(super) struct Glob(String);
@@ -24,7 +24,7 @@ impl Glob {
 }
 
 fn matches(pattern: &[u8], path: &[u8]) -> bool {
-    // `below[i]` says whether the pattern from position `i` on matches the path from position `start + 1` on.
+    // `below[i]` says whether `pattern[i..]` matches `path[start + 1..]`.
     let mut below = vec![false; pattern.len() + 1];
     for start in (0..=path.len()).rev() {
         let mut row = vec![false; pattern.len() + 1];

@@ -1,9 +1,9 @@
-//! The content of a file as processes see it, while the disk still has an older version. An image stores the changes since the
-//! last sync in two forms: as pieces that overlay the disk's content, and as a list in chronological order. The code is pure: it
-//! reads the disk through a function that the caller passes.
+//! Holds the *image* of a file: its content as processes see it, while the disk still has an older version. An image stores the
+//! changes since the last sync in two forms: as pieces that overlay the disk's content, and as a chronological list. The code
+//! does no I/O itself: it reads the disk through a function that the caller passes.
 //!
-//! The list also keeps data that later writes have replaced, because a disk may keep any of the writes when the power fails. The
-//! list needs memory only for written data, not for sizes and holes.
+//! The list also keeps data that later writes have replaced, because a disk may keep any of the writes when the power fails. Only
+//! written data takes up memory: extending a file or punching a hole allocates no zeros.
 
 use std::{collections::BTreeMap, io, sync::Arc};
 
@@ -17,7 +17,7 @@ pub(super) enum Change {
         /// The bytes.
         data: Arc<[u8]>,
     },
-    /// Cuts the file, or extends it with zeros.
+    /// Truncates the file, or extends it with zeros.
     Resize {
         /// The new size.
         to: u64,
@@ -45,8 +45,8 @@ impl Change {
 #[derive(Debug, Clone)]
 pub(super) struct Image {
     size: u64,
-    /// The offset up to which the file shows the disk's content, at most `size`. From there to `size`, the file has zeros. Newer
-    /// data in `pieces` overlays both ranges.
+    /// The offset up to which the file shows the disk's content. It is at most `size`, and the bytes from `shown` to `size` are
+    /// zeros. Newer data in `pieces` overlays both the disk's content and these zeros.
     shown: u64,
     /// The changed parts that overlay the disk's content, by the offset of their first byte. They do not overlap.
     pieces: BTreeMap<u64, Piece>,
@@ -132,7 +132,7 @@ impl Image {
         self.unsynced.push(change);
     }
 
-    /// Reads up to `len` bytes, or up to the end of the file. `disk` fills a buffer with the disk's content from a position on.
+    /// Reads `len` bytes, or fewer if the file ends first. `disk` fills a buffer with the disk's content at a given offset.
     pub(super) fn read(
         &self,
         at: u64,
@@ -216,7 +216,7 @@ impl Image {
         }
         let inside: Vec<u64> = self.pieces.range(at..end).map(|(s, _)| *s).collect();
         for start in inside {
-            let piece = self.pieces.remove(&start).expect("it was just seen");
+            let piece = self.pieces.remove(&start).expect("a key of the map");
             if start + piece.len > end {
                 self.pieces.insert(end, piece.after(end - start));
             }
@@ -316,7 +316,7 @@ mod tests {
                 image.change(change.clone());
             }
             prop_assert_eq!(image.unsynced(), &later[..]);
-            // Where the disk's file is too short, the test reads zeros, like the filesystem.
+            // Beyond the end of the file on the disk, the test reads zeros, as the filesystem does.
             for change in &later {
                 apply(change, &mut disk);
             }

@@ -1,6 +1,6 @@
-//! Mounts and unmounts a FUSE filesystem that simulates disk faults. The filesystem is mounted over the directory whose files it
-//! shows, and the path of this directory identifies the mount. Each mount has its own daemon. Unmounting works even if the daemon
-//! is dead, and leaves nothing behind.
+//! Mounts and unmounts a FUSE filesystem that simulates disk faults. The filesystem is mounted over a directory and
+//! shows the files in that directory. The directory's path identifies the mount. Each mount has its own daemon. Unmounting works
+//! even if the daemon is dead, and leaves nothing behind.
 
 use std::{
     fs::File,
@@ -28,9 +28,9 @@ use super::{
 const HOME: &str = "/run/schism";
 /// The name of the filesystem in the list of mounts.
 const SOURCE: &str = "schism-fuse";
-/// The longest time for a mount to start, and for its daemon to end.
+/// The longest time to wait for a new mount to answer requests.
 const PATIENCE: Duration = Duration::from_secs(10);
-/// The number of threads that answer requests. When a rule delays requests, this many can wait at the same time.
+/// The number of threads that answer requests. It limits how many requests a fault can delay at the same time.
 const THREADS: usize = 16;
 
 /// An error of a mount.
@@ -75,7 +75,7 @@ impl Place {
             .chars()
             .map(|c| if c.is_ascii_alphanumeric() { c } else { '-' })
             .collect();
-        // The path of a socket must be short (unix(7)), so use only the end of the directory's name. The hash distinguishes
+        // The path of a socket must be short (unix(7)), so use only the end of the directory's path. The hash distinguishes
         // directories that would otherwise get the same name here.
         let tail = &name[name.len().saturating_sub(40)..];
         let home = Path::new(HOME).join(format!(
@@ -127,7 +127,7 @@ impl Place {
     }
 }
 
-/// Checks whether filesystems can be mounted here. The error has the reason.
+/// Checks that this node can mount FUSE filesystems. If not, the error says why.
 pub(super) fn check() -> Result<(), Error> {
     if !rustix::process::geteuid().is_root() {
         return Err(Error::NoFuse("root is required".into()));
@@ -259,7 +259,7 @@ fn unmount_at(place: &Place) -> Result<(), Error> {
         }
         _ => {}
     }
-    // This fails if other mounts still use the directory.
+    // Removing `HOME` fails, harmlessly, if other mounts still have files in it.
     let _ = std::fs::remove_dir(HOME);
     Ok(())
 }

@@ -23,8 +23,8 @@ use super::file::Content;
 
 /// The inode number of the root directory.
 const TOP: u64 = 1;
-/// The first inode number that this filesystem assigns itself. A file usually keeps its inode number from the disk. It only gets
-/// a new number if its number from the disk is already in use or reserved.
+/// The first inode number that this filesystem assigns itself. A file usually keeps its inode number from the disk. The file
+/// gets a new number only if the disk's number is already in use or reserved.
 const OWN: u64 = 1 << 56;
 
 /// A file, a directory, or another entry.
@@ -60,8 +60,8 @@ impl Node {
     }
     /// Returns the attributes, with the size and time that processes must see.
     pub(super) fn attributes(&self) -> io::Result<FileAttr> {
-        // Lock the content before reading the disk's attributes. Otherwise, a sync between the two steps could write the new
-        // size and time to the disk, and neither step would see them.
+        // Lock the content before reading the disk's attributes. In the opposite order, a sync between the two steps could move
+        // the new size and time from the content to the disk, and neither step would see them.
         let content = self.content();
         let mut attributes = attributes(self.id, &fs::fstat(&self.at)?);
         if let Some(content) = content.as_ref() {
@@ -125,7 +125,10 @@ impl Nodes {
         let key = key(&fs::fstat(&at)?);
         let mut table = self.table();
         if let Some(id) = table.ids.get(&key).copied() {
-            let (node, lookups) = table.nodes.get_mut(&id).expect("every number has its node");
+            let (node, lookups) = table
+                .nodes
+                .get_mut(&id)
+                .expect("each id in `ids` is in `nodes`");
             *lookups += 1;
             return Ok(node.clone());
         }
@@ -148,8 +151,8 @@ impl Nodes {
     }
 
     /// Records that the kernel has dropped `times` references to a file. If no reference is left, removes the file from the
-    /// table, unless it has changes that the disk does not have. A deleted file is removed even if it has such changes, since
-    /// nobody can see them any more. Returns the number of unsynced bytes that were freed.
+    /// table, unless the file has unsynced changes. A deleted file is removed even if it has unsynced changes, since nobody can
+    /// see them any more. Returns the number of unsynced bytes that were freed.
     pub(super) fn forget(&self, id: INodeNo, times: u64) -> u64 {
         let mut table = self.table();
         let Some((node, lookups)) = table.nodes.get_mut(&id.0) else {
@@ -170,7 +173,7 @@ impl Nodes {
         content.as_ref().map_or(0, Content::held)
     }
 
-    /// Removes files that the kernel has already forgotten, now that the disk has their changes.
+    /// Removes files from the table if the kernel has already forgotten them and their changes have since reached the disk.
     pub(super) fn sweep(&self) {
         let mut table = self.table();
         let gone: Vec<u64> = table
@@ -190,7 +193,7 @@ impl Nodes {
         }
     }
 
-    /// Returns the path of a file, relative to the top of the mount, if it has one.
+    /// Returns the path of a file, relative to the top of the mount. Returns an empty string if the path cannot be read.
     pub(super) fn path(&self, node: &Node) -> String {
         let path = std::fs::read_link(by_descriptor(node.at())).unwrap_or_default();
         let inside = path.strip_prefix(&self.top).unwrap_or(&path);

@@ -1,5 +1,5 @@
-//! Finds out whether a disk fault has an effect, by trying operations on a file below the mount. The probe uses the file like
-//! any other process, and does not ask the filesystem about its rules.
+//! Finds out whether a disk fault has an effect, by trying operations on a file in the FUSE filesystem that injects the fault.
+//! The probe uses the file as any other process would, and does not ask the filesystem which fault rules are active.
 
 use std::{
     fs::File,
@@ -14,14 +14,14 @@ use super::rules::Op;
 const TRIES: u32 = 2000;
 const BYTES: [u8; 512] = [0x5c; 512];
 
-/// Repeats an operation on the file `name` until it fails. The number of attempts is limited: it is large enough that a failure
-/// with this `probability` almost certainly shows, but never above [`TRIES`]. So a failure may not show if its probability is
-/// below 0.7 %. Returns the error, or the word `well` if there was none. With `time`, returns the time of the slowest attempt
-/// instead of `well`. Removes the file afterwards.
+/// Repeats an operation on the file `name` until the operation fails. Makes enough attempts to be almost certain of seeing a
+/// failure that has this `probability`, but never more than [`TRIES`]. Because of this limit, the probe may miss a failure whose
+/// probability is below 0.7 %. Returns the error, or the word `well` if there was none. If `time` is true, returns the duration
+/// of the slowest attempt instead of `well`. Removes the file afterwards.
 pub(super) fn probe(dir: &Path, name: &str, op: Op, probability: f64, time: bool) -> String {
     let path = dir.join(name);
     let met = tries(&path, op, probability);
-    // The fault may also prevent the removal. Then the file can stay, because it is hidden and nobody else uses it.
+    // The fault may also prevent the removal. That does no harm, because the file is hidden and nobody else uses it.
     let _ = std::fs::remove_file(&path);
     match met {
         Ok(slowest) if time => format!("{slowest} ms"),
@@ -36,9 +36,9 @@ pub(super) fn probe(dir: &Path, name: &str, op: Op, probability: f64, time: bool
 }
 
 fn tries(path: &Path, op: Op, probability: f64) -> io::Result<u128> {
-    // With this many attempts, the probability that none fails is less than one in a million. A failure rate below 0.7 % would
-    // need more than `TRIES` attempts, and so many syncs would take too long. So the probe can miss such failures: at a rate of
-    // 0.1 %, it misses them in 14 % of cases.
+    // With `enough` attempts, the probability that all succeed is less than one in a million. A failure rate below 0.7 % would
+    // need more than `TRIES` attempts, but that many syncs would take too long. So the probe can miss rare failures: at a rate
+    // of 0.1 %, it sees no failure in 14 % of cases.
     let enough = (-14.0 / (1.0 - probability.clamp(0.001, 0.999)).ln()).ceil();
     let mut slowest = 0;
     for _ in 0..(enough as u32).clamp(1, TRIES) {

@@ -18,7 +18,7 @@ use serde::{Deserialize, Serialize};
 
 use super::glob::Glob;
 
-/// An operation of a process.
+/// A kind of file operation that a rule can affect.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, clap::ValueEnum)]
 #[serde(rename_all = "kebab-case")]
 pub(super) enum Op {
@@ -66,7 +66,7 @@ pub(super) enum FailedSync {
     Keep,
 }
 
-/// A rule.
+/// A rule that delays matching file operations or makes them fail.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(super) struct Rule {
@@ -84,7 +84,7 @@ pub(super) struct Rule {
     pub(super) probability: f64,
     /// What happens to changes whose sync failed.
     pub(super) failed_sync: FailedSync,
-    /// The seed of the random choice.
+    /// The seed for the random choice of the operations that the rule applies to.
     pub(super) seed: u64,
 }
 

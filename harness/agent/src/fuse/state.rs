@@ -1,5 +1,5 @@
-//! The state of the FUSE filesystem that injects disk faults, and the operations on this state. The module `filesystem` calls
-//! them for the system calls of processes, and the module `control` for the requests of schism.
+//! The state of the FUSE filesystem that injects disk faults, and the operations on this state. The module `filesystem` uses
+//! these operations to serve system calls, and the module `control` uses them to serve requests from schism.
 
 use std::{
     io,
@@ -60,7 +60,7 @@ pub(super) struct Stats {
     pub(super) lost_bytes: u64,
     /// The rules in force.
     pub(super) rules: Vec<String>,
-    /// The number of failures and delays by each rule.
+    /// The number of failures and delays that each rule has caused.
     pub(super) struck: std::collections::BTreeMap<String, u64>,
 }
 
@@ -166,9 +166,9 @@ impl State {
         }
     }
 
-    /// Simulates a power failure. Invalidates the kernel's page cache before and after it. The first time, the kernel passes on
-    /// data from memory mappings, so that this data can be lost, too. The second time, the kernel forgets the lost data, and
-    /// reads the disk's version again.
+    /// Simulates a power failure, and invalidates the kernel's page cache before and after the failure. The first invalidation
+    /// makes the kernel flush memory-mapped data to this filesystem, so that this data can be lost, too. The second makes the
+    /// kernel drop the lost data from its cache, and read the disk's version again.
     pub(super) fn lose(&self, how: Survive, seed: u64, kernel: &Notifier) -> io::Result<Lost> {
         let mut nodes = self.nodes.all();
         nodes.sort_by_key(|n| n.id);
@@ -224,7 +224,7 @@ impl State {
         }
     }
 
-    /// Closes files that no process has open and that have no unsynced changes.
+    /// Closes each file, unless a process has it open or it has unsynced changes.
     fn let_go(&self) {
         for node in self.nodes.all() {
             let mut content = node.content();

@@ -1,6 +1,6 @@
 //! Chooses the unsynced changes that a disk keeps when the power fails. POSIX promises nothing about these changes. Real disks
 //! may keep none of them, the first few, a part of one, or any of them in any order (Pillai et al., "All File Systems Are Not
-//! Created Equal", OSDI 2014, §2). The code is pure: all choice comes from the random generator.
+//! Created Equal", OSDI 2014, §2). The functions are pure: their only source of randomness is the generator passed in.
 
 use rand::{Rng, RngExt};
 use serde::{Deserialize, Serialize};
@@ -44,8 +44,8 @@ pub(super) fn survivors(log: &[Change], how: Survive, rng: &mut impl Rng) -> Vec
     }
 }
 
-/// Returns some sectors of a write. Returns nothing for other kinds of changes, because a disk makes them completely or not at
-/// all.
+/// Returns a random subset of the sectors of a write. Returns nothing for other kinds of changes, because they are atomic and
+/// cannot be torn.
 fn torn(change: &Change, rng: &mut impl Rng) -> Vec<Change> {
     let Change::Write { at, data } = change else {
         return Vec::new();

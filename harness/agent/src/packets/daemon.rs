@@ -1,6 +1,8 @@
-//! Starts the process that delays packets, as a daemon that outlives the command `start`. `start` runs this program again, with
-//! the command `run`, and waits for its first line of output. This line means that the queue for packets exists. The child has
-//! its own session. Its pid file has the format of `control::Daemon`: the process ID, and the start time in clock ticks.
+//! Starts the daemon that delays packets. The command `packets start` runs this program again as a child process, with the
+//! command `packets run`. The parent exits when the child prints its first line, which means that the packet queue exists.
+//!
+//! The child keeps running in its own session. Its pid file has the format of `control::Daemon`: the process ID, and the start
+//! time in clock ticks.
 
 use std::{
     fs::{self, File},
@@ -11,7 +13,7 @@ use std::{
 
 use rustix::{process, stdio};
 
-/// Runs this program again with these arguments, and returns its first line.
+/// Runs this program again with these arguments, and returns the first line that the child prints.
 pub(super) fn start(args: &[String]) -> Result<String, String> {
     let io = |what: &'static str| move |e: io::Error| format!("{what}: {e}");
     let program = std::env::current_exe().map_err(io("this program cannot be found"))?;
@@ -24,7 +26,7 @@ pub(super) fn start(args: &[String]) -> Result<String, String> {
         .spawn()
         .map_err(io("this program cannot be run again"))?;
     let mut line = String::new();
-    let out = child.stdout.take().expect("it was asked for");
+    let out = child.stdout.take().expect("stdout is piped");
     BufReader::new(out)
         .read_line(&mut line)
         .map_err(io("cannot read the output of the child process"))?;
@@ -32,7 +34,7 @@ pub(super) fn start(args: &[String]) -> Result<String, String> {
         return Ok(line.trim_end().to_owned());
     }
     let mut complaint = String::new();
-    let mut errors = child.stderr.take().expect("it was asked for");
+    let mut errors = child.stderr.take().expect("stderr is piped");
     let _ = errors.read_to_string(&mut complaint);
     let _ = child.wait();
     Err(complaint.trim().to_owned())
@@ -41,7 +43,7 @@ pub(super) fn start(args: &[String]) -> Result<String, String> {
 /// Leaves the session of the parent and writes the pid file, so that the process can be found and ended later. The child calls
 /// this first.
 pub(super) fn settle(pid_file: &Path) -> io::Result<()> {
-    // This only fails for the leader of a process group, which does no harm.
+    // `setsid` fails only if this process already leads a process group. That failure is harmless.
     let _ = process::setsid();
     if let Some(directory) = pid_file.parent() {
         fs::create_dir_all(directory)?;

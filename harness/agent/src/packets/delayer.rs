@@ -1,4 +1,4 @@
-//! The main loop of the process that delays packets. Packets arrive from a queue of the kernel, and wait in a heap until their
+//! The main loop of the process that delays packets. Packets arrive from a netfilter queue, and wait in a heap until their
 //! release time. One thread handles all packets.
 
 use std::{
@@ -87,7 +87,7 @@ impl Delayer {
             self.release()?;
             let timeout = self.waiting.peek().map(|Reverse(first)| {
                 let wait = first.at.saturating_sub(self.start.elapsed());
-                Timespec::try_from(wait).expect("no delay is that long")
+                Timespec::try_from(wait).expect("every delay fits in a `Timespec`")
             });
             match poll(
                 &mut [PollFd::from_borrowed_fd(self.queue.fd(), PollFlags::IN)],
@@ -110,7 +110,7 @@ impl Delayer {
         while let Some(Reverse(first)) = self.waiting.peek()
             && first.at <= now
         {
-            let Reverse(due) = self.waiting.pop().expect("it was there a moment ago");
+            let Reverse(due) = self.waiting.pop().expect("`peek` just returned a packet");
             self.queue
                 .decide(due.id, Verdict::Accept, due.instead.as_deref())?;
             if let (Some(copy), Some(copies)) = (due.copy, &self.copies) {
@@ -120,7 +120,7 @@ impl Delayer {
         Ok(())
     }
 
-    /// Takes the next packet from the queue, and decides what happens to it. Returns false if there is none.
+    /// Takes the next packet from the queue, and decides what happens to it. Returns false if the queue is empty.
     fn take(&mut self) -> io::Result<bool> {
         let Some(Held { id, bytes, length }) = self.queue.next()? else {
             return Ok(false);

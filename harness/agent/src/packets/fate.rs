@@ -1,11 +1,11 @@
 //! Decides the fate of one packet: whether and when it arrives, whether it arrives twice, and whether it is damaged. The
 //! decision depends only on the packet's rule, the link's state and the random numbers, so the same seed gives the same result.
-//! Times count from the start of the process that delays packets.
+//! Times are measured from the start of the process that delays the packets.
 //!
-//! The effects come in the same order as in netem, Linux's network emulator (tc-netem(8)). First it is decided whether the
-//! packet is lost. If not, it can be duplicated, damaged and delayed.
+//! The effects apply in the same order as in netem, Linux's network emulator (tc-netem(8)). Loss comes first. A packet that
+//! survives can then be duplicated, damaged and delayed.
 //!
-//! In netem, random differences between the delays change the order of a link's packets. Here the order is kept, because packets
+//! In netem, jitter can change the order of a link's packets. This module preserves the order despite jitter, because packets
 //! also keep their order on a single path through a real network. Only packets that are chosen for `reorder` skip the delay, and
 //! so overtake the others.
 //!
@@ -50,7 +50,7 @@ impl Link {
         }
     }
 
-    /// Decides the fate of a packet of this size that arrives now.
+    /// Decides the fate of a packet of size `bytes` that enters the link at time `now`.
     pub(super) fn fate(&mut self, now: Duration, bytes: usize, rng: &mut impl Rng) -> Fate {
         let t = &self.treatment;
         let mut happens = |share: f64| share > 0.0 && rng.random::<f64>() < share;
@@ -114,7 +114,7 @@ mod tests {
         Link::new(rule.treatment)
     }
 
-    /// Returns the fates of packets of 1000 bytes. One is sent every 10 ms, so that no packet waits for another.
+    /// Returns the fates of `count` packets of 1000 bytes. They are sent 10 ms apart, so that no packet waits for another.
     fn fates(text: &str, seed: u64, count: u32) -> Vec<(Duration, Fate)> {
         let (mut link, mut rng) = (link(text), Pcg64::seed_from_u64(seed));
         (0..count)
@@ -130,7 +130,7 @@ mod tests {
             .into_iter()
             .map(|(now, fate)| match fate {
                 Fate::Delivered { at, .. } => (at - now).as_secs_f64() * 1e3,
-                Fate::Dropped => panic!("nothing is lost"),
+                Fate::Dropped => panic!("a packet was dropped on a link without loss"),
             })
             .collect()
     }
@@ -201,7 +201,7 @@ mod tests {
                 .map(
                     |i| match link.fate(Duration::from_micros(i), 100, &mut rng) {
                         Fate::Delivered { at, .. } => at,
-                        Fate::Dropped => panic!("nothing is lost"),
+                        Fate::Dropped => panic!("a packet was dropped on a link without loss"),
                     },
                 )
                 .collect();

@@ -3,7 +3,7 @@
 //! other node.
 //!
 //! Each request has `size` bytes, and `gap` is the time between two requests. An answer counts as lost if it has not arrived
-//! within `wait` after the last request. To measure a rate, the gap is zero. Then the answers arrive as fast as the link lets
+//! within `wait` after the last request. To measure a rate, set the gap to zero. The answers then arrive as fast as the link lets
 //! the requests through.
 
 use std::{
@@ -190,7 +190,7 @@ fn listen(
     came: &mut Vec<(Instant, Answer)>,
 ) -> io::Result<()> {
     let wait = until.saturating_duration_since(Instant::now());
-    let timeout = Timespec::try_from(wait).expect("no wait is that long");
+    let timeout = Timespec::try_from(wait).expect("the wait fits in a Timespec");
     match poll(&mut [PollFd::new(socket, PollFlags::IN)], Some(&timeout)) {
         Ok(_) | Err(Errno::INTR) => {}
         Err(e) => return Err(e.into()),
@@ -278,8 +278,8 @@ fn sum_up(sent: &[Instant], came: &[(Instant, Answer)], size: usize) -> Seen {
     seen.median = trips.get(trips.len() / 2).copied().unwrap_or_default();
     let arrivals = first.iter().flatten();
     if let (Some(from), Some(to)) = (arrivals.clone().min(), arrivals.max()) {
-        // The measured time starts when the first answer arrives, so the bytes of the first answer do not count. The other
-        // answers count with their IP headers.
+        // The measured time starts when the first answer arrives, so the bytes of the first answer do not count. Each other
+        // answer counts as `size` bytes plus 20 bytes for the IP header.
         let bits = (seen.answered - 1) as f64 * (size + 20) as f64 * 8.0;
         let span = to.duration_since(*from).as_secs_f64().max(1e-6);
         seen.kilobits = (bits / span / 1e3) as u64;
@@ -311,10 +311,10 @@ mod tests {
             let said = |sequence, damaged| Some(Answer { sequence, damaged });
             let mut reply = echo(to, request(to, 7, 300, 64));
             assert_eq!(answer(to, 7, &reply), said(300, false));
-            assert_eq!(answer(to, 8, &reply), None, "another's");
+            assert_eq!(answer(to, 8, &reply), None, "meant for another process");
             *reply.last_mut().unwrap() ^= 1;
             assert_eq!(answer(to, 7, &reply), said(300, true));
-            assert_eq!(answer(to, 7, &request(to, 7, 1, 64)), None, "no answer");
+            assert_eq!(answer(to, 7, &request(to, 7, 1, 64)), None, "a request");
             assert_eq!(answer(to, 7, &reply[..5]), None);
         }
     }

@@ -1,12 +1,12 @@
-//! Delays, loses, duplicates, damages, reorders or slows down packets in user space. This is for kernels without netem, which is
-//! Linux's own network emulator.
+//! Delays, drops, duplicates, corrupts, reorders or throttles packets in user space. This module is for kernels without netem,
+//! which is Linux's own network emulator.
 //!
-//! A firewall rule on the *receiver* passes the packets of a peer to a queue of the kernel (NFQUEUE, with `--queue-bypass`). A
-//! process, the *delayer*, decides for each packet whether and when it continues. It sees packets after IP fragments have been
+//! A firewall rule on the *receiver* passes the packets of a peer to a kernel queue (NFQUEUE, with `--queue-bypass`). A process
+//! called the *delayer* decides whether and when each packet is delivered. The delayer sees packets after IP fragments have been
 //! reassembled.
 //!
-//! The delayer cannot run on the sending node. If packets left the sender slowly, its kernel would hold back more of them (TCP
-//! small queues). This would reduce the rate of the link, and not only delay it.
+//! The delayer cannot run on the sending node. While delayed packets waited there, the sender's kernel would hold back further
+//! packets (TCP small queues). A delay would then also reduce the throughput of the link.
 //!
 //! ```text
 //! schism node packets start PID_FILE SEED QUEUE RULE…   starts the delayer, and prints the number of its queue
@@ -67,7 +67,7 @@ fn start(args: &[&str]) -> Result<String, String> {
     daemon::start(&args)
 }
 
-/// Runs the delayer, the process that decides about packets.
+/// Runs the delayer in this process.
 fn run(args: &[&str]) -> Result<(), String> {
     let [pid_file, seed, first, rules @ ..] = args else {
         return Err("expected the arguments PID_FILE SEED QUEUE RULE…".to_owned());

@@ -1,10 +1,10 @@
-//! Finds the addresses, the payload and the checksum of a packet, and damages packets. Damage changes the payload, and can
-//! correct the checksum, so that the receiver accepts the packet. IPv4 and IPv6 are supported, with TCP, UDP and ICMP. For other
-//! protocols, all data after the IP header counts as payload.
+//! Finds the addresses, the payload and the checksum of an IP packet, and damages packets by flipping a bit of the payload.
+//! Optionally, the checksum is recomputed, so that the receiver accepts the damaged packet. IPv4 and IPv6 are supported, with
+//! TCP, UDP and ICMP. For other protocols, all data after the IP header counts as payload.
 
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 
-/// Returns the addresses of the sender and the receiver; `None` if it is not an IP packet.
+/// Returns the addresses of the sender and the receiver; `None` if `packet` is not an IP packet.
 pub(super) fn ends(packet: &[u8]) -> Option<(IpAddr, IpAddr)> {
     let four = |at: usize| -> Option<IpAddr> {
         let bytes: [u8; 4] = packet.get(at..at + 4)?.try_into().ok()?;
@@ -21,9 +21,9 @@ pub(super) fn ends(packet: &[u8]) -> Option<(IpAddr, IpAddr)> {
     }
 }
 
-/// Flips one bit of the payload. `draw` gets the count of bits, and returns the index of the bit to flip. With `undetected`, the
-/// checksum is corrected, and a packet without payload stays as it is. Otherwise, a packet without payload gets a wrong
-/// checksum.
+/// Flips one bit of the payload. `draw` gets the number of bits, and returns the index of the bit to flip. If `undetected` is
+/// true, the checksum is recomputed to match. A packet without payload is left unchanged if `undetected` is true, and gets a
+/// wrong checksum otherwise.
 pub(super) fn damage(packet: &mut [u8], undetected: bool, draw: impl FnOnce(usize) -> usize) {
     let Some(parts) = Parts::of(packet) else {
         return;
@@ -154,7 +154,7 @@ mod tests {
         packet
     }
 
-    /// Checks the checksum like a receiver: over the transport data, including the checksum, and the addresses.
+    /// Checks the checksum as a receiver does. The sum covers the addresses and the transport data, including the checksum field.
     fn fits(packet: &[u8], protocol: u8) -> bool {
         let (at, addresses) = if packet[0] >> 4 == 4 {
             (20, 12..20)

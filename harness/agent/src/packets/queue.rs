@@ -37,7 +37,7 @@ pub(super) struct Queue {
 
 /// The largest number of held packets. Further packets pass immediately.
 const MOST: u32 = 65_536;
-/// The number of bytes to read of each packet if packets are only delayed. This is enough for the addresses.
+/// The number of bytes to read from each packet if packets are only delayed. This is enough for the addresses.
 const HEADERS: u32 = 128;
 const WHOLE: u32 = 0xffff;
 
@@ -51,8 +51,8 @@ impl Queue {
             Some(netlink::NETFILTER),
         )?;
         bind(&socket, &SocketAddrNetlink::new(0, 0))?;
-        // The kernel announces held packets through this socket. If its buffer is full, a packet is not announced, and passes
-        // without delay. So the buffer must be large.
+        // The kernel announces held packets through this socket. While the socket's buffer is full, packets pass without being
+        // held. So the buffer must be large.
         sockopt::set_socket_recv_buffer_size_force(&socket, 16 << 20)?;
         let mut queue = Self {
             socket,
@@ -96,18 +96,17 @@ impl Queue {
                 Err(Errno::NOBUFS | Errno::INTR) => continue,
                 Err(e) => return Err(e.into()),
             };
-            // This parses the message a second time, because the borrow checker does not accept a loop that conditionally returns
-            // a borrow.
+            // The message is parsed twice, because the borrow checker does not accept a loop that conditionally returns a borrow.
             if matches!(wire::read(&self.buffer[..got]), Message::Packet { .. }) {
                 let Message::Packet { id, bytes, length } = wire::read(&self.buffer[..got]) else {
-                    unreachable!("it was one a moment ago");
+                    unreachable!("the same bytes were just parsed as a packet");
                 };
                 return Ok(Some(Held { id, bytes, length }));
             }
         }
     }
 
-    /// Gives the kernel the verdict on a packet. Does nothing if the kernel no longer has it.
+    /// Gives the kernel the verdict on a packet. Does nothing if the kernel no longer holds the packet.
     pub(super) fn decide(&self, id: u32, verdict: Verdict, bytes: Option<&[u8]>) -> io::Result<()> {
         let message = wire::verdict(self.number, id, verdict, bytes);
         send(&self.socket, &message, SendFlags::empty())?;

@@ -1,6 +1,6 @@
 //! Parses the command-line rules that say how `schism node packets` delays, drops or changes packets. Each argument is one rule:
 //! `10.0.0.2,fd00::2 delay=50000 jitter=10000 distribution=normal loss=5`. First come the source addresses, and then the effects
-//! on their packets. Times are in microseconds, shares in percent, and rates in bits per second.
+//! on their packets. Times are in microseconds, probabilities in percent, and rates in bits per second.
 
 use std::{net::IpAddr, str::FromStr, time::Duration};
 
@@ -11,7 +11,7 @@ pub(super) struct Rule {
     pub(super) treatment: Treatment,
 }
 
-/// The effects on a packet. Shares are from 0 to 1.
+/// The effects on a packet. Probabilities range from 0 to 1.
 #[derive(Debug, Clone, Default, PartialEq)]
 pub(super) struct Treatment {
     pub(super) delay: Duration,
@@ -35,7 +35,7 @@ pub(super) enum Distribution {
     Uniform,
     /// The normal distribution.
     Normal,
-    /// The Pareto distribution: most packets are slightly early, and a few are very late.
+    /// The Pareto distribution: most delays are slightly below the mean, and a few are far above it.
     Pareto,
 }
 
@@ -59,13 +59,13 @@ pub(super) enum BadRule {
 }
 
 impl Treatment {
-    /// Returns whether packets must be handled one by one, as they arrive from the network. Otherwise, the kernel may join them
-    /// into larger pieces.
+    /// Returns whether packets must be handled one by one, as they arrive from the network. If not, the kernel is allowed to
+    /// merge several packets into a larger one.
     pub(super) fn singly(&self) -> bool {
         self.loss > 0.0 || self.reorder > 0.0 || self.whole()
     }
 
-    /// Returns whether all bytes of a packet are needed.
+    /// Returns whether the treatment needs the full contents of each packet, to duplicate or corrupt it.
     pub(super) fn whole(&self) -> bool {
         self.duplicate > 0.0 || self.corrupt > 0.0
     }

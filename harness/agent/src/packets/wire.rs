@@ -1,7 +1,7 @@
-//! Encodes and decodes the messages of NFQUEUE, through which a program decides about packets that the kernel holds
-//! (linux/netfilter/nfnetlink_queue.h). Each message has a netlink header, the address family and the number of the queue, and
-//! then attributes. Fields that netlink defines, such as lengths, are in the machine's byte order. Fields that netfilter
-//! defines, such as the number of the queue, are in network byte order.
+//! Encodes and decodes the messages of NFQUEUE (linux/netfilter/nfnetlink_queue.h). With NFQUEUE, the kernel holds packets until
+//! a program accepts or drops them. Each message has a netlink header, the address family and the number of the queue, and then
+//! attributes. Fields that netlink defines, such as lengths, are in the machine's byte order. Fields that netfilter defines, such
+//! as the number of the queue, are in network byte order.
 
 /// The value `NFNL_SUBSYS_QUEUE`, in the upper byte of a message's type.
 const QUEUE: u16 = 3 << 8;
@@ -25,7 +25,7 @@ pub(super) enum Verdict {
     Accept,
 }
 
-/// A message of the kernel.
+/// A message from the kernel.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum Message<'a> {
     /// The kernel holds a packet.
@@ -72,7 +72,7 @@ fn config(queue: u16, attributes: &[(u16, &[u8])]) -> Vec<u8> {
     message(CONFIG, REQUEST | ACK, queue, attributes)
 }
 
-/// Encodes the decision about a packet, with new bytes if they were changed.
+/// Encodes the decision about a packet. If `bytes` is given, it replaces the contents of the packet.
 pub(super) fn verdict(queue: u16, id: u32, verdict: Verdict, bytes: Option<&[u8]>) -> Vec<u8> {
     let mut header = (verdict as u32).to_be_bytes().to_vec();
     header.extend(id.to_be_bytes());
@@ -90,7 +90,7 @@ fn message(kind: u16, flags: u16, queue: u16, attributes: &[(u16, &[u8])]) -> Ve
     out.extend([0, 0]);
     out.extend(queue.to_be_bytes());
     for (name, value) in attributes {
-        let length = u16::try_from(4 + value.len()).expect("no packet fills an attribute");
+        let length = u16::try_from(4 + value.len()).expect("an attribute is under 64 KiB");
         out.extend(length.to_ne_bytes());
         out.extend(name.to_ne_bytes());
         out.extend(*value);

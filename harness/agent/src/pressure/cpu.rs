@@ -1,4 +1,4 @@
-//! Makes a node short of processor time, with threads that spin in a busy loop.
+//! Starves a node of processor time, with threads that spin in a busy loop.
 
 use std::{hint, io, thread};
 
@@ -8,7 +8,7 @@ pub(super) fn burn(threads: Option<u32>, nice: i8) -> io::Result<usize> {
         Some(threads) => threads as usize,
         None => thread::available_parallelism()?.get(),
     };
-    // This sets the priority of this thread, and its child threads inherit it.
+    // Set the priority of the current thread. The threads that are spawned below inherit it.
     rustix::process::nice(i32::from(nice))?;
     for _ in 0..threads {
         thread::Builder::new().spawn(|| {

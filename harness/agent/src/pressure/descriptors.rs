@@ -1,5 +1,5 @@
-//! Opens thousands of files, so that few entries remain in the kernel's table of open files. All processes of a node share this
-//! table.
+//! Opens thousands of files, so that few free entries remain in the kernel's table of open files. All processes of a node share
+//! this table.
 
 use std::fs::{self, File};
 
@@ -11,7 +11,7 @@ const TABLE: &str = "/proc/sys/fs/file-nr";
 /// The number of files that this process needs for itself.
 const OWN: u64 = 16;
 
-/// Opens `count` files, or fewer if less than a tenth of the table would remain for others.
+/// Opens up to `count` files, but leaves at least a tenth of the table free for other processes.
 pub(super) fn take(count: u64) -> Result<Vec<File>, Failure> {
     let text = fs::read_to_string(TABLE).map_err(Failure::io("reading", TABLE.as_ref()))?;
     let room = room(&text).ok_or_else(|| Failure(format!("cannot parse {TABLE}")))?;
@@ -22,7 +22,7 @@ pub(super) fn take(count: u64) -> Result<Vec<File>, Failure> {
         ));
     }
     raise(count + OWN)?;
-    // Each call of `open` creates a new entry. Duplicates of a descriptor would share one.
+    // Each call of `open` creates a new entry in the table. Descriptors from `dup` would all share a single entry.
     (0..count)
         .map(|_| File::open("/dev/null").map_err(Failure::io("opening", "/dev/null".as_ref())))
         .collect()

@@ -22,9 +22,9 @@ use super::{
 };
 use crate::answer::Failure;
 
-/// The longest time until a killed daemon has ended. The kernel needs some time to free a lot of memory.
+/// The longest time to wait for a killed daemon to exit. The kernel needs some time to free a lot of memory.
 const GONE: Duration = Duration::from_secs(10);
-/// The start of the daemon's first line, which means that the load is in force.
+/// The prefix of the line that the daemon prints once the load is in force.
 const READY: &str = "ready: ";
 
 /// The files of a daemon.
@@ -65,7 +65,7 @@ pub(super) fn start(request: &Request) -> Result<String, Failure> {
         .stderr(Stdio::piped())
         .spawn()
         .map_err(Failure::io("starting", &ourselves))?;
-    let stdout = child.stdout.take().expect("it is a pipe");
+    let stdout = child.stdout.take().expect("the daemon's stdout is piped");
     let mut line = String::new();
     // The daemon either prints a line or ends.
     let heard = BufReader::new(stdout).read_line(&mut line);
@@ -86,7 +86,7 @@ pub(super) fn start(request: &Request) -> Result<String, Failure> {
     }))
 }
 
-/// Ends the daemon, and restores the limits of other processes that it changed.
+/// Ends the daemon. If the daemon lowered the resource limits of other processes, restores those limits.
 pub(super) fn stop(directory: &Path, name: &str) -> Result<String, Failure> {
     let files = Files::of(directory, name)?;
     if !directory.exists() {
@@ -112,8 +112,8 @@ pub(super) fn stop(directory: &Path, name: &str) -> Result<String, Failure> {
 /// Runs the daemon until its time is over.
 pub(super) fn hold(request: &Request) -> Result<String, Failure> {
     request.check()?;
-    // Start a new session, because the daemon must survive the session that started it. This only fails if the daemon already
-    // leads a process group.
+    // Start a new session, because the daemon must survive the session that started it. `setsid` fails only if the daemon
+    // already leads a process group.
     let _ = rustix::process::setsid();
     let files = Files::of(&request.directory, &request.name)?;
     let own = Identity::own().map_err(Failure::io("finding", "this process".as_ref()))?;
@@ -176,7 +176,7 @@ fn park() -> ! {
     }
 }
 
-/// Tells the process that started the daemon that the load is in force. Then closes the output pipe to that process.
+/// Tells the daemon's parent process that the load is in force. Then closes the output pipe to that process.
 fn ready(taken: &str) {
     let mut out = std::io::stdout();
     let _ = writeln!(out, "{READY}{taken}").and_then(|()| out.flush());
@@ -203,7 +203,7 @@ fn clear(files: &Files) -> Result<(), Failure> {
 /// Removes the directories that are now empty.
 fn leave(directory: &Path) {
     let _ = fs::remove_dir(directory);
-    // Also remove the parent directory if its name is `schism`: it then belongs to schism alone.
+    // Also remove the parent directory if it is named `schism`, because no other program uses a directory of that name.
     if let Some(parent) = directory
         .parent()
         .filter(|parent| parent.ends_with("schism"))
@@ -212,7 +212,7 @@ fn leave(directory: &Path) {
     }
 }
 
-/// Locks this directory and creates it if necessary. Only the owner of the lock may start or end a daemon in it.
+/// Creates the directory if necessary, and locks it. Only the owner of the lock may start or end a daemon whose files are there.
 fn turn(directory: &Path) -> Result<File, Failure> {
     loop {
         fs::create_dir_all(directory).map_err(Failure::io("creating", directory))?;

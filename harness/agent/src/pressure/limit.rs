@@ -1,7 +1,7 @@
 //! Lowers the limit on open files of running processes, so that they can open only a few more, or none. Files that are already
 //! open stay open. At the limit, the next `open`, `socket` or `accept` fails with EMFILE. When a process closes files, its limit
-//! is lowered again. So it cannot open new files in their place, and the shortage lasts, as after a leak. Only the soft limit
-//! changes, so restoring it needs no more privileges than lowering it.
+//! is lowered further, so that the process cannot reuse the freed descriptors. The shortage therefore lasts, as it would with a
+//! descriptor leak. Only the soft limit changes, so restoring it needs no more privileges than lowering it.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -20,22 +20,22 @@ use crate::answer::Failure;
 /// The time between two scans of the processes. A restarted process is noticed in the next scan.
 const LOOK: Duration = Duration::from_millis(200);
 
-/// How long to wait before the limit of a restarted process is lowered. The time starts again whenever the process opens another
-/// file. Without this wait, a process that another fault had killed could not open the files that it needs to start again.
+/// How long to wait before the limit of a restarted process is lowered. The wait starts over whenever the process opens another
+/// file. Without this wait, a process that restarts after a kill could not open the files that it needs for its startup.
 const SETTLE: Duration = Duration::from_secs(3);
 
 /// The old limit of a process, and the lowered one.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 struct Lowered {
     process: Identity,
-    /// The old limit; `None` if there was none.
+    /// The old limit; `None` means unlimited.
     before: Option<u64>,
     /// The first lowered limit. The limit may have been lowered further since then, but was never raised.
     now: u64,
 }
 
 impl Lowered {
-    /// Returns whether `current` is a limit that was lowered here, and not a limit that another program has set.
+    /// Returns whether `current` counts as set by this fault. A limit above `now` must have been set by another program.
     fn is_it(&self, current: Option<u64>) -> bool {
         current.is_some_and(|current| current <= self.now)
     }
@@ -49,7 +49,7 @@ struct Head {
     first: bool,
     /// The lowest free descriptor number. It changes when the process opens files.
     open: Option<u64>,
-    /// The time at which `open` changed for the last time.
+    /// The time at which `open` last changed.
     since: Instant,
 }
 
@@ -87,7 +87,7 @@ impl Keeper {
         Ok(keeper)
     }
 
-    /// Keeps the limits low, also those of new descendants and of restarted processes. Never returns.
+    /// Keeps the limits low, including those of new descendants and of restarted processes. Never returns.
     pub(super) fn keep(mut self) -> ! {
         loop {
             thread::sleep(LOOK);
@@ -245,7 +245,7 @@ fn enough_for(process: Identity, spare: u64) -> Option<u64> {
 /// Returns the descriptor number that will be the lowest free one after `spare` more files have been opened.
 fn free_number(taken: &BTreeSet<u64>, spare: u64) -> u64 {
     let mut number = spare;
-    // Each taken number at or below the result so far increases the result by one.
+    // Start as if all numbers were free, and then skip one number for each descriptor in use at or below `number`.
     for taken in taken {
         if *taken <= number {
             number += 1;

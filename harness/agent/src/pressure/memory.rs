@@ -1,11 +1,11 @@
-//! Makes a node short of memory. The process allocates memory and writes to every page. It repeats these writes periodically, so
-//! that the pages stay in use.
+//! Puts a node under memory pressure. This process allocates memory and writes to every page. It repeats these writes
+//! periodically, so that the pages stay in use.
 
 use std::{fs, thread, time::Duration};
 
 use crate::answer::Failure;
 
-/// The memory that always remains for other processes, in MiB. The node must be short of memory, not dead.
+/// The minimum amount of memory that is left for other processes, in MiB, so that the node keeps working under the pressure.
 const LEFT: u64 = 256;
 /// The smallest page size that any machine uses.
 const PAGE: usize = 4096;
@@ -16,7 +16,7 @@ const AGAIN: Duration = Duration::from_secs(1);
 pub(super) struct Held(Vec<u8>);
 
 impl Held {
-    /// Takes `megabytes` MiB, or less if less is free.
+    /// Takes up to `megabytes` MiB. Always leaves `LEFT` MiB or 5% of the available memory, whichever is more.
     pub(super) fn take(megabytes: u64) -> Result<Self, Failure> {
         let free = free()?;
         let room = free.saturating_sub(LEFT.max(free / 20));

@@ -11,9 +11,9 @@
 //! `DIRECTORY/NAME.pid` has its process ID and start time. If the daemon has changed the limits of processes,
 //! `DIRECTORY/NAME.limits` has the old limits.
 //!
-//! The daemon ends by itself when its time is over, even if no other process of schism is left. `stop` does not rely on the
-//! daemon: it kills the daemon, and restores the recorded limits itself. `start` and `stop` lock the directory. So if a `stop`
-//! comes during a `start`, it waits, and then ends what was started.
+//! The daemon exits by itself when its time limit expires, even if no other schism process is left. `stop` does not rely on the
+//! daemon: it kills the daemon, and restores the recorded limits itself. `start` and `stop` lock the directory. So a `stop` that
+//! arrives during a `start` waits for the `start` to finish, and then kills the new daemon.
 
 mod cpu;
 mod descriptors;

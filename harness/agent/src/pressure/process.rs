@@ -61,7 +61,7 @@ impl Identity {
             .ok_or_else(|| Errno::SRCH.into())
     }
 
-    /// Returns the process that a file names, if it is still alive. The file has the process ID and, optionally, the start time.
+    /// Reads a pid file, which has a process ID and, optionally, a start time. Returns the process if it is still alive.
     pub(super) fn in_file(path: &Path) -> Option<Self> {
         let text = fs::read_to_string(path).ok()?;
         let mut words = text.split_whitespace();
@@ -77,7 +77,7 @@ impl Identity {
         format!("{} {}\n", self.pid, self.started)
     }
 
-    /// Returns whether the process is still alive. A zombie does not count as alive, and neither does a process that is just
+    /// Returns whether the process is still alive. A zombie does not count as alive, and neither does a process that is
     /// being reaped.
     pub(super) fn is_alive(self) -> bool {
         Stat::of(self.pid).is_some_and(|stat| stat.identity == self && !b"ZX".contains(&stat.state))

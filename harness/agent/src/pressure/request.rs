@@ -16,7 +16,7 @@ const LONGEST: u64 = 3600;
 pub(super) struct Request {
     /// The directory for the daemon's files.
     pub(super) directory: PathBuf,
-    /// The name of the daemon in this directory, which is the name of the fault.
+    /// The name of the fault. It identifies the daemon within `directory`.
     pub(super) name: String,
     /// The time after which the daemon ends by itself, in seconds.
     pub(super) seconds: u64,
@@ -24,7 +24,7 @@ pub(super) struct Request {
     pub(super) load: Load,
 }
 
-/// The resource to take.
+/// The resource to use up.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case", deny_unknown_fields)]
 pub(super) enum Load {
@@ -33,7 +33,7 @@ pub(super) enum Load {
         /// The number of threads that use processor time. The default is the number of processors.
         #[serde(default)]
         threads: Option<u32>,
-        /// The priority: from −20, which displaces all other processes, to 19, which only takes time that nobody else wants.
+        /// The priority, from −20 to 19. At −20 the threads displace all other processes. At 19 they take only idle time.
         #[serde(default)]
         nice: i8,
     },
@@ -44,13 +44,13 @@ pub(super) enum Load {
     },
     /// Entries in the kernel's table of open files, which all processes share.
     Descriptors {
-        /// The number of entries. A tenth of the table always remains for others.
+        /// The number of entries. A tenth of the table always remains for other processes.
         count: u64,
     },
-    /// Descriptors of one process and its descendants. Their limit on open files is lowered, so that they can open only `spare`
-    /// more.
+    /// File descriptors of one process and its descendants. The daemon lowers the open-file limit of these processes, so that
+    /// they can open only `spare` more files.
     Limit {
-        /// The file whose first word is the process ID. It is read repeatedly, since the ID changes after a restart.
+        /// The file whose first word is the process ID. The file is read repeatedly, since the ID changes after a restart.
         pid_file: PathBuf,
         /// The number of further files that the process may open.
         #[serde(default)]
@@ -85,7 +85,7 @@ impl Request {
     }
 }
 
-/// Checks a name, since it becomes part of a path.
+/// Checks that a fault name is safe to use as part of a path.
 pub(super) fn check_name(name: &str) -> Result<(), Failure> {
     let plain = |c: char| c.is_ascii_alphanumeric() || c == '-' || c == '_';
     if name.is_empty() || !name.chars().all(plain) {

@@ -10,12 +10,13 @@ use super::{
 };
 use crate::answer::Failure;
 
-/// The time for measuring processor use. The kernel measures it in ticks, a hundred in each second, so the time must be much
-/// longer than a tick.
+/// The interval over which processor use is measured. The kernel counts processor time in ticks of 10 ms, so the interval must be
+/// much longer than that.
 const WATCH: Duration = Duration::from_millis(500);
 
-/// Returns a number that depends on the resource: the ticks of processor time that were used in half a second, the MiB in
-/// memory, the number of open files, or the number of processes with a lowered limit.
+/// Returns a measurement of the daemon that carries out the fault. Depending on the resource, this is the ticks of processor time
+/// that the daemon uses in half a second, its resident memory in MiB, or the number of its open files. For a fault that lowers a
+/// limit, it is the number of processes whose limit is still lowered.
 pub(super) fn state(directory: &Path, name: &str) -> Result<String, Failure> {
     let files = Files::of(directory, name)?;
     let Some(daemon) = Identity::in_file(&files.pid) else {

@@ -1,5 +1,7 @@
-//! Damages files in a way that can be undone. First, the files are read and the damage is chosen. Then the record for undo is
-//! written. Only then are the files changed. So undo finds all that it needs, even after an interruption at any point.
+//! Damages files in a way that can be undone. This module reads the files, chooses the damage, and saves an undo record before it
+//! changes any file. The damage can therefore be undone even if the process is interrupted at any point.
+//!
+//! A *chunk* is a range of a file that can be chosen for damage. A *piece* is a part of a chunk, with its old and new bytes.
 
 use std::{fs::File, path::PathBuf, thread, time::Duration};
 
@@ -15,7 +17,7 @@ use super::{
 };
 use crate::answer::Failure;
 
-/// The largest number of bytes that are read into memory and written to the record.
+/// The largest number of bytes that are read into memory and written to the undo record.
 const LIMIT: u64 = 256 << 20;
 
 /// A file, and those of its chunks that contain data. Only this node may damage the chunks in `own`. Other nodes may damage
@@ -67,7 +69,8 @@ pub(super) fn apply(request: &Request) -> Result<String, Failure> {
     strike(request, &pieces)
 }
 
-/// Writes the damage. Skips pieces that the system has written since they were read, because undo could not restore them.
+/// Writes the damage. Skips any piece that the system under test has changed since the piece was read. The undo record holds
+/// outdated bytes for that piece, so undo could not restore it.
 fn strike(request: &Request, pieces: &[Piece]) -> Result<String, Failure> {
     let (mut done, mut bytes) = (0_usize, 0_usize);
     let mut places = Vec::new();
@@ -197,7 +200,7 @@ fn flipped(
         .collect();
     let mut after = bytes.clone();
     for _ in 0..bits {
-        // The chunk was filled with zeros in the meantime, so there is nothing left to damage.
+        // If the chunk has been filled with zeros since it was chosen, there is nothing left to damage.
         let Some(start) = with_data.choose(rng) else {
             break;
         };
@@ -246,7 +249,7 @@ fn misplaced(
     ))
 }
 
-/// Waits, and then returns the pieces that change when the chunks get their old contents back.
+/// Copies the chunks, waits, and then returns the pieces that would change if the old copies were written back.
 fn stale(chosen: &[(&Candidate, Chunk)], wait: Duration) -> Result<Vec<Piece>, Failure> {
     let read = |candidate: &Candidate, chunk| files::read(&candidate.file, &candidate.path, chunk);
     let old: Vec<Vec<u8>> = chosen

@@ -1,4 +1,5 @@
-//! Finds, opens and reads the files that are to be damaged. The order of the files does not depend on the filesystem.
+//! Finds, opens and reads the files that a fault is going to damage. The files are sorted by path, so their order does not depend
+//! on the filesystem.
 
 use std::{
     fs::{self, File, OpenOptions},

@@ -1,5 +1,5 @@
 //! Divides a file into chunks, and says which of them this node may damage. The chunks of this node are its *stripe*. Different
-//! nodes have different stripes, so that no chunk is damaged on all of them.
+//! nodes have different stripes, so that no chunk is damaged on every node.
 
 /// The share of each file that a node may damage: the chunks at the positions `index`, `index + of`, `index + 2 * of`, and so on.
 #[derive(Debug, Clone, Copy)]

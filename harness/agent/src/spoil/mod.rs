@@ -7,15 +7,16 @@
 //! schism node spoil status RECORD    prints how many pieces still have the damage
 //! ```
 //!
-//! **Where the damage goes.** A file is divided into chunks of one size. Each node may only damage its own stripe of chunks:
-//! `index`, `index + of`, `index + 2·of` …, like the mode `helix` in Jepsen's `nemesis/file.clj`. So no chunk is ever damaged on
-//! all nodes, and a system that keeps copies can recover all lost data. Chunks with only zeros are skipped, because they contain
-//! no data (logs are often allocated in advance).
+//! **Where the damage goes.** A file is divided into chunks of equal size. Each node may only damage its own stripe of chunks.
+//! The request gives the number of stripes (`of`) and the node's stripe (`index`), which consists of the chunks `index`,
+//! `index + of`, `index + 2·of` … The mode `helix` in Jepsen's `nemesis/file.clj` works the same way. Different nodes have
+//! different stripes, so no chunk is ever damaged on all nodes, and a system that keeps copies can recover all lost data. Chunks
+//! with only zeros are skipped, because they contain no data (logs are often allocated in advance).
 //!
-//! **Undo.** Before any damage, both the old and the new bytes are written to disk in `RECORD`, a directory. Undo divides the
-//! damage into pieces of 4 KiB or less, and compares each piece with the file. If the file still has the damage, undo restores
-//! the old bytes. If not, the system has written newer data there, and undo does not touch it. If the end of a file was cut off,
-//! undo restores the end only if the file still ends at the cut.
+//! **Undo.** Before `apply` damages anything, it saves both the old and the new bytes on disk, in the directory `RECORD`. Undo
+//! compares the saved bytes with the file in pieces of 4 KiB or less. If a piece still has the damage, undo restores the old
+//! bytes. If the system under test has since overwritten the piece, undo leaves the piece alone. If the end of a file was cut
+//! off, undo restores the end only if the file still ends at the cut.
 //!
 //! So undo never destroys data, can be repeated, and does nothing if nothing was damaged. Undo does not repair damage that the
 //! system itself has copied to other places: how a system handles bad data is exactly what this fault tests.

@@ -1,5 +1,5 @@
-//! The record from which files are restored after a fault has damaged them. It is written to disk before any damage is done. For
-//! each damaged piece of a file, it has the position, the old bytes and the new bytes.
+//! The undo record that is used to restore files after a fault has damaged them. The record is written to disk before any damage
+//! is done. For each damaged piece of a file, the record has the position, the old bytes and the new bytes.
 
 use std::{
     fs::{self, DirBuilder, File},
@@ -12,9 +12,9 @@ use serde::{Deserialize, Serialize};
 
 use crate::answer::Failure;
 
-/// The list of pieces, as JSON. If this file is missing, the record was never finished, and nothing was damaged.
+/// The file with the list of pieces, as JSON. If it is missing, the record was never finished, and nothing was damaged.
 const PIECES: &str = "pieces.json";
-/// The old and new bytes of all pieces, one after the other.
+/// The file with the old and new bytes of all pieces, one after the other.
 const BYTES: &str = "bytes";
 
 /// A damaged part of a file.
@@ -23,7 +23,7 @@ pub(super) struct Piece {
     pub(super) file: PathBuf,
     pub(super) at: u64,
     pub(super) before: Vec<u8>,
-    /// The new bytes, as many as in `before`. If there are none, the file was truncated here.
+    /// The new bytes, as many as in `before`. Empty if the file was truncated at this position.
     pub(super) after: Vec<u8>,
 }
 
@@ -97,7 +97,7 @@ fn durably(path: &Path, parts: &[&[u8]]) -> Result<(), Failure> {
     write().map_err(Failure::io("writing", path))
 }
 
-/// Reads the record. It is empty if there is no record or if it was never finished.
+/// Reads the record. Returns an empty list if the record is missing or unfinished.
 pub(super) fn load(record: &Path) -> Result<Vec<Piece>, Failure> {
     let list = record.join(PIECES);
     let text = match fs::read(&list) {
@@ -127,7 +127,7 @@ pub(super) fn load(record: &Path) -> Result<Vec<Piece>, Failure> {
     lines.into_iter().map(piece).collect()
 }
 
-/// Removes the record, and the directories above it that are now empty.
+/// Removes the record. Also removes the parent directory if that is now empty.
 pub(super) fn remove(record: &Path) -> Result<(), Failure> {
     // Remove the list first: a record without a list counts as never finished.
     let list = record.join(PIECES);

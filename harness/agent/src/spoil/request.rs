@@ -8,15 +8,15 @@ use crate::answer::Failure;
 
 /// The longest time to wait before an old version of a chunk is restored.
 const LONGEST_WAIT_MS: u64 = 60_000;
-/// The size of the pieces that undo restores, in bytes. A chunk cannot be smaller than a piece.
+/// The size of the pieces that `undo` restores, in bytes. A chunk cannot be smaller than a piece.
 pub(super) const PIECE: u64 = 4096;
 
 /// A request for damage.
 #[derive(Debug, Clone, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(super) struct Request {
-    /// The directory for the record that undo needs. `apply` creates it, and `undo` removes it. The directory should be on the
-    /// same disk as the files, so that it survives the same failures.
+    /// The directory that records how to undo the damage. `apply` creates it, and `undo` removes it. The directory should be on
+    /// the same disk as the damaged files, so that it survives the same failures.
     pub(super) record: PathBuf,
     /// Files, or directories with files at any depth. Symbolic links are not followed.
     pub(super) paths: Vec<PathBuf>,
@@ -25,8 +25,8 @@ pub(super) struct Request {
     pub(super) ending: String,
     /// The size of a chunk in bytes.
     pub(super) chunk: u64,
-    /// The index of this node's stripe, from zero. A stripe is the part of each file that one node may damage: every `of`-th
-    /// chunk.
+    /// The index of this node's stripe, from zero. A stripe is the part of each file that one node may damage. For example, with
+    /// three stripes, each stripe has every third chunk.
     pub(super) index: u64,
     /// How many stripes there are.
     pub(super) of: u64,

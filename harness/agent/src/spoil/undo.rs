@@ -12,7 +12,7 @@ use crate::answer::Failure;
 /// The present state of a piece, which is a damaged part of a file.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Now {
-    /// The piece has the old bytes.
+    /// The piece has its original, undamaged bytes.
     Whole,
     /// The piece still has the damage.
     Damaged,
@@ -57,8 +57,8 @@ pub(super) fn status(record: &Path) -> Result<String, Failure> {
 
 /// Returns the present state of a piece.
 pub(super) fn now(file: &File, piece: &Piece) -> Result<Now, Failure> {
-    // If the end of the file was cut off, also read the byte after the old end. If there is one, the system has made the file
-    // longer.
+    // If the damage was a truncation, also read one byte past the original end of the file. If that byte exists, the system
+    // under test has since extended the file.
     let beyond = u64::from(piece.after.is_empty());
     let chunk = Chunk {
         start: piece.at,
@@ -78,7 +78,7 @@ pub(super) fn now(file: &File, piece: &Piece) -> Result<Now, Failure> {
     })
 }
 
-/// Writes bytes to the place of a piece, durably.
+/// Writes `bytes` at the offset of a piece, and syncs the file. If `bytes` is empty, truncates the file at that offset instead.
 pub(super) fn put(file: &File, piece: &Piece, bytes: &[u8]) -> Result<(), Failure> {
     let write = || {
         if bytes.is_empty() {

@@ -1,4 +1,4 @@
-//! Runs `schism node clock` as a user would, for the tests of wrong clocks.
+//! Helpers for the tests of clock faults. They run `schism node clock` as a user would, and measure the clock error of a process.
 
 use std::{
     env, fs,
@@ -17,7 +17,7 @@ pub(crate) fn possible() -> bool {
     let root = rustix::process::geteuid().is_root();
     assert!(
         root || env::var_os("SCHISM_REQUIRE_ROOT").is_none(),
-        "SCHISM_REQUIRE_ROOT is set, and this is not root"
+        "SCHISM_REQUIRE_ROOT is set, but the tests are not running as root"
     );
     if !root {
         println!("skipped: clocks of processes need root");
@@ -25,7 +25,7 @@ pub(crate) fn possible() -> bool {
     root
 }
 
-/// Runs the command. Returns its output or its error message.
+/// Runs `schism node clock` with these arguments. Returns its output or its error message.
 pub(crate) fn clock(args: &[&str]) -> Result<String, String> {
     let out = Command::new(env!("CARGO_BIN_EXE_schism-node"))
         .args(["node", "clock"])
@@ -83,7 +83,7 @@ pub(crate) fn now() -> i64 {
 pub(crate) fn eventually(what: &str, mut holds: impl FnMut() -> bool) {
     let until = Instant::now() + Duration::from_secs(30);
     while !holds() {
-        assert!(Instant::now() < until, "never: {what}");
+        assert!(Instant::now() < until, "timed out waiting until: {what}");
         std::thread::sleep(Duration::from_millis(10));
     }
 }
@@ -93,13 +93,13 @@ pub(crate) fn eventually(what: &str, mut holds: impl FnMut() -> bool) {
 pub(crate) struct Wrong(pub(crate) i64, pub(crate) i64);
 
 impl Wrong {
-    /// Measures a clock with a function that returns its time, rounded down to a multiple of `step`.
+    /// Measures the error of a clock. `ask` returns the clock's time, rounded down to a multiple of `step`.
     pub(crate) fn by(ask: impl FnOnce() -> i64, step: i64) -> Self {
         let before = now();
         let shown = ask();
         Self(shown - now(), shown + step - before)
     }
-    /// Returns whether the error may be this value, within the precision that the fault promises.
+    /// Returns whether the measurement is consistent with an error of `milliseconds`. The fault promises a precision of 1 ms.
     pub(crate) fn is(self, milliseconds: i64) -> bool {
         let asked = milliseconds * MILLISECOND;
         self.0 - MILLISECOND <= asked && asked <= self.1 + MILLISECOND

@@ -1,5 +1,6 @@
-//! Assembles a Java class file for the tests of wrong clocks. The tests cannot compile the class, because the headless runtime
-//! has no compiler. The format of class files is described in the JVM specification, chapter 4. This is the source of the class:
+//! Assembles a Java class file for the tests of clock faults. The tests cannot compile the class, because the headless Java
+//! runtime has no compiler. The format of class files is described in the JVM specification, chapter 4. This is the source of the
+//! class:
 //!
 //! ```java
 //! public class Clock {
@@ -77,7 +78,7 @@ pub(crate) fn clock_class() -> Vec<u8> {
         &[0xb1],             // 26: return
     ]
     .concat();
-    let mut body = vec![0, 3, 0, 1]; // the largest size of the stack and of the local variables
+    let mut body = vec![0, 3, 0, 1]; // max_stack = 3, max_locals = 1
     body.extend(u32::try_from(instructions.len()).unwrap().to_be_bytes());
     body.extend(instructions);
     body.extend([0; 4]); // no handlers, no attributes

@@ -1,5 +1,5 @@
-//! Tests wrong clocks through libfaketime (`schism node clock library`). A Java virtual machine is started with this library. The
-//! virtual machine must show a wrong time, and then the right one again.
+//! Tests clock faults that use libfaketime (`schism node clock library`). The test starts a Java virtual machine with this library
+//! and shifts the clock. The virtual machine must report each shifted time, and finally the correct time again.
 
 use std::{fs, path::PathBuf, process::Command};
 
@@ -8,7 +8,7 @@ use crate::{
     java::clock_class,
 };
 
-/// The environment file of a clock that only this test uses. The file is removed at the end.
+/// A file with the environment variables that make a process use this test's private fake clock. The file is removed on drop.
 struct Environment(PathBuf);
 
 impl Environment {
@@ -65,10 +65,10 @@ fn a_virtual_machine_that_was_started_with_the_library_follows() {
         environment.library(&["set"], &[&offset.to_string()]);
         for _ in 0..300 {
             let wrong = crate::agent::Wrong::by(|| machine.says() * 1_000_000, 1_000_000);
-            assert!(wrong.is(offset), "{wrong:?} and not {offset} ms");
+            assert!(wrong.is(offset), "expected {offset} ms, got {wrong:?}");
         }
     }
-    // A process without the library does not follow the clock, and the probe says so.
+    // A process without the library ignores the fake clock, and the probe must report that the library is missing.
     let mut plain = Command::new("setpriv");
     plain.args(["--pdeathsig", "KILL", "sleep", "60"]);
     let mut plain = plain.spawn().unwrap();

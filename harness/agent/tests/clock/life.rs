@@ -1,5 +1,5 @@
-//! Tests the life cycle of the keeper, the daemon that skews the clocks of processes during a clock fault. The tests use very
-//! small processes as its targets.
+//! Tests the life cycle of the *keeper*: the daemon that skews the clocks of processes during a clock fault. In these tests, the
+//! keeper acts on small processes that print the time.
 
 use std::{fs, process::Command};
 
@@ -72,12 +72,12 @@ fn a_drifting_clock_drifts() {
         crate::agent::now() - true_start > 500_000_000
     });
     let (shown, passed) = (reader.says() - start, crate::agent::now() - true_start);
-    // The drift slows the clock down by a tenth, so the clock must show nine tenths of the time. The two readings are not exact,
-    // so allow a small difference.
+    // The drift slows the clock down by a tenth, so the clock must advance by nine tenths of the true elapsed time. The
+    // readings are not exact, so allow a small difference.
     let ninth = passed / 10 * 9;
     assert!(
         (ninth - 20_000_000..=ninth + 20_000_000).contains(&shown),
-        "{shown} of {passed}"
+        "the clock advanced by {shown} ns in {passed} ns"
     );
 }
 

@@ -1,5 +1,5 @@
-//! Tests clock faults on real processes. Each process itself reports its time: a database in the answer to a query, a server in
-//! its log, a Java virtual machine on its output.
+//! Tests clock faults on real processes. Each process reports the time that it sees: a database returns it from a query, a server
+//! writes it to its log, and a Java virtual machine prints it.
 //!
 //! The tests need root, because they trace processes. The tests of whole systems also need `redis-server`, `etcd-server`,
 //! `postgresql-15` and a Java runtime. Each system runs in its own namespaces. If something is missing, the tests that need it

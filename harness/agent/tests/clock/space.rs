@@ -1,4 +1,5 @@
-//! Runs a system under test in its own network and process namespaces. The namespaces end when the system or this test ends.
+//! Runs a system under test in its own network and PID namespaces, for the tests of clock faults. The namespaces are destroyed
+//! when the system exits or the test ends.
 
 use std::{
     fs::{self, File},
@@ -19,7 +20,7 @@ pub(crate) struct Space {
     pub(crate) log: std::path::PathBuf,
 }
 
-/// Returns the arguments that must come before a program so that it runs in new namespaces.
+/// Returns a command prefix that runs a program in new namespaces.
 pub(crate) fn unshared(user: Option<&str>) -> Vec<String> {
     let words =
         "setpriv --pdeathsig KILL unshare --net --pid --fork --kill-child --mount-proc sh -c";
@@ -27,8 +28,8 @@ pub(crate) fn unshared(user: Option<&str>) -> Vec<String> {
     words.push("ip link set lo up && exec \"$@\"".into());
     words.push("sh".into());
     if let Some(user) = user {
-        // With `--kill-child`, the kernel kills the program when its parent dies. But the kernel forgets this when the program
-        // changes its user: prctl(2), PR_SET_PDEATHSIG. So set the signal again.
+        // With `--kill-child`, the kernel kills the program when its parent dies. But the kernel clears this parent-death
+        // signal when the program changes its user (see PR_SET_PDEATHSIG in prctl(2)). So set the signal again.
         let other = [
             "setpriv",
             "--pdeathsig",
@@ -121,7 +122,7 @@ impl Space {
     }
 
     pub(crate) fn await_port(&self, port: u16) {
-        eventually("it listens", || self.connect(port).is_ok());
+        eventually("the port is open", || self.connect(port).is_ok());
     }
 }
 
@@ -157,7 +158,7 @@ impl Drop for Beside {
     }
 }
 
-/// Sends a text and reads until the answer has this ending.
+/// Writes `send` to the stream, and reads until the answer ends with `end`.
 pub(crate) fn exchange(stream: &mut TcpStream, send: &str, end: &str) -> std::io::Result<String> {
     stream.write_all(send.as_bytes())?;
     let mut said = Vec::new();

@@ -1,6 +1,6 @@
-//! Tests wrong clocks of real systems, all at the same time and each under load. The clocks change while the systems run. The
-//! systems are a C server with another memory allocator, a Go server, a Java virtual machine, and a database that starts a
-//! process for every connection.
+//! Tests clock faults on four real systems, which run at the same time and under load while their clocks change. The systems are
+//! Redis (a C server with a non-default memory allocator), etcd (a Go server), a Java virtual machine, and PostgreSQL (which
+//! starts a process for every connection).
 
 use std::{
     fmt::Write as _,
@@ -22,15 +22,15 @@ use crate::{
 
 /// How many times a strobe must switch the clocks. A strobe is a fault that switches them back and forth between two times.
 const SWITCHES: u64 = 1_000;
-/// The number of times that clocks are made wrong and right again.
+/// The number of times that each clock is skewed and restored after the strobe.
 const CYCLES: usize = 25;
 const HALF_A_MINUTE: i64 = 30_000;
 
 /// A system that can report its time.
 trait System {
-    /// Returns its first process.
+    /// Returns the ID of the system's first process.
     fn root(&self) -> String;
-    /// Returns the error of its clock, as the system itself shows it.
+    /// Asks the system for the time, and returns how far its clock is off.
     fn wrong(&mut self) -> Wrong;
     /// Returns whether the system and its load are still running.
     fn lives(&mut self) -> bool;
@@ -152,7 +152,7 @@ impl System for Etcd {
             || {
                 post(&mut self.ask, "/v3/maintenance/defragment", "{}").unwrap();
                 let mut text = String::new();
-                eventually("it is in the log", || {
+                eventually("etcd logs the defragmentation", || {
                     text = log();
                     begun(&text) > before
                 });
@@ -202,8 +202,8 @@ impl Java {
         let before = unshared(None);
         let mut command = Command::new(&before[0]);
         command.args(&before[1..]).args(["java", "-Xmx64m"]);
-        // Make the virtual machine stop all its threads every five milliseconds. It uses signals and traps for this, which a
-        // change of the clock must not disturb.
+        // Make the virtual machine stop all its threads every five milliseconds. These stops rely on signals and traps, and a
+        // change of the clock must not disturb them.
         command.args([
             "-XX:+UnlockDiagnosticVMOptions",
             "-XX:GuaranteedSafepointInterval=5",
@@ -218,7 +218,7 @@ impl System for Java {
         inner(&self.0.pid())
     }
     fn wrong(&mut self) -> Wrong {
-        // Each line makes the program allocate memory. Without this, it would never collect garbage.
+        // Each request for the time makes the Java program allocate memory. Send extra requests, so that it has to collect garbage.
         for _ in 0..20 {
             self.0.says();
         }
@@ -274,7 +274,7 @@ impl Postgres {
             pgbench.args(["-h", "127.0.0.1", "-U", "postgres"]);
             pgbench
         };
-        eventually("it has its tables", || {
+        eventually("pgbench creates its tables", || {
             let mut tables = bench();
             tables
                 .args(["-i", "-q", "postgres"])
@@ -322,7 +322,7 @@ impl System for Postgres {
     }
 }
 
-/// Applies all kinds of clock faults to one system. Its processes are stopped for a moment when their clocks change. Returns the
+/// Applies all kinds of clock faults to one system. Injecting a fault stops the system's processes for a moment. Returns the
 /// length of each stop, in microseconds.
 fn through_everything(name: &str, system: &mut dyn System) -> Vec<u64> {
     let fault = Fault::new(name);
@@ -348,7 +348,7 @@ fn through_everything(name: &str, system: &mut dyn System) -> Vec<u64> {
     }
     fault.undo();
     let wrong = system.wrong();
-    assert!(wrong.is(0), "{name}: {wrong:?} after it was mended");
+    assert!(wrong.is(0), "{name}: {wrong:?} after the fault was undone");
 
     fault
         .apply(&asks(&[
@@ -403,8 +403,8 @@ fn report(name: &str, pauses: &mut [u64]) -> String {
     )
 }
 
-/// Returns the first program that these tests need and that is not installed. If a program is missing and `SCHISM_REQUIRE_ROOT`
-/// is set, panics instead.
+/// Returns the first required program that is not installed, if any. If `SCHISM_REQUIRE_ROOT` is set, a missing program causes a
+/// panic instead.
 fn missing() -> Option<&'static str> {
     let programs = [
         "redis-server",

@@ -1,5 +1,5 @@
-//! Tests the filesystem with disk faults: what files contain after syncs, power failures and disk errors. Apart from this, files
-//! must behave as on any filesystem.
+//! Tests the FUSE filesystem that injects disk faults: what files contain after syncs, power failures and disk errors. Without
+//! faults, files must behave as on any other filesystem.
 
 use std::{
     collections::BTreeSet,
@@ -97,7 +97,7 @@ fn a_disk_may_keep_the_first_writes_or_some_or_parts_of_one() {
         any.iter().all(|s| whole(s)) && any.iter().any(|s| !kept(s).is_sorted_by(|a, b| a >= b))
     );
     assert!(torn.iter().any(|s| !whole(s)));
-    assert_eq!(left("any", 5), left("any", 5), "the seed decides");
+    assert_eq!(left("any", 5), left("any", 5), "same seed, same result");
 }
 
 #[test]
@@ -150,7 +150,7 @@ fn what_fails_is_said_by_call_by_path_and_by_probability_and_goes_fault_by_fault
     );
     assert!(
         std::fs::read(space.path("data.db")).is_err(),
-        "not even from the page cache"
+        "the read must fail even if the page cache has the data"
     );
     assert_eq!(space.read("data.log"), "12345");
     assert_eq!(probe("read"), "well");
@@ -239,7 +239,7 @@ fn step(rng: &mut Pcg64, files: [&Path; 2]) {
     });
     assert_eq!(results[0], results[1], "after {deed} at {at} of {len}");
     let [here, there] = files.map(|p| std::fs::read(p).unwrap());
-    assert!(here == there, "they differ after {deed} at {at} of {len}");
+    assert!(here == there, "files differ after {deed} at {at} of {len}");
 }
 
 #[test]
@@ -257,6 +257,6 @@ fn while_the_power_holds_it_is_like_any_other_filesystem() {
     for name in ["a", "b"] {
         let [here, there] =
             [space.path(name), plain.path().join(name)].map(|p| std::fs::read(p).unwrap());
-        assert!(here == there, "{name} on the bare disk");
+        assert!(here == there, "{name} differs after the unmount");
     }
 }

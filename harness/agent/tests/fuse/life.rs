@@ -1,4 +1,5 @@
-//! Tests how the FUSE filesystem that injects disk faults ends: when it is unmounted, and when its daemon is killed.
+//! Tests the shutdown of the FUSE filesystem that injects disk faults: what happens when the filesystem is unmounted, and when
+//! its daemon is killed.
 
 use std::{fs::File, io::Write};
 
@@ -7,7 +8,7 @@ use crate::{
     space::{Space, eventually},
 };
 
-/// Returns the daemons of the filesystem in the namespaces, one in each line.
+/// Returns the PIDs of the FUSE daemons in the test's namespaces, one per line.
 fn daemons(space: &Space) -> String {
     space.run(&["pgrep", "-f", "node fuse serve"]).out
 }
@@ -32,7 +33,7 @@ fn unmounting_loses_nothing_and_leaves_nothing_and_may_be_repeated() {
     space.fuse("mounted", &["--owner", "r1"]);
     let dir = space.dir();
     let other = space.run(&[PROGRAM, "node", "fuse", "mounted", &dir, "--owner", "r2"]);
-    assert!(!other.ok, "another run's mount is not ours");
+    assert!(!other.ok, "r1's mount was reported as r2's");
     space.write("f", "not synced", false);
     for _ in 0..2 {
         space.fuse("unmount", &[]);
@@ -73,8 +74,8 @@ fn until_it_is_synced_the_disk_has_nothing_of_it() {
     };
     space.write("kept", "kept", true);
     space.write("lost", "lost", false);
-    // The filesystem is mounted only inside the namespaces. Seen from outside, the directory shows what is on the disk. This is
-    // what remains when the first process of the namespaces is killed.
+    // The filesystem is mounted only inside the namespaces. Seen from outside, the directory shows what is on the disk. Only
+    // this data would remain if the init process of the namespaces were killed.
     let bare = |name: &str| {
         std::fs::read_to_string(std::path::Path::new(&space.dir()).join(name)).unwrap()
     };

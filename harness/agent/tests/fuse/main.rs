@@ -1,10 +1,10 @@
-//! Tests the filesystem that loses unsynced data. It is mounted in namespaces that end with the test, and examined through the
-//! files in it.
+//! Tests the FUSE filesystem that loses unsynced data. Each test mounts the filesystem in temporary namespaces, and examines it
+//! by reading and writing files.
 //!
 //! `tests/faults/databases.rs` tests databases on this filesystem, with the whole program and its checkers.
 //!
-//! The tests need root, `unshare`, `nsenter`, `setpriv`, `ip` and /dev/fuse. Without these, they print a message and are skipped,
-//! or fail if `SCHISM_REQUIRE_ROOT=1`.
+//! The tests need root, `unshare`, `nsenter`, `setpriv`, `ip` and /dev/fuse. If one of these is missing, the tests print a message
+//! and are skipped. With `SCHISM_REQUIRE_ROOT=1`, they fail instead.
 #![expect(clippy::unwrap_used, reason = "a test that cannot go on has failed")]
 
 mod files;

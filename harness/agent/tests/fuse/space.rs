@@ -1,5 +1,5 @@
-//! Gives each test of the FUSE filesystem its own mount, PID and network namespaces. They end with the test, however the test
-//! ends.
+//! Gives each test of the FUSE filesystem its own mount, PID and network namespaces. The namespaces are destroyed when the test
+//! ends, even if it crashes.
 #![expect(clippy::print_stdout, reason = "a test that did not run must say so")]
 
 use std::{
@@ -12,7 +12,7 @@ use serde_json::Value;
 
 use crate::PROGRAM;
 
-/// The script of the first process. The test enters the namespaces through this process.
+/// The script that the first process in the namespaces runs. The test enters the namespaces through this process.
 const INIT: &str = "mount --make-rprivate / && mount -t tmpfs tmpfs /run && ip link set lo up && : >/run/up && exec sleep 600";
 
 pub(crate) struct Space {
@@ -50,7 +50,7 @@ impl Space {
             let why = format!("root: {root}, missing: {missing:?}, or no /dev/fuse");
             assert!(
                 std::env::var_os("SCHISM_REQUIRE_ROOT").is_none(),
-                "this test must run here, and cannot: {why}"
+                "SCHISM_REQUIRE_ROOT is set, but this test cannot run here: {why}"
             );
             println!("\n!!! NOT RUN: {why}\n");
             return None;
@@ -80,7 +80,7 @@ impl Space {
     pub(crate) fn dir(&self) -> String {
         self.dir.path().join("data").to_str().unwrap().to_owned()
     }
-    /// Returns the path of a file in the directory, from outside the namespaces.
+    /// Returns the path of a file in the directory, as seen from outside the namespaces.
     pub(crate) fn path(&self, name: &str) -> PathBuf {
         let inside = self.dir.path().strip_prefix("/").unwrap();
         self.root.join(inside).join("data").join(name)
@@ -107,7 +107,7 @@ impl Space {
         command.args(words).stdin(Stdio::null());
         command
     }
-    /// Runs a program inside the namespaces and waits for its end.
+    /// Runs a program inside the namespaces and waits for it to exit.
     pub(crate) fn run(&self, words: &[&str]) -> Ended {
         let output = self.inside(words).output().unwrap();
         let text = |b: &[u8]| String::from_utf8_lossy(b).into_owned();
@@ -139,8 +139,7 @@ impl Space {
 
 impl Drop for Space {
     fn drop(&mut self) {
-        // This process was started as `setpriv` and has become `unshare`. Its end also ends all other processes in the
-        // namespaces.
+        // `outer` started as `setpriv`, which then executed `unshare`. Killing `unshare` kills all processes in the namespaces.
         let _ = self.outer.kill();
         let _ = self.outer.wait();
     }

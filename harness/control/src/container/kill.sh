@@ -1,5 +1,5 @@
-# Kills the container through the container engine, such as Docker. The engine then does not start it again, whatever the
-# container's restart policy is.
+# Kills the container through the container engine, such as Docker. The engine does not restart a container that was killed in
+# this way, whatever its restart policy is.
 n=0
 while :; do
   case $(state Status) in

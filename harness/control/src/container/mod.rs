@@ -1,10 +1,10 @@
-//! Containers as nodes. Faults run no program inside a container, so a container needs no privilege, no
-//! shell and no other program. The container engine kills and pauses containers. To cut links, programs of the host run in the
+//! Lets containers serve as the nodes of a test. Faults run no program inside a container, so the container needs no privileges,
+//! shell or tools. The container engine kills and pauses containers. To cut network links, schism runs the host's programs in the
 //! network namespace of the container.
 //!
 //! A restarted container has new processes, a new network namespace, and perhaps a new address. So every command looks up the
-//! container's processes again, by searching the names of control groups for the container's identifier. If one of our commands
-//! starts the container, this command also restores the cuts that are not healed yet.
+//! container's processes again, by searching the names of control groups for the container's identifier. When schism starts a
+//! container, it also reapplies all cuts that have not been healed yet.
 
 use std::{
     fmt,
@@ -53,7 +53,7 @@ pub struct Container {
     inside: u16,
     /// The number of times that the container's restart policy had started it before the run.
     restarts: u64,
-    /// The addresses of the container in its networks, as the engine last named them.
+    /// The addresses of the container in its networks, as last reported by the engine.
     #[serde(skip)]
     known: Known,
     /// The host of the engine, if that is another machine.
@@ -152,13 +152,13 @@ impl Container {
         if port == self.port { self.inside } else { port }
     }
 
-    /// Returns a command that runs in the network of the container, with the programs of the machine.
+    /// Returns a command that runs in the network of the container, but uses the programs of the engine's host.
     pub fn within(&self, command: Command) -> Command {
         self.wrap(include_str!("within.sh"), [], command)
     }
 
     /// Returns a command that cuts links of the container, by running `command` in the container's network. The cut is
-    /// recorded as `name`, and made again when one of our commands starts the container.
+    /// recorded as `name`, and is reapplied whenever schism starts the container.
     pub fn cut(&self, name: &str, command: Command) -> Command {
         let Command {
             argv,
@@ -183,7 +183,7 @@ impl Container {
     }
 
     /// Returns a command that prints the names of the cuts. To find them, it runs `command` in the container's network. If
-    /// the container does not run, it prints the names of the cuts that the next start will make again.
+    /// the container is not running, the command prints the names of the cuts that the next start will reapply.
     pub fn remaining(&self, command: Command) -> Command {
         self.wrap(include_str!("remaining.sh"), [], command)
     }
@@ -208,8 +208,8 @@ impl Container {
         self.script(include_str!("kill.sh"), [])
     }
 
-    /// Returns a command that asks the container to end, with the signal that its image names, and kills it after ten
-    /// seconds.
+    /// Returns a command that asks the container to end, using the stop signal of its image. If the container still runs
+    /// after ten seconds, the command kills it.
     pub fn terminate(&self) -> Command {
         let stop = ["stop", "-t", "10", &self.id];
         let stop = self.engine.ask(stop).idempotent();
@@ -237,7 +237,7 @@ impl Container {
     }
 
     /// Returns a command that prints `restarted` if the container's restart policy has started it since the run began.
-    /// Restarts before the last start by one of our commands do not count.
+    /// Whenever schism itself starts the container, earlier restarts are forgotten.
     pub fn restarted(&self) -> Command {
         let script = include_str!("restarted.sh");
         self.script(script, [self.restarts.to_string()])
@@ -251,8 +251,8 @@ impl Container {
     }
 }
 
-/// Commands run on the machine, with its own network and files. [`Container::within`] makes a command run in the network of
-/// the container.
+/// Runs commands on the engine's host, with the host's network and files. [`Container::within`] makes a command run in the
+/// network of the container.
 impl Remote for Container {
     fn node(&self) -> &Node {
         &self.node

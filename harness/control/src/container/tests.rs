@@ -1,4 +1,4 @@
-//! Tests of the commands for containers. A script takes the place of the container engine.
+//! Tests the commands that control a node in a container. A script takes the place of the container engine, such as Docker.
 
 use std::{fs, os::unix::fs::PermissionsExt as _};
 
@@ -35,7 +35,7 @@ fn run(told: &Told, mut command: Command) -> Output {
 
 #[test]
 fn a_process_that_is_not_the_containers_is_never_touched() {
-    // The process ID belongs to a process of this machine, as it may if the engine runs on another machine.
+    // The engine reports the ID of an unrelated local process: this test. That can happen if the engine runs on another machine.
     let own = told(&std::process::id().to_string());
     let within = own.container.within(Command::new(["echo", "inside"]));
     let said = run(&own, within);
@@ -48,7 +48,8 @@ fn a_process_that_is_not_the_containers_is_never_touched() {
 
 #[test]
 fn a_container_that_does_not_run_has_no_network_and_no_process_to_signal() {
-    // Engines report the process ID 0 for a container that does not run. For kill(1), 0 means its own process group.
+    // Engines report the process ID 0 for a container that does not run. Passing 0 to kill(1) would signal the caller's own
+    // process group.
     let gone = told("0");
     let echo = || Command::new(["echo", "inside"]);
     assert_eq!(run(&gone, gone.container.within(echo())).status, 127);

@@ -1,9 +1,9 @@
-# Shell functions that find and signal all processes of a daemon. The variable named family collects their IDs.
+# Shell functions that find and signal all processes of a daemon. The variable `family` collects their IDs.
 #
-# Adds the IDs of all living processes of the daemon to `family`. Sends the signal $1 to each process as soon as it is found,
-# because a process that SIGSTOP has suspended cannot fork during the search. The daemon consists of the process in the pid file,
-# the other processes in its session, and all their descendants. It also includes every process that still has the daemon's log
-# open. This last rule finds a server whose parent has exited.
+# Adds the IDs of all living processes of the daemon to `family`. Sends the signal $1 to each process as soon as it is found.
+# If the signal is SIGSTOP, this keeps the process from forking during the rest of the search. The daemon consists of the process in
+# the pid file, the other processes in its session, and all their descendants. It also includes every process that still has the
+# daemon's log open. This last rule finds a server whose parent has exited.
 family() {
   signal=$1 leader= news=yes scans=0
   find && leader=$pid

@@ -1,5 +1,5 @@
 # Pauses a daemon: sends SIGSTOP to all its processes, and waits until they have stopped. Fails if the daemon is not running. The
-# functions come from find.sh and family.sh.
+# shell functions `find`, `family` and `left` come from find.sh and family.sh.
 find || { echo "there is no process to pause" >&2; exit 1; }
 n=0
 family STOP

@@ -4,8 +4,8 @@ sockets=$(cat /proc/net/tcp /proc/net/tcp6 2>/dev/null | while read -r _ local _
   case "$local $state" in *":$hex 0A") printf '%s' " socket:[$socket]" ;; esac
 done)
 [ -n "$sockets" ] || { echo "silent at port $1"; exit 0; }
-# Find the processes that have one of these sockets. If all of them are suspended or dead, nobody answers at the port. If no such
-# process is found, the sockets belong to a process that cannot be seen from here, and the port counts as served.
+# Find the processes that hold one of the listening sockets. If all these processes are suspended or dead, nobody answers at the
+# port. If the search finds no process, the sockets' owner is invisible from here, and the port counts as served.
 held=
 for file in /proc/[0-9]*/fd; do
   case $file in /proc/self/*) continue ;; esac

@@ -1,5 +1,6 @@
-# Starts the daemon, unless it is already running. The arguments are its working directory, the file that adds variables to its
-# environment, and its command.
+# Starts a daemon, unless it is already running. The arguments are the daemon's working directory, a file with additional
+# environment variables, and the command. The functions lock, find and end come from the scripts of the same names in this
+# directory; family and left come from family.sh.
 dir=$1 environment=$2
 shift 2
 mkdir -p "$dir" "${pid_file%/*}" "${log%/*}" && cd "$dir" || exit 1

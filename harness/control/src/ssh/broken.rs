@@ -6,8 +6,8 @@ use crate::Error;
 pub(super) enum Broken {
     /// The command failed, and the session is fine.
     Command(Error),
-    /// Schism gave up waiting for the command. The session is of no use any more, because the rest of this command's output
-    /// would be taken for output of the next command.
+    /// Schism gave up waiting for the command. The session can no longer be used, because the rest of this command's output
+    /// would be mistaken for the output of the next command.
     GivenUp(Error),
     /// The session broke.
     Lost {

@@ -66,8 +66,8 @@ pub struct Endpoint {
 }
 
 impl Endpoint {
-    /// Creates the settings for a node: its own address, port 22, the login name `user`, the keys of the SSH agent, and
-    /// these trusted host keys.
+    /// Creates the settings for logging in to `node` as `user`, trusting `host_keys`. By default, the connection uses the node's
+    /// own address, port 22, and the keys of the SSH agent.
     pub fn new(node: Node, user: impl Into<String>, host_keys: HostKeys) -> Self {
         Self {
             host: node.address.clone(),
@@ -97,8 +97,7 @@ impl Endpoint {
         self.sudo_password = password;
         self
     }
-    /// Sets the timeout for connecting and logging in together. The same timeout applies when an open session must accept a new
-    /// command.
+    /// Sets the total time allowed for connecting and logging in. An open session gets the same time to accept a new command.
     pub fn patience(mut self, patience: Duration) -> Self {
         self.patience = patience;
         self
@@ -121,7 +120,8 @@ impl Endpoint {
             false => format!("{}:{}", self.host, self.port),
         }
     }
-    /// Returns the name of the host in `known_hosts`: the name that was set, `host`, or `[host]:port` if the port is not 22.
+    /// Returns the name of the host in `known_hosts`. The name is `key_name` if that is set. Otherwise it is `host` for port 22,
+    /// and `[host]:port` for any other port.
     pub(super) fn known_as(&self) -> String {
         if let Some(name) = &self.key_name {
             return name.to_ascii_lowercase();

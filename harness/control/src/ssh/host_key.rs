@@ -1,14 +1,14 @@
 //! Checks the host key of an SSH server, to verify that the server is the expected host. Before this check, schism sends the
 //! server no password and no command.
 //!
-//! A server has several keys of different types, and shows a key of the type that the client prefers. So schism reads the
-//! trusted keys first, and then prefers their types. Otherwise, a host that is known by one key could show another key, and
-//! would count as unknown or changed. OpenSSH does the same (ssh_config(5), `HostKeyAlgorithms`).
+//! A server has several keys of different types, and presents a key of the type that the client prefers. So schism reads the
+//! trusted keys first, and then asks for their types, as OpenSSH does (ssh_config(5), `HostKeyAlgorithms`). Otherwise, a host whose
+//! RSA key is trusted could present its Ed25519 key, for example, and would count as unknown or changed.
 //!
 //! Schism reads `known_hosts` as OpenSSH does (sshd(8), "SSH_KNOWN_HOSTS FILE FORMAT"). Names are plain or hashed. For a
-//! port other than 22, the name is `[host]:port`. If there is no key under this name, a key under the plain name is
-//! accepted, too. Patterns and certificate authorities are not supported, so hosts that are known only by these count as
-//! unknown. A key that is revoked for any host is refused for all hosts.
+//! port other than 22, the name is `[host]:port`. If no key is listed for `[host]:port`, a key listed for `host` alone is
+//! accepted instead. Patterns and certificate authorities are not supported, so a host that is trusted only through one of them
+//! counts as unknown. A key that is revoked for any host is refused for all hosts.
 
 use std::{fs, io::ErrorKind, path::Path};
 
@@ -21,12 +21,12 @@ use ssh2::{CheckResult, HashType, KnownHostFileKind, MethodType, Session};
 use super::{Endpoint, HostKeys};
 use crate::Error;
 
-/// The keys that a host may show, and the keys that no host may show.
+/// The keys that are trusted for one host, and the keys that are refused for all hosts.
 #[derive(Default)]
 pub(super) struct Trusted {
-    /// The keys under the name and the port of the host.
+    /// The keys listed for the host's name and port.
     own: Vec<Vec<u8>>,
-    /// The keys under the name of the host alone, if its port is not 22. They may belong to another server on the host.
+    /// The keys listed for the host's name without a port, if the port is not 22. They may belong to another server on the host.
     shared: Vec<Vec<u8>>,
     /// The keys that were revoked.
     revoked: Vec<Vec<u8>>,
@@ -92,7 +92,7 @@ impl Trusted {
         session.method_pref(MethodType::HostKey, &methods.join(","))
     }
 
-    /// Checks the key that the server showed.
+    /// Checks the key that the server presented.
     pub(super) fn check(&self, session: &Session, to: &Endpoint) -> Result<(), Error> {
         let Some((key, _)) = session.host_key() else {
             return Err(refusal(to, "the server showed no host key".to_owned()));

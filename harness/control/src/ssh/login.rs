@@ -1,4 +1,4 @@
-//! Logs in to a node. Tries the configured authentication methods in order.
+//! Logs in to a node over SSH. Tries the configured authentication methods in order.
 
 use std::time::Instant;
 
@@ -33,8 +33,8 @@ pub(super) fn log_in(session: &Session, to: &Endpoint, until: Instant) -> Result
                 "{}: accepted, but the server requires another method as well",
                 name(auth)
             )),
-            // A server may hang up after it has refused a method. If the connection is lost before any refusal, the server counts
-            // as unreachable.
+            // A lost connection counts as an unreachable server only during the first method. Later, the server may have hung up
+            // because it refused an earlier method.
             Err(Refused::Ssh(e)) if tried.is_empty() && is_gone(&e) => {
                 return Err(to.unreachable(format!(
                     "the connection was lost while logging in: {}",

@@ -1,10 +1,10 @@
 //! Sends long commands over standard input. The SSH server Dropbear closes the connection if a command has more than 9000 bytes.
 
-/// The largest number of bytes that are sent as a command.
+/// The length in bytes of the longest command that is sent directly.
 const LONGEST: usize = 8000;
 
-/// A script that reads `$0` lines from standard input and runs them as a command. If the input ends early, it runs nothing.
-/// read(1) consumes no more than one line, so the command gets all of the remaining input.
+/// A script that reads `$0` lines from standard input and runs them as a command. If the input ends early, the script runs nothing.
+/// read(1) never consumes input beyond the end of a line, so the command gets all of the remaining input.
 const READ: &str = r#"n=$0 all=
 while [ $((n -= 1)) -ge 0 ]; do IFS= read -r line || exit 125; all="$all$line
 "; done

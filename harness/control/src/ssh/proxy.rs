@@ -10,12 +10,12 @@ use std::{
     process::{Child, Command, Stdio},
 };
 
-/// A running command that connects a session with its server. The command is killed when this value is dropped.
+/// A running command that connects an SSH session to its server. The command is killed when this value is dropped.
 pub(super) struct Proxy(Child);
 
 impl Proxy {
-    /// Starts the command, and returns the connection through it. The returned `TcpStream` really is one end of a pair of Unix
-    /// sockets. This works because a session only uses operations that every stream socket supports.
+    /// Starts the command, and returns the connection through it. Despite its type, the returned `TcpStream` is one end of a
+    /// Unix socket pair. This works because an SSH session only uses operations that every stream socket supports.
     pub(super) fn start(words: &[String]) -> io::Result<(TcpStream, Self)> {
         let (program, arguments) = words.split_first().ok_or_else(|| {
             io::Error::new(io::ErrorKind::InvalidInput, "the proxy command is empty")
@@ -26,8 +26,8 @@ impl Proxy {
             .stdin(OwnedFd::from(theirs.try_clone()?))
             .stdout(OwnedFd::from(theirs))
             .stderr(Stdio::piped())
-            // In a process group of its own, the command does not receive Ctrl-C. The run still needs its nodes after Ctrl-C, to
-            // heal them.
+            // In a process group of its own, the command does not receive Ctrl-C. After Ctrl-C, the run still needs the
+            // connection, to undo the faults on the node.
             .process_group(0)
             .spawn()?;
         Ok((TcpStream::from(OwnedFd::from(ours)), Self(child)))

@@ -5,7 +5,7 @@
 //! full stream cannot block the others.
 //!
 //! If libssh2 has sent only a part of a packet, it must send the rest before it does anything else. This never takes long,
-//! because the packet fits into the window that the other side has granted.
+//! because the packet fits into the flow-control window that the server has granted.
 
 use std::{
     io::{ErrorKind, Read, Write},
@@ -23,7 +23,7 @@ use crate::{Command, Error, Output, remote::OUTPUT_LIMIT};
 const EAGAIN: i32 = -37;
 /// The error code of libssh2 for a channel request that the server denied.
 const REQUEST_DENIED: i32 = -22;
-/// The time that schism waits for a command after its deadline. By then, the command's own timer has ended it.
+/// The extra time that schism waits after a command's deadline. Within this time, a timer on the node should kill the command.
 const GRACE: Duration = Duration::from_secs(5);
 
 /// A session that is logged in.
@@ -38,8 +38,8 @@ pub(super) struct Session {
 
 impl Drop for Session {
     fn drop(&mut self) {
-        // Shut the socket down first. Otherwise, libssh2 would wait for the server to confirm the close, and would leak its
-        // memory if that fails.
+        // Shut the socket down first. Otherwise, libssh2 would wait for the server to confirm the close, and would leak the
+        // session's memory if no confirmation came.
         let _ = self.socket.shutdown(Shutdown::Both);
     }
 }
@@ -139,7 +139,7 @@ impl Session {
             }
         }
         if open {
-            // The command has ended without reading its input. That is no error.
+            // The command has ended without reading its input. That is not an error.
             self.wait(until, || channel.send_eof())?;
         }
         // The exit status may arrive after the end of the output, but it arrives before the other side closes the channel.

@@ -11,8 +11,8 @@ use rustix::net::sockopt;
 
 use super::{Endpoint, proxy::Proxy};
 
-/// The idle time after which the kernel sends a TCP keepalive probe, and the interval between two probes. The probes also check
-/// the connections of unused sessions.
+/// The idle time after which the kernel sends a TCP keepalive probe, and the interval between two probes. The probes detect a
+/// lost connection even while its session is unused.
 const PROBE: Duration = Duration::from_secs(15);
 /// The number of unanswered keepalive probes after which the connection counts as lost.
 const PROBES: u32 = 4;
@@ -42,7 +42,7 @@ fn direct(to: &Endpoint, until: Instant) -> Result<TcpStream, String> {
     Ok(socket)
 }
 
-/// Connects to the host. Tries the addresses of the host in turn, and gives each address its share of the time.
+/// Connects to the host. Tries the addresses of the host in turn, and splits the remaining time evenly among those not yet tried.
 fn reach(to: &Endpoint, until: Instant) -> std::io::Result<TcpStream> {
     let addresses: Vec<_> = (to.host.as_str(), to.port).to_socket_addrs()?.collect();
     let mut last = std::io::Error::new(
@@ -67,7 +67,8 @@ fn configure(socket: &TcpStream) -> std::io::Result<()> {
     sockopt::set_tcp_keepidle(socket, PROBE)?;
     sockopt::set_tcp_keepintvl(socket, PROBE)?;
     sockopt::set_tcp_keepcnt(socket, PROBES)?;
-    // Use the same timeout for unacknowledged data. By default, the kernel would retransmit it for a quarter of an hour.
+    // Give up on unacknowledged data after the same time as on unanswered probes. By default, the kernel would retransmit the
+    // data for a quarter of an hour.
     let unheard = PROBE * PROBES;
     sockopt::set_tcp_user_timeout(socket, u32::try_from(unheard.as_millis()).unwrap_or(0))?;
     Ok(())

@@ -1,6 +1,6 @@
 //! Limits the number of concurrent logins to one SSH server. By default, sshd starts to drop new connections when ten connections
-//! have not authenticated yet. The commands that verify faults can reach this number if several nodes share a server, as the
-//! containers of one host do.
+//! have not authenticated yet. The commands that verify faults can reach this limit if several nodes share an SSH server. For
+//! example, all containers of one host share that host's server.
 
 use std::{
     sync::{Condvar, Mutex, PoisonError},
@@ -15,11 +15,11 @@ static UNDER_WAY: Mutex<Vec<String>> = Mutex::new(Vec::new());
 /// The signal that a login has ended.
 static ENDED: Condvar = Condvar::new();
 
-/// The permission for one login. It ends when this value is dropped.
+/// A permit for one login. Dropping the value releases the permit.
 pub(super) struct Turn(String);
 
 impl Turn {
-    /// Waits until a server has room for another login, but no longer than `patience`.
+    /// Waits until a server has room for another login, and returns a permit. After `patience`, returns the permit anyway.
     pub(super) fn take(server: String, patience: Duration) -> Self {
         let all = UNDER_WAY.lock().unwrap_or_else(PoisonError::into_inner);
         let full = |all: &mut Vec<String>| all.iter().filter(|s| **s == server).count() >= AT_ONCE;

@@ -1,4 +1,4 @@
-//! Tests the verification of SSH host keys, which shows whether a server is the expected host.
+//! Tests how the SSH client verifies host keys, to make sure that a server is the expected host.
 
 use std::{fs, process::Command as Process};
 
@@ -82,7 +82,7 @@ fn a_host_known_by_any_one_of_its_keys_is_accepted() {
     for kind in kinds {
         with(&sshd, &line(&sshd, kind)).unwrap();
     }
-    // One right key is enough, whatever the other lines contain.
+    // One matching key is enough, whatever the other lines contain.
     let known = format!(
         "what is this?\n@cert-authority * {}{}",
         sshd.text("stranger.pub"),

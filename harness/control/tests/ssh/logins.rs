@@ -1,4 +1,4 @@
-//! Tests which logins are accepted, and what the errors say about refused logins.
+//! Tests which SSH logins are accepted, and what the errors say about refused logins.
 
 use schism_control::{Auth, Error, HostKeys, Password, Ssh};
 

@@ -6,7 +6,7 @@ use schism_control::{Command, Endpoint, Error, Remote as _, Ssh};
 
 use crate::sshd::{FIND_SSHD, Sshd, exists, serving, sh, signal, soon};
 
-/// Returns a command that writes a line. When it runs for the first time, it also kills its own SSH connection.
+/// Returns a command that appends a line to the file `runs`. On its first run, the command also kills its own SSH connection.
 fn deadly(sshd: &Sshd) -> Command {
     let script = format!(
         "echo run >>\"$1\"\n[ \"$(wc -l <\"$1\")\" -eq 1 ] || exit 0\n{FIND_SSHD}\nkill -9 $p; sleep 600"
@@ -41,7 +41,7 @@ fn a_command_that_was_not_sent_is_sent_on_a_new_connection() {
     let ssh = sshd.connect();
     let (other, pid) = (sshd.connect(), serving(&ssh));
     signal(&other, pid, "KILL");
-    soon("it is gone", || !exists(&other, pid));
+    soon("the sshd process is gone", || !exists(&other, pid));
     let once = sh(
         "echo run >>\"$1\"",
         [sshd.path("runs").display().to_string()],
@@ -111,8 +111,8 @@ fn something_else_than_ssh_is_named_with_its_words_made_harmless() {
     assert!(error.contains(r"220 mail\u{1b}[2J"), "{error}");
 }
 
-/// Starts a server that accepts a connection, sends `words`, and then sends nothing until the returned sender is dropped. Also
-/// returns its port.
+/// Starts a server that accepts a connection, sends `words`, and then sends nothing until the returned sender is dropped.
+/// Returns the server's port and that sender.
 fn silent(words: &'static [u8]) -> (u16, mpsc::Sender<()>) {
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
     let port = listener.local_addr().unwrap().port();

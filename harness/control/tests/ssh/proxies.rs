@@ -1,4 +1,4 @@
-//! Tests SSH connections that do not go to the node directly, but through a proxy command, such as one that uses a jump host.
+//! Tests SSH connections that reach the node through a proxy command, for example via a jump host.
 
 use schism_control::{Error, RemoteExt as _, Ssh};
 

@@ -10,8 +10,8 @@ use std::{
     thread,
 };
 
-/// Starts a relay to `port`, and returns the port of the relay. After `budget` bytes from clients, connections break, and new
-/// ones are closed at once.
+/// Starts a relay to `port`, and returns the port of the relay. Once the clients have sent `budget` bytes in total, the relay
+/// breaks each connection that sends more, and closes new connections at once.
 pub(crate) fn relay(port: u16, budget: u64) -> u16 {
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
     let here = listener.local_addr().unwrap().port();

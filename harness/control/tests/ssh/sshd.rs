@@ -1,10 +1,10 @@
-//! Starts an sshd for a single test. It has its own port, and its keys and configuration are in a temporary directory. It ends
-//! with the test, however the test ends.
+//! Starts an sshd for a single test. The sshd has its own port, and its keys and configuration are in a temporary directory. It
+//! is killed when the test ends, even if the test fails or crashes.
 //!
 //! If the tests run as root, the sshd runs in its own mount and PID namespaces. The mount namespace has the directory in `/run`
 //! that sshd needs. It also has a test user and sudo rules, which the machine itself never sees. When the PID namespace ends, all
-//! processes that a test has started or stopped in it end, too. Process IDs on the node are therefore valid only in this
-//! namespace, so tests look for processes and send signals through SSH.
+//! processes in it are killed, including those that a test has paused. Process IDs that a test sees over SSH are valid only in
+//! this namespace, so tests must also use SSH to look for processes and to send signals.
 
 use std::{
     fs,
@@ -24,7 +24,7 @@ use schism_control::{
 const SSHD: &str = "/usr/sbin/sshd";
 /// The longest time to wait for something that must happen.
 pub(crate) const SOON: Duration = Duration::from_secs(20);
-/// A user with a password and a home in the namespace of a [`Sshd`].
+/// A test user that has a password and a home directory, and exists only in the namespace of a [`Sshd`].
 pub(crate) const USER: &str = "schismtest";
 pub(crate) const PASSWORD: &str = "correct horse";
 
@@ -42,7 +42,8 @@ impl Drop for Sshd {
     }
 }
 
-/// Returns whether a test can run. If not, prints a warning, or fails if `SCHISM_REQUIRE_SSHD=1`.
+/// Returns `is`, which says whether the test's prerequisite `what` is available. If the prerequisite is missing, prints a
+/// warning. With `SCHISM_REQUIRE_SSHD=1`, panics instead of warning.
 fn possible(what: &str, is: bool) -> bool {
     if !is {
         let required = std::env::var_os("SCHISM_REQUIRE_SSHD").is_some_and(|v| v == "1");
@@ -53,7 +54,7 @@ fn possible(what: &str, is: bool) -> bool {
     is
 }
 
-/// Returns whether the tests run as root, for tests that need root on the node. If not, warns or fails like `possible`.
+/// Returns whether the tests run as root. If not, warns or panics like `possible`. Tests that need root on the node call this.
 pub(crate) fn is_root_or_not_run(_: &Sshd) -> bool {
     possible("root", is_root())
 }
@@ -86,11 +87,11 @@ impl Sshd {
         // Try several times: another program may have taken the port that was free a moment ago.
         let (child, port) = (0..5)
             .find_map(|_| serve(dir.path(), host_keys))
-            .expect("an sshd that starts");
+            .expect("sshd starts within five attempts");
         Some(Self { dir, child, port })
     }
 
-    /// Starts an sshd like [`Self::with`], on a node that has sudo. Returns `None` if this is impossible.
+    /// Starts an sshd like [`Self::with`], on a node that has sudo. Returns `None` if root rights, sudo or sshd are missing.
     pub(crate) fn with_sudo(sudoers: &str) -> Option<Self> {
         let there = is_root() && Path::new("/usr/bin/sudo").exists();
         possible("root with sudo", there).then(|| Self::with(&["ed25519"], sudoers))?
@@ -145,7 +146,8 @@ fn keygen(file: &Path, kind: &str) {
     assert!(made.success());
 }
 
-/// Writes the files that replace those of the machine in the namespace: they contain the user and the rules for sudo.
+/// Writes `passwd`, `shadow` and `sudoers` with the test user and the sudo rules. In the namespace, these files replace those in
+/// `/etc`.
 fn make_up_user(dir: &Path, sudoers: &str) {
     let hash = Process::new("openssl")
         .args(["passwd", "-6", PASSWORD])
@@ -234,7 +236,7 @@ pub(crate) fn sh<S: Into<String>>(script: &str, args: impl IntoIterator<Item = S
     Command::script(script, args)
 }
 
-/// Lines of shell that set `p` to the process ID of the sshd under which they run.
+/// A shell snippet that sets `p` to the process ID of the nearest sshd among the ancestors of the shell.
 pub(crate) const FIND_SSHD: &str = r#"
 p=$$
 while [ "$(cat "/proc/$p/comm")" != sshd ]; do
@@ -242,7 +244,7 @@ while [ "$(cat "/proc/$p/comm")" != sshd ]; do
 done
 "#;
 
-/// Returns the process ID of the sshd behind one session: the session that the next command will use.
+/// Finds the SSH session that the next command will use, and returns the process ID of the sshd that serves this session.
 pub(crate) fn serving(ssh: &Ssh) -> u32 {
     let script = format!("{FIND_SSHD}echo $p");
     ssh.run(&sh(&script, [""; 0]))
@@ -268,7 +270,7 @@ pub(crate) fn exists(over: &Ssh, pid: u32) -> bool {
 pub(crate) fn soon(what: &str, mut is: impl FnMut() -> bool) {
     let until = Instant::now() + SOON;
     while !is() {
-        assert!(Instant::now() < until, "not in time: {what}");
+        assert!(Instant::now() < until, "timed out waiting for: {what}");
         thread::sleep(Duration::from_millis(10));
     }
 }

@@ -1,4 +1,4 @@
-//! Tests commands that become root through the real sudo. The user exists only in the mount namespace of the test's sshd.
+//! Tests commands that become root through the real sudo. The test user exists only in the mount namespace of the test's sshd.
 
 use schism_control::{Command, Error, HostKeys, Remote as _, Ssh};
 

@@ -17,8 +17,8 @@ pub struct EachProcess<F, G> {
 }
 
 /// Returns a generator that runs a separate generator for every process. `make` creates the generator of a process when the
-/// process can make its first call. After a call with an unknown outcome (`info`), the worker continues as a new process with a
-/// new generator. The whole generator is done when the generators of all processes are done.
+/// process is ready for its first call. Each process runs on a worker. After a call with an unknown outcome (`info`), that worker
+/// continues as a new process with a new generator. The returned generator is done when the generators of all processes are done.
 pub fn each_process<F: FnMut(Process) -> G, G>(make: F) -> EachProcess<F, G> {
     EachProcess {
         make,

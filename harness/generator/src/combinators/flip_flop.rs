@@ -13,8 +13,8 @@ pub struct FlipFlop<A, B> {
     done: bool,
 }
 
-/// Returns a generator that makes a call of `a`, then a call of `b`, and so on. It stops as soon as the generator whose turn it
-/// is has no more calls.
+/// Returns a generator that takes one call from `a`, then one from `b`, and so on. It stops as soon as `a` or `b` is asked for
+/// a call and has none left.
 pub fn flip_flop<A, B>(a: A, b: B) -> FlipFlop<A, B> {
     FlipFlop {
         a,

@@ -1,5 +1,5 @@
-//! Restricts generators to some of the workers. If two kinds of call have separate workers (lanes), slow calls of one kind
-//! cannot occupy the workers that the other kind needs.
+//! Restricts a generator of calls to a subset of the workers, called a *lane*. If two kinds of call have separate lanes, slow
+//! calls of one kind cannot occupy the workers that the other kind needs.
 
 use history::{Event, Operation};
 

@@ -1,4 +1,4 @@
-//! Combines several generators, the children, into one that takes each call from a random child.
+//! Combines several child generators into one generator, which takes each call from a random child.
 
 use history::{Event, Operation};
 use rand::RngExt;
@@ -32,8 +32,8 @@ pub fn weighted<G>(children: impl IntoIterator<Item = (u32, G)>, seed: Seed) -> 
 }
 
 impl<O: Operation, G: Generator<O>> Generator<O> for Mix<G> {
-    /// Picks a random child. If this child has no call now, asks the other children in order, so that they need not wait for
-    /// it.
+    /// Picks a random child. If this child has no call ready, asks the other children in order, so that one waiting child
+    /// does not hold up the rest.
     fn next(&mut self, cx: &Context) -> Next<O::Call> {
         let total: u64 = self.children.iter().map(|(w, _)| u64::from(*w)).sum();
         if total == 0 {

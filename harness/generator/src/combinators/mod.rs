@@ -35,16 +35,16 @@ use crate::{Boxed, Generator, Seed, Workers};
 
 /// Methods that change a generator. With them, the description of a workload reads from left to right.
 ///
-/// The trait is implemented for every type. Its methods do not need to know the `Operation`, the type that defines the calls and
-/// returns of a workload. So a source such as `calls([…])` can be used for every operation that has calls of this type. The
-/// compiler determines the operation only where the finished generator is used.
+/// The trait is implemented for every type. Its methods do not depend on the `Operation` (the type that defines the calls and
+/// returns of a workload). So a source such as `calls([…])` works for every `Operation` whose call type matches its elements. The
+/// compiler infers the `Operation` only where the finished generator is used.
 pub trait GeneratorExt: Sized {
     /// Makes at most `n` calls.
     fn limit(self, n: u64) -> Limit<Self> {
         Limit::new(self, n)
     }
-    /// Makes no new calls once the time `limit` has passed since the generator was first asked. Calls that are still open are
-    /// not interrupted.
+    /// Stops making calls after the duration `limit`, counted from the first time that the generator is asked for a call. Calls
+    /// that are still open are not interrupted.
     fn time_limit(self, limit: Duration) -> TimeLimit<Self> {
         TimeLimit::new(self, limit)
     }

@@ -1,5 +1,5 @@
 //! The basic generators of calls, which do not wrap other generators. Some take their calls from lists, iterators and functions.
-//! Two make no calls: [`sleep`] and [`log`].
+//! Two generators make no calls: [`sleep`] and [`log`].
 
 use std::time::Duration;
 
@@ -11,8 +11,8 @@ use crate::{Context, Generator, Next};
 #[derive(Debug, Clone)]
 pub struct Calls<I>(Option<I>);
 
-/// Returns a generator that makes these calls in order. `calls` can be any iterator, even an endless one, because it advances
-/// only when a call is needed.
+/// Returns a generator that makes these calls in order. `calls` can be any iterator, even an endless one, because the iterator
+/// advances only when a call is needed.
 pub fn calls<I: IntoIterator>(calls: I) -> Calls<I::IntoIter> {
     Calls(Some(calls.into_iter()))
 }
@@ -77,8 +77,8 @@ pub struct Sleep {
     until: Option<Nanos>,
 }
 
-/// Returns a generator that makes no calls, and is done after `length`, counted from the moment at which it is first asked. It
-/// keeps no worker busy.
+/// Returns a generator that makes no calls, and is done after `length`. The time starts when the generator is first asked for a
+/// call. No worker is occupied in the meantime.
 pub fn sleep(length: Duration) -> Sleep {
     Sleep {
         length,

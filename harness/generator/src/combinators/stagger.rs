@@ -1,6 +1,6 @@
 //! Limits the rate of calls.
 //!
-//! The generators of this file ask their inner generator for a call only when the call is due. A call that was generated
+//! The generators in this file ask their inner generator for a call only when the call is due. A call that was generated
 //! earlier might no longer fit the state of the run.
 
 use std::time::Duration;

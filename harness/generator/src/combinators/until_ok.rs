@@ -4,8 +4,8 @@ use history::{Event, Moment, Operation, Outcome};
 
 use crate::{Context, Generator, Next, generator::Own};
 
-/// The generator that [`GeneratorExt::until_ok`](crate::GeneratorExt::until_ok) returns. It stops after a success of its own
-/// calls, and ignores the calls that other generators make on the same workers.
+/// The generator that [`GeneratorExt::until_ok`](crate::GeneratorExt::until_ok) returns. It stops as soon as one of its own
+/// calls succeeds. It ignores the calls that other generators make on the same workers.
 #[derive(Debug, Clone)]
 pub struct UntilOk<G> {
     inner: G,

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 /// The number of names that the cache holds.
 const SLOTS: usize = 512;
-/// The length of the longest name in the cache. Longer names seldom occur twice.
+/// The maximum length of a cached name. Longer names seldom occur twice.
 const LONGEST: usize = 32;
 
 /// A cache of recent names. Its size is fixed: two names that hash to the same slot replace each other.
@@ -27,7 +27,7 @@ impl Names {
         if name.len() > LONGEST || self.0.is_empty() {
             return std::str::from_utf8(name).ok().map(Arc::from);
         }
-        // This is the FNV-1a hash. If a text contains collisions on purpose, they only cost time.
+        // This is the FNV-1a hash. Input that is crafted to cause collisions only makes parsing slower.
         let hash = name.iter().fold(0xcbf2_9ce4_8422_2325_u64, |hash, byte| {
             (hash ^ u64::from(*byte)).wrapping_mul(0x100_0000_01b3)
         });

@@ -12,7 +12,7 @@ use crate::Datum;
 /// The reason why no form could be parsed.
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) enum Trouble {
-    /// The slice ends inside a form, but the text continues.
+    /// The slice ends inside a form, and more text follows after the slice.
     Incomplete,
     /// The slice is not valid EDN.
     Wrong {
@@ -48,7 +48,7 @@ pub fn parse(text: &[u8]) -> Result<Option<Datum>, (usize, String)> {
     })
 }
 
-/// A position in a slice of EDN.
+/// A parser for a slice of EDN text, with its current position. A long text may be parsed in several slices.
 pub(crate) struct Scanner<'a> {
     text: &'a [u8],
     at: usize,

@@ -10,10 +10,10 @@ use crate::{Codec, Datum, Event, Fields, Key, Moment, Nodes, Outcome, Reason, li
 /// {:index 7, :time 1234567, :type :invoke, :process 3, :f :write, :value ["x" 17], :node "n2"}
 /// ```
 ///
-/// A key and a value become `[key value]`, as in `jepsen.independent`. When a call ends, its value is written again. If the call
-/// was successful and has a result, the result takes the place of the value. Errors are `:class` or `[:class "detail"]`.
+/// A key and a value become `[key value]`, as in `jepsen.independent`. The event that ends a call repeats the call's value. If the
+/// call was successful and has a result, the result takes the place of the value. Errors are `:class` or `[:class "detail"]`.
 ///
-/// In transactions (`f` is `txn`), the name of each access is a keyword, `[:append 3 1]`, as Elle requires. The keys of maps are
+/// In transactions (`f` is `txn`), the name of each access is a keyword, as Elle requires: `[:append 3 1]`. The keys of maps are
 /// keywords, or numbers if they look like numbers: `{:from 0, :to 1, :amount 5}`, `{0 10, 1 10}`.
 ///
 /// The caller must flush the output.
@@ -21,12 +21,12 @@ use crate::{Codec, Datum, Event, Fields, Key, Moment, Nodes, Outcome, Reason, li
 pub struct Writer<O: Codec, W>(Lines<O, W>);
 
 impl<O: Codec, W: Write> Writer<O, W> {
-    /// Returns a writer into `out`, with these names for the nodes.
+    /// Returns a writer that writes to `out` and uses these names for the nodes.
     pub fn new(out: W, nodes: Nodes) -> Self {
         Self(Lines::new(out, nodes))
     }
 
-    /// Writes one event. If it completes a call that was never written, returns an error of the kind `InvalidInput`.
+    /// Writes one event. Returns an `InvalidInput` error if the event completes a call whose invocation was never written.
     pub fn write(&mut self, event: &Event<O>) -> io::Result<()> {
         self.0.write(event, render)
     }
@@ -98,8 +98,8 @@ fn transaction(value: Datum) -> Datum {
     }
 }
 
-/// Converts the keys of a map, or of the maps in a list, to keywords and numbers, as Jepsen writes them. In JSON, they are
-/// always strings. No operation has maps at a deeper level.
+/// Converts map keys from JSON strings to the keywords and numbers that Jepsen uses. Handles a single map or a list of maps. No
+/// operation has maps at a deeper level.
 fn named(value: Datum) -> Datum {
     match value {
         Datum::Vector(rows) => Datum::vector(rows.into_iter().map(map)),

@@ -1,10 +1,10 @@
-//! Parses a recorded history in parallel, on all processors. Its text consists of *ops*, each of which says that a call began, or
-//! how it ended. The text is cut into blocks, at places where one op seems to end and the next one to begin. The blocks are
-//! parsed at the same time, and their ops are used in the order of the text.
+//! Parses a recorded history in parallel, on all processors. The text of a history consists of *ops*. Each op records the start
+//! or the end of a call. The text is cut into blocks at likely boundaries between ops. The blocks are parsed at the same time,
+//! and their ops are used in the order of the text.
 //!
-//! To be fast, the places for the cuts are chosen without parsing, so a cut can be wrong. This is noticed when the block before
-//! the cut is parsed, because its last op does not end in the block. From there on, the text is read op by op. So a wrong cut
-//! costs time, but nothing else.
+//! For speed, the cuts are chosen without parsing, so a cut can fall inside an op. The parser notices such a cut, because the
+//! last op of the block before the cut is incomplete. From there on, the text is read op by op. So a wrong cut costs time, but
+//! does not change the result.
 
 use std::{
     io::{self, BufRead, Cursor, Read},
@@ -24,12 +24,12 @@ use super::{
 const BLOCK: usize = if cfg!(test) { 200 } else { 1 << 18 };
 /// The number of blocks per thread in one batch. The threads wait for each other only at the end of a batch.
 const EACH: usize = 8;
-/// If there is only one block, and it is shorter than this, no threads are started to parse it.
+/// The length in bytes below which a batch of a single block is parsed without starting threads.
 const FEW: usize = BLOCK / 2;
-/// The greatest length of a block in bytes. If no op seems to end in it, the text is read op by op.
+/// The greatest length of a block in bytes. If no op seems to end within this length, the text is read op by op.
 const LONGEST: usize = 64 * BLOCK;
 
-/// A part of a text, and the ops in it. It is reused for a later part, so that its memory is allocated only once.
+/// A part of a text, and the ops in that part. A block is reused for later parts, so that its memory is allocated only once.
 #[derive(Default)]
 struct Block<T> {
     text: Vec<u8>,
@@ -48,8 +48,8 @@ impl<T> Block<T> {
 }
 
 impl<R: Read> Reader<R> {
-    /// Reads the text in blocks, until a block does not end where an op ends. `make` parses the text of a block. It adds the ops
-    /// to a `T`, and returns the number of bytes that they take. `take` gets this `T`, and must empty it. It also gets the text
+    /// Reads the text in blocks, and stops early if a block ends inside an op. `make` parses the text of a block, adds the ops to
+    /// a `T`, and returns the number of bytes that it parsed. `take` gets this `T`, and must empty it. `take` also gets the text
     /// of the block, and the place at which the block begins.
     pub(crate) fn blocks<T: Default + Send, E: From<io::Error>>(
         &mut self,
@@ -168,8 +168,8 @@ fn next<T>(waiting: &Mutex<impl Iterator<Item = T>>) -> Option<T> {
     waiting.next()
 }
 
-/// Returns the offset at which the last op of the text seems to begin, which is a likely boundary between two ops. Chooses the
-/// last map at the start of a line. If there is none, chooses the last map that directly follows another map.
+/// Returns the offset at which the last op of the text seems to begin, which is a likely boundary between two ops. Each op is
+/// a map, `{...}`. Chooses the last map at the start of a line, or else the last map that directly follows another map.
 fn end(text: &[u8]) -> Option<usize> {
     let begins = |at: &usize| matches!(text[*at], b'{' | b'#');
     let lines = (1..text.len()).rev().filter(|at| text[at - 1] == b'\n');
@@ -211,7 +211,7 @@ impl Place {
         }
     }
 
-    /// Returns the place at the end of this text, if the text begins here.
+    /// Returns the place at the end of this text, if the text begins at `self`.
     pub(super) fn after(self, text: &[u8]) -> Self {
         self.then(length(text))
     }

@@ -1,5 +1,5 @@
-//! Converts histories that other test tools (such as Jepsen) recorded to schism's typed histories. Such a history consists of
-//! *ops*, each of which says that a call began, or how it ended.
+//! Converts histories from other test tools, such as Jepsen, into schism's typed histories. The input is a text that consists of
+//! *ops*. Each op says that a call began, or how a call ended.
 //!
 //! Histories of other programs can be incomplete or ambiguous. This module handles them as follows, and [`Notes`] counts the
 //! changes:
@@ -7,8 +7,8 @@
 //!   number gets a process number.
 //! - The order of events is the order of the text. If an index is missing or repeated, the event gets the next free one. If a
 //!   time is missing or runs backwards, the event gets the time of the event before it. (In Jepsen's histories, times can run
-//!   backwards, because the beginning of a call has the time for which the call was planned.) A text whose lines are clearly out
-//!   of order is refused.
+//!   backwards, because an invocation records the time for which the call was scheduled.) A text whose lines are clearly out of
+//!   order is refused.
 //! - The meaning of a completed read of nil depends on the program that wrote the history: see [`Nil`].
 
 use std::{collections::BTreeMap, sync::Arc};
@@ -47,9 +47,9 @@ impl Assumptions {
     /// Returns the safe assumptions for a format. With them, the checker reports no violation for a correct register, whatever
     /// conventions the text follows.
     ///
-    /// In EDN and JSON, registers hold 0 at first and the results of reads of nil are unknown, as in Knossos's examples. A
-    /// register that held nothing at first passes, too, because its reads of nil are not checked. In logs and in schism's
-    /// journal, nil means that the register held nothing.
+    /// For EDN and JSON, the assumptions follow Knossos's examples: registers start at 0, and a read of nil has an unknown result.
+    /// A register that really started empty passes, too, because its reads of nil are not checked. In logs, in Plume's format and
+    /// in schism's journal, nil means that the register held nothing.
     pub fn of(format: Format) -> Self {
         match format {
             Format::Edn | Format::Json => Self {
@@ -116,7 +116,7 @@ pub fn history<O: Codec>(
         };
         let json = || match value {
             Datum::Nil => None,
-            value => Some(RawValue::from_string(value.to_json()).expect("it is JSON")),
+            value => Some(RawValue::from_string(value.to_json()).expect("valid JSON")),
         };
         let moment = match op.kind {
             Kind::Invoke => {
@@ -206,9 +206,9 @@ pub(super) struct Builder<O: Operation> {
     reasons: Vec<Reason>,
 }
 
-/// The number of the first process that has a name.
+/// The first process number for callers that have a name instead of a number.
 const NAMED: u32 = 1_000_000;
-/// The number of the first process that continues the work of another one.
+/// The first process number for processes that continue after a call with an unknown outcome.
 const RESUMED: u32 = 2_000_000;
 
 impl<O: Operation> Default for Builder<O> {
@@ -241,7 +241,8 @@ impl<O: Operation> Builder<O> {
         Ok(Some(self.going_on(process, op.kind)))
     }
 
-    /// Returns the number that a process has in the history, given the type of its next op.
+    /// Returns the process number under which the next op of `process` is recorded. `kind` is the type of that op. The number
+    /// changes when the process begins a call after a call with an unknown outcome.
     pub(super) fn going_on(&mut self, process: Process, kind: Kind) -> Process {
         let known = self.resumed.get(&process).copied().unwrap_or(process);
         if kind != Kind::Invoke || !self.pairing.ended(known) {
@@ -276,7 +277,7 @@ impl<O: Operation> Builder<O> {
         }
     }
 
-    /// Returns the end of a call that failed, or whose outcome is unknown.
+    /// Returns the completion of a call that failed, or whose outcome is unknown.
     pub(super) fn failed(&mut self, kind: Kind, class: Option<&str>) -> Moment<O> {
         let reason = self.reason(class);
         Moment::Complete(match kind {
@@ -285,7 +286,7 @@ impl<O: Operation> Builder<O> {
         })
     }
 
-    /// Returns the reason why a call did not succeed, by the class of its error.
+    /// Returns the failure reason for this error class, from the cache if possible.
     fn reason(&mut self, class: Option<&str>) -> Reason {
         /// The largest number of reasons that are stored. Without a limit, there could be very many, because some systems put
         /// values into the classes of their errors.
@@ -311,7 +312,7 @@ impl<O: Operation> Builder<O> {
         added.map_err(|error| error.at(op.place))
     }
 
-    /// Adds the next event. An error does not have its place in the text yet: the caller adds the place.
+    /// Adds the next event. If this returns an error, the caller must add the op's place in the text to the error.
     pub(super) fn add(
         &mut self,
         op: &Stamp<'_>,
@@ -410,7 +411,7 @@ pub(super) fn reason(error: Option<&Datum>) -> Reason {
     }
     match error.as_seq() {
         Some([class, details @ ..]) if class.as_name().is_some() => {
-            let class = class.as_name().expect("looked at above");
+            let class = class.as_name().expect("checked by the match guard");
             let details: Vec<String> = details.iter().map(detail).collect();
             Reason::with_detail(class, &details.join(" "))
         }

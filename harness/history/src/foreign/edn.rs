@@ -13,7 +13,7 @@ pub(super) struct Ops {
 }
 
 impl Ops {
-    /// Returns a reader for another thread, which continues in the same vector or list.
+    /// Returns a reader with which another thread can read a later part of the same vector or list.
     pub(super) fn alike(&self) -> Self {
         Self {
             close: self.close,
@@ -59,7 +59,7 @@ impl Ops {
             }
             (byte, _) => scanner.wrong(format!(
                 "an op must be a map, but this one begins with {:?}",
-                // A byte beyond ASCII is only a part of a character, so replace it.
+                // A non-ASCII byte is only part of a character and cannot be shown alone, so show 0x7f instead.
                 char::from(byte.min(0x7f))
             )),
         }

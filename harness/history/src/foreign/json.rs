@@ -118,7 +118,7 @@ impl<'de> Visitor<'de> for Fields {
     }
 }
 
-/// The name of a field; `None` if the field is not used.
+/// The field that a JSON key names, or `None` if the reader ignores this key.
 struct Name(Option<Field>);
 
 impl<'de> Deserialize<'de> for Name {

@@ -1,9 +1,9 @@
-//! Reads the ops of a recorded history from a log. Each op says that a call began, or how it ended. An op is a line with these
-//! columns: process, type, function, value and error.
+//! Reads a history from Jepsen's log or from its `history.txt`. A history consists of ops, each of which records the start or the
+//! outcome of a call. An op is a line with these columns: process, type, function, value and error.
 //!
 //! Jepsen's `history.txt` contains only such lines. In Jepsen's log, `INFO  jepsen.util -` comes before each op, and all other
-//! lines are skipped. The columns are EDN. If a call failed or its outcome is unknown, old logs have the error in the place of
-//! the value.
+//! lines are skipped. The columns are EDN. If a call failed or its outcome is unknown, old logs put the error in the value
+//! column.
 
 use super::{Caller, Draft, Field, Foreign, Kind, reader::Step};
 use crate::edn::{Names, Scanner, Trouble};
@@ -11,7 +11,7 @@ use crate::edn::{Names, Scanner, Trouble};
 /// The name of the logger, which precedes each op in a log.
 const LOGGER: &[u8] = b"jepsen.util";
 
-/// What the reader keeps between two ops.
+/// The state that the reader keeps from one op to the next.
 #[derive(Default)]
 pub(super) struct Ops {
     names: Names,
@@ -71,7 +71,7 @@ pub(super) fn is_op(line: &[u8], names: &mut Names) -> bool {
     head(&mut scanner).is_some()
 }
 
-/// Reads the first two columns. Returns `None` if they are not a caller and a type.
+/// Reads the first two columns. Returns `None` unless they are a process and a type, such as `3 :invoke`.
 fn head(scanner: &mut Scanner<'_>) -> Option<(Caller, Kind)> {
     let mut next = || match scanner.blank() {
         Ok(Some(_)) => scanner.form().ok(),

@@ -3,7 +3,7 @@
 //!
 //! [`sniff`] recognizes the format of a text and says why. A [`Reader`] reads the text as [`Foreign`] ops, one at a time.
 //! [`registers`] and [`history`] convert the ops to a typed [`History`](crate::History). The ops themselves are untyped: their
-//! values are [`Datum`]s. Only the functions for the conversion know what `:f :txn` or `:f :add` means.
+//! values are [`Datum`]s. Only the conversion functions know what `:f :txn` or `:f :add` means.
 //!
 //! ```
 //! use schism_history::foreign::{self, Assumptions};
@@ -16,9 +16,9 @@
 //! # Ok::<(), foreign::ForeignError>(())
 //! ```
 //!
-//! Memory: a reader holds one op and a buffer of [`BUFFER`] bytes. If an op is longer than that, the buffer grows
-//! to about twice [`LONGEST`] at most. [`read_registers`] and [`read_transactions`] also hold several blocks for each processor.
-//! A block has about 256 KiB of text, and the ops that were parsed from it.
+//! Memory: a reader holds one op and a buffer of [`BUFFER`] bytes. The buffer grows for a longer op, but never beyond about twice
+//! [`LONGEST`]. [`read_registers`] and [`read_transactions`] also hold several blocks for each processor. A block consists of
+//! about 256 KiB of text and the ops parsed from that text.
 
 mod blocks;
 mod convert;
@@ -55,7 +55,7 @@ pub enum Format {
     /// The same ops in JSON, in one array or one after the other, as elle-cli reads them.
     Json,
     /// Lines with process, type, function, value and error, as in Jepsen's `history.txt` and in Jepsen's log. Porcupine's
-    /// examples are such logs.
+    /// examples use this format.
     Log,
     /// Plume's transactions on registers: `w(KEY,VALUE,SESSION,TRANSACTION)` and `r(…)`. AWDIT's form is accepted, too:
     /// `w KEY VALUE`, `r KEY VALUE`, `-----` between transactions, `=====` between sessions. Each transaction becomes a call with
@@ -65,7 +65,7 @@ pub enum Format {
 
 impl Format {
     /// Returns whether the order of the ops is the order of real time. In Plume's text, only the ops of a single session are in
-    /// order. The order of ops of different sessions means nothing there.
+    /// order. Across sessions, the order means nothing.
     pub fn has_real_time(self) -> bool {
         self != Self::Plume
     }
@@ -262,8 +262,8 @@ impl Draft {
         Ok(())
     }
 
-    /// Moves some fields into the value, where [`Log`](crate::ops::Log) looks for them. Jepsen's Kafka tests write these fields
-    /// beside the value.
+    /// Moves `from_start` and `rebalanced` into the value, where [`Log`](crate::ops::Log) looks for them. Jepsen's Kafka tests
+    /// write these fields next to `:value` instead of inside it.
     fn log(&mut self) {
         if std::mem::take(&mut self.from_start) {
             let keys = std::mem::take(&mut self.value);

@@ -36,7 +36,7 @@ pub(super) struct Ended {
 /// The state that the reader keeps between two lines.
 pub(super) struct Ops {
     names: Names,
-    /// The names that ops and accesses get: `txn`, `r` and `w`.
+    /// The names of a transaction, a read and a write in the resulting ops: `txn`, `r` and `w`.
     called: [Arc<str>; 3],
     session: i64,
     /// The accesses of the current transaction so far.
@@ -62,7 +62,7 @@ impl Default for Ops {
     }
 }
 
-/// Remembers which transactions have ended, by their session and their number within the session. These numbers usually grow, so
+/// The set of ended transactions, each identified by its session and its number in that session. These numbers usually grow, so
 /// a comparison with the session's last number is usually enough to show that a transaction is new.
 #[derive(Default)]
 struct Numbers {
@@ -91,7 +91,7 @@ impl Numbers {
 }
 
 impl Ops {
-    /// Reads a line, or several lines of the open transaction. If a transaction ends there, stores it in `ended`.
+    /// Reads a line, or several lines of the open transaction. If this ends a transaction, stores the transaction in `ended`.
     pub(super) fn next(
         &mut self,
         text: &[u8],
@@ -109,7 +109,8 @@ impl Ops {
         })
     }
 
-    /// Reads the lines that continue the open transaction, as long as they have the usual form.
+    /// Reads the lines that continue the open transaction, as long as they have the form `w(4,0,15,0)` or `r(4,0,15,0)`.
+    /// Returns the number of bytes read.
     fn go_on(&mut self, text: &[u8]) -> usize {
         let mut taken = 0;
         while let Some((length, reads, [key, value, session, number])) = usual(&text[taken..])
@@ -229,7 +230,7 @@ impl Ops {
                 value,
                 ..Draft::default()
             };
-            let op = draft.finish().expect("it has a type and a process");
+            let op = draft.finish().expect("the op has a type and a process");
             Foreign { place, ..op }
         })
     }
@@ -268,7 +269,7 @@ fn line_of(text: &[u8]) -> &[u8] {
     text.trim_ascii()
 }
 
-/// Returns whether a line is a separator: the character `of` at least three times, and nothing else.
+/// Returns whether a line is a separator such as `---`: at least three characters, all equal to `of`.
 pub(super) fn rule(line: &[u8], of: u8) -> bool {
     line.len() >= 3 && line.iter().all(|b| *b == of)
 }

@@ -1,5 +1,5 @@
-//! Reads the ops of a recorded history through a buffer, and keeps track of the position in the text. Each op says that a call
-//! began, or how it ended.
+//! Reads the ops of a recorded history through a buffer, and keeps track of the position in the text. An *op* records the start
+//! or the end of a call.
 
 use std::io::{self, Read};
 
@@ -8,7 +8,7 @@ use crate::{brief::brief, edn::Trouble};
 
 /// The number of bytes that are read at a time.
 pub const BUFFER: usize = 256 << 10;
-/// The greatest length of an op in bytes. An op that has not ended when the buffer is this long is refused.
+/// The greatest length of an op in bytes. If an op is still incomplete when the buffer reaches this size, reading fails.
 pub const LONGEST: usize = 64 << 20;
 
 /// The result of reading the beginning of a slice.
@@ -39,13 +39,13 @@ pub(super) enum Notation {
 }
 
 impl Notation {
-    /// Returns a copy of the notation for another thread, and whether the notation is JSON. Works only for notations that are
-    /// read in blocks.
+    /// Returns a copy of the notation for another thread, and whether the notation is JSON. Works only for EDN and JSON, whose
+    /// text can be parsed in parallel blocks.
     pub(super) fn alike(&self) -> (Self, bool) {
         match self {
             Self::Edn(ops) => (Self::Edn(ops.alike()), false),
             Self::Json(ops) => (Self::Json(*ops), true),
-            Self::Log(_) | Self::Plume(_) => unreachable!("these are read one op after the other"),
+            Self::Log(_) | Self::Plume(_) => unreachable!("logs and Plume are not read in blocks"),
         }
     }
 
@@ -75,7 +75,7 @@ pub struct Reader<R> {
     pub(super) place: Place,
     /// Whether the rest of the text must be read op by op, and not in blocks.
     pub(super) one_by_one: bool,
-    /// The second op of a transaction in Plume's text. The first one was returned by the last call.
+    /// The second op of a transaction in Plume's text. The previous call of `next` returned the first op.
     ready: Option<Foreign>,
     done: bool,
 }
@@ -183,7 +183,7 @@ impl<R: Read> Reader<R> {
         match &self.notation {
             Notation::Plume(ops) => ops.written(ended, place),
             Notation::Edn(_) | Notation::Json(_) | Notation::Log(_) => {
-                unreachable!("these have ops")
+                unreachable!("only Plume's format records whole transactions")
             }
         }
     }

@@ -1,4 +1,5 @@
-//! Reads histories of registers, with `read`, `write` and `cas` (compare-and-set), from the formats of other programs.
+//! Reads register histories in the formats of other tools. The calls on a register are `read`, `write` and `cas`
+//! (compare-and-set).
 
 use std::io::Read;
 
@@ -18,7 +19,8 @@ use crate::{
 /// Converts ops to a history of registers. Each op says that a call began, or how it ended.
 ///
 /// The functions are `read`, `write` and `cas`. Their values are those of Jepsen's tutorial: nothing for `read`, `v` for
-/// `write`, and `[from to]` for `cas`. Keys may be in the values, in a field of their own, or missing from all ops.
+/// `write`, and `[from to]` for `cas`. An op's key may be part of its value, as in `[key v]`, or in a field of its own. A history
+/// may also have no keys at all.
 pub fn registers(
     ops: impl IntoIterator<Item = Result<Foreign, ForeignError>>,
     assumptions: &Assumptions,
@@ -37,7 +39,7 @@ pub fn read_registers<R: Read>(
 ) -> Result<Imported<Register>, ForeignError> {
     let mut registers = Registers::new(assumptions);
     loop {
-        // Read the first op on its own. The text before it shows whether all ops are in a list.
+        // Read one op with the general parser first. The text before the first op shows whether a list encloses all ops.
         match text.pull()? {
             Pulled::Op(op) => registers.take(&op)?,
             Pulled::Txn(ended, place) => {
@@ -129,7 +131,7 @@ impl Registers {
     }
 }
 
-/// A fast reader for ops that are written in the usual form.
+/// A fast reader for ops in the usual form, with values such as `3`, `[1 2]` or `[key [1 2]]`. Other ops go to the general parser.
 #[derive(Default)]
 struct Usual;
 
@@ -150,8 +152,8 @@ enum Value {
 }
 
 impl Straight for Usual {
-    /// A value as it was read. The pair `[a b]` becomes `(Some(a), b)`, where `a` is parsed as a key because it may be one. The
-    /// integer `n` becomes `(None, n)`.
+    /// A parsed value. The integer `n` becomes `(None, n)`, and the pair `[a b]` becomes `(Some(a), b)`. `a` is parsed as a key,
+    /// although it may turn out to be the `from` of a `cas`.
     type Value = (Option<Key>, Value);
     type Said = (Head, Said);
 
@@ -217,7 +219,7 @@ fn two(scan: &mut Scan<'_>) -> Option<Value> {
     (known == 2).then_some(Value::Two(both[0], both[1]))
 }
 
-/// Reads a list of two integers in JSON. Returns `None` if it does not have the usual form.
+/// Reads a list of two integers in JSON. Returns `None` if the text does not have the usual form.
 pub(crate) fn usual_pair(json: &str) -> Option<(i64, i64)> {
     let mut scan = Scan::new(json.as_bytes(), true);
     match two(&mut scan)? {

@@ -38,7 +38,7 @@ pub(crate) struct Scan<'a> {
     json: bool,
     /// Whether an op must end on the line on which it begins.
     lines: bool,
-    /// How the last op was written: the text before each value, and the field that the value belongs to. The last entry is the
+    /// The layout of the previous op: the text before each value, and the field that the value belongs to. The last entry is the
     /// text at the end of the op, and has no field.
     form: Vec<(Literal, Option<Field>)>,
 }
@@ -54,7 +54,7 @@ pub(crate) struct Op<'a, V> {
     pub(crate) index: Option<i64>,
     pub(crate) time: Option<i64>,
     pub(crate) node: Option<Arc<str>>,
-    /// The class of an error that has no details.
+    /// The class of the op's error. An error with details is left to the general parser.
     pub(crate) error: Option<Arc<str>>,
 }
 
@@ -183,7 +183,7 @@ impl<'a> Scan<'a> {
         let (mut n, mut length) = digits
             .first_chunk()
             .map_or((0, 0), |eight| eight_digits(*eight));
-        // This is seldom needed: few integers have more than seven digits or stand at the end of the text.
+        // This slow loop seldom runs: few integers have more than seven digits or begin in the last seven bytes of the text.
         if length == 8 || length == 0 {
             while let Some(digit) = digits.get(length).map(|byte| byte.wrapping_sub(b'0'))
                 && digit <= 9
@@ -321,7 +321,7 @@ impl<'a> Scan<'a> {
         self.whatever_order(names, &mut value)
     }
 
-    /// Reads an op that has the same fields as the last one, written in the same way. Most ops do.
+    /// Reads an op that has the same fields and layout as the previous op. This is the common case.
     #[inline]
     fn like_the_last<V>(
         &mut self,
@@ -340,7 +340,7 @@ impl<'a> Scan<'a> {
         None
     }
 
-    /// Reads an op that has the usual fields in any order, and remembers how it was written.
+    /// Reads an op that has the usual fields in any order, and remembers its layout.
     fn whatever_order<V>(
         &mut self,
         names: &mut Names,
@@ -367,7 +367,7 @@ impl<'a> Scan<'a> {
             }
             match field {
                 Some(field) => {
-                    // Leave an op that has a field twice to the general parser.
+                    // If a field occurs twice, leave the op to the general parser.
                     let bit = 1 << field as u16;
                     (seen & bit == 0).then(|| seen |= bit)?;
                     self.field(field, &mut op, names, value)?;
@@ -441,7 +441,7 @@ impl Literal {
     }
 }
 
-/// Returns the number at the beginning of these bytes, and how many of them are its digits. All eight bytes are processed
+/// Returns the number at the beginning of these bytes, and how many digits it has. All eight bytes are processed
 /// together, as [Lemire](https://lemire.me/blog/2022/01/21/swar-explained-parsing-eight-digits/) explains.
 #[inline]
 fn eight_digits(bytes: [u8; 8]) -> (i64, usize) {

@@ -1,4 +1,4 @@
-//! Recognizes the format of a text by its first characters.
+//! Detects the format of a history file, such as Jepsen's EDN or schism's journal, from the beginning of the file.
 
 use super::{ForeignError, Format, log, plume};
 use crate::edn::Names;
@@ -75,9 +75,9 @@ pub fn sniff(head: &[u8]) -> Result<Sniffed, ForeignError> {
     }
 }
 
-/// Returns whether a line comes from schism's journal, even if the line is cut off. There are two signs. Lines that schism
-/// writes begin with the index, the time and the process, without blanks. Journals that other programs write begin with the
-/// index, and contain a key.
+/// Returns whether a line comes from schism's journal, even if the line is truncated. Two forms are accepted. A line that
+/// schism wrote begins with the fields `index`, `time` and `process`, without spaces. A line that another program wrote in this
+/// format must begin with the field `index` and contain the field `key`.
 fn is_ours(line: &[u8]) -> bool {
     let mut rest = line;
     let ordered = [&br#"{"index":"#[..], br#","time":"#, br#","process":"#]
@@ -93,7 +93,7 @@ fn is_ours(line: &[u8]) -> bool {
     ordered || line.starts_with(br#"{"index":"#) && line.windows(6).any(|part| part == br#""key":"#)
 }
 
-/// Returns the offset of a part within its text.
+/// Returns the offset at which the subslice `part` begins in `text`.
 fn offset_of(text: &[u8], part: &[u8]) -> usize {
     let whole = text.as_ptr().addr();
     part.as_ptr().addr().saturating_sub(whole).min(text.len())

@@ -1,5 +1,5 @@
-//! Reads another tool's history in blocks of text, and converts its ops directly to calls. An op is an entry that says that a
-//! call began, or how it ended. Only ops that are written in an unusual way need an intermediate form.
+//! Reads another tool's history in blocks of text, and converts its ops directly to calls. An op is one entry of the history:
+//! it records the start or the end of a call. Only ops that are written in an unusual way go through the general form, `Foreign`.
 
 use std::io::Read;
 
@@ -10,7 +10,7 @@ use super::{
 };
 use crate::edn::Names;
 
-/// A converter from ops to the calls of one operation.
+/// A converter from ops to calls of one type, such as register calls or transactions.
 pub(super) trait Straight: Default + Send {
     /// The intermediate form of an op's value, which is kept until the other fields of the op have been read.
     type Value;
@@ -53,7 +53,7 @@ impl<S: Straight> Default for Ops<S> {
 }
 
 impl<R: Read> Reader<R> {
-    /// Reads the text block by block, and passes each op to `take`. Stops at the first block that does not end at the end of an
+    /// Reads the text block by block, and passes each op to `take`. Stops early if a block ends in the middle of an
     /// op. If `take` returns an error, adds the position of the op to the error.
     pub(super) fn straight<S: Straight>(
         &mut self,
@@ -74,7 +74,8 @@ impl<R: Read> Reader<R> {
 }
 
 impl<S: Straight> Ops<S> {
-    /// Reads the ops of a block. `notation` says whether all ops are in a list. Returns the number of bytes that the ops take.
+    /// Reads the ops of a block. `notation` says whether the text is EDN or JSON, and whether a list encloses all ops. Returns
+    /// the number of bytes that were parsed.
     fn read(&mut self, text: &[u8], notation: &Notation) -> usize {
         self.shared.clear();
         let taken = self.read_all(text, notation);
@@ -125,7 +126,8 @@ mod tests {
         }
     }
 
-    /// Checks that a text gives the same history in blocks and op by op, both as registers and as transactions.
+    /// Checks that reading a text in blocks gives the same history as reading it op by op. The text is read once as register
+    /// calls and once as transactions.
     fn agree(text: &str) {
         let ops = || open(text.as_bytes()).map(|(_, ops)| ops);
         let Ok(_) = ops() else { return };
@@ -181,8 +183,8 @@ mod tests {
             .prop_map(str::to_owned)
     }
 
-    /// Generates ops in EDN, in pairs. The first op of a pair begins a call. The second one usually ends it, and has the same
-    /// value.
+    /// Generates ops in EDN, in pairs. The first op of a pair begins a call. The second op has the same value, and usually
+    /// ends the call.
     fn ops() -> impl Strategy<Value = Vec<String>> {
         let more = prop::sample::select(vec![
             "",
@@ -248,7 +250,7 @@ mod tests {
         #[test]
         fn so_is_json(ops in ops(), array in any::<bool>()) {
             let all = crate::edn::parse(format!("[{}]", ops.concat()).as_bytes());
-            // Some of the values are invalid in EDN, too.
+            // Some generated values are not valid EDN, so they cannot be converted to JSON. Skip those cases.
             let Ok(Some(all)) = all else { return Ok(()) };
             let all: Vec<String> = all.as_seq().unwrap().iter().map(crate::Datum::to_json).collect();
             agree(&if array { format!("[{}]", all.join(",")) } else { all.join("\n") });

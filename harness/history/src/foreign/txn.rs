@@ -2,8 +2,10 @@
 //!
 //! The steps are read directly from the text. The general function [`history`](super::history) would convert them to the JSON of
 //! schism's journal first. But a history of transactions consists mostly of numbers in lists, and copying these twice would take
-//! as long as reading them. Histories that contain only transactions sometimes leave out the field `f`, the name of the
-//! function. So a call without this field is a transaction, too.
+//! as long as reading them.
+//!
+//! Histories that contain only transactions sometimes leave out the field `f`, the name of the function. So a call without this
+//! field counts as a transaction, too.
 
 use std::{io::Read, ops::Range, sync::Arc};
 
@@ -34,8 +36,8 @@ pub enum Start {
 impl Start {
     /// Returns the safe assumption for a format. With it, the checker reports no violation for a correct store, whatever the
     /// store held before the history began. A run that writes schism's journal begins with an empty store. Histories of other
-    /// programs do not say what the store held, and Jepsen's own workload of registers describes one "whose value is initially
-    /// 1".
+    /// programs do not say what the store held, and it need not have been empty: Jepsen's own register workload describes a
+    /// register "whose value is initially 1".
     pub fn of(format: Format) -> Self {
         match format {
             Format::Journal => Self::Absent,
@@ -44,7 +46,7 @@ impl Start {
     }
 }
 
-/// Writes the assumption in words, such as `registers hold nothing at first`.
+/// Writes the assumption in words, such as `registers start out empty`.
 impl std::fmt::Display for Start {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.write_str(match self {
@@ -93,8 +95,9 @@ pub fn read_transactions<R: Read>(mut text: Reader<R>) -> Result<Imported<Txn>, 
     }
 }
 
-/// The transactions of a block that are written in the usual form, stored one after the other. With this layout, the threads that
-/// read blocks need not allocate memory for each call. Only the thread that builds the history allocates this memory.
+/// The transactions from one block of text, stored one after the other. Transactions written in an unusual form are left out.
+/// With this layout, the threads that read blocks need not allocate memory for each call. Only the thread that builds the history
+/// allocates per call.
 #[derive(Default)]
 struct Usual {
     steps: Vec<TxnStep>,
@@ -111,7 +114,7 @@ struct Part {
 
 impl Straight for Usual {
     type Value = Part;
-    /// The head of the op, and the transaction in its value, if it has a value.
+    /// The op's fields other than its value, and the transaction in the value, if the op has one.
     type Said = (Head, Option<Part>);
 
     fn clear(&mut self) {
@@ -269,8 +272,8 @@ fn take(builder: &mut Builder<Txn>, op: &Foreign) -> Result<(), ForeignError> {
 /// A completed transaction: its process, its call, and what it saw.
 type Done = (Process, TxnCall, TxnReturn);
 
-/// Converts a transaction. Returns `None` if something is wrong with it. Then its ops are converted one by one, which finds the
-/// error.
+/// Converts a transaction in Plume's format. Returns `None` if the transaction is invalid. The caller then converts its ops one
+/// by one, to find the exact error.
 fn plain(ended: &Ended) -> Option<Done> {
     let process = Process(u32::try_from(ended.session).ok()?);
     let mut steps = Vec::with_capacity(ended.accesses.len());
@@ -304,7 +307,7 @@ fn take_done(
         caller: Some(Caller::Process(i64::from(process.0))),
         ..Draft::default()
     };
-    let op = draft.finish().expect("it has a type and a process");
+    let op = draft.finish().expect("the draft has a kind and a caller");
     let op = Foreign { place, ..op };
     builder.push(&op, process, Moment::Invoke(call))?;
     builder.push(&op, process, Moment::Complete(Outcome::Ok(ret)))

@@ -1,6 +1,6 @@
 //! Parses a journal in parallel, in blocks of lines. A journal is schism's record of a run, with one event per line. This module
-//! stops at the first line that it cannot read, which may be incomplete. The sequential reader then handles that line and the
-//! rest.
+//! stops at the first line that it cannot parse, such as an incomplete last line. The sequential reader then handles that line
+//! and all later ones.
 
 use std::{collections::BTreeMap, io::BufRead, sync::Arc};
 
@@ -21,7 +21,8 @@ struct Lines<O: Codec> {
     lines: usize,
 }
 
-/// An event, as far as it can be understood from its block alone. The call that it ends may be in an earlier block.
+/// An event, decoded as far as its own block allows. If the event ends a call that began in an earlier block, the result of the
+/// call is decoded later.
 struct Told<O: Codec> {
     /// The number of the line within the block, from 0.
     line: usize,
@@ -105,7 +106,7 @@ impl<O: Codec> Lines<O> {
         taken
     }
 
-    /// Reads an `invoke` or `ok` event in its usual form. This is the fast path. Returns `None` for any other line, and leaves
+    /// Reads an `invoke` or `ok` event in its usual form. This is the fast path. For any other line, returns `None` and leaves
     /// `open` unchanged. The caller then parses the line with [`event`](Self::event).
     fn usual(
         &self,

@@ -73,8 +73,7 @@ impl Codec for Anything {
     }
 }
 
-/// Returns a copy of the name that lives as long as the program. Other operations use constants for the names of their
-/// functions, so the names must have this lifetime.
+/// Interns a function name. Function names must be `&'static str`, because all other operations use string constants for them.
 fn kept(f: &str) -> Result<&'static str, String> {
     static NAMES: Mutex<BTreeSet<&'static str>> = Mutex::new(BTreeSet::new());
     let mut names = NAMES.lock().unwrap_or_else(PoisonError::into_inner);

@@ -1,5 +1,5 @@
-//! A bank: transfers between accounts, and reads of all balances at once. The calls have the same names as in Jepsen's workload
-//! `bank`.
+//! The operations of the bank workload: transfers between accounts, and reads of all balances at once. The calls have the same
+//! names as in Jepsen's workload `bank`.
 
 use std::collections::BTreeMap;
 
@@ -91,7 +91,7 @@ impl Codec for Bank {
         match call {
             BankCall::Transfer { .. } => Ok(BankReturn::Done),
             BankCall::Read => {
-                // The value can also be a list. The positions in it are then the names of the accounts.
+                // The balances are either a JSON object or a list. In a list, the index of a balance is the name of its account.
                 let list = parse::<Vec<Option<i64>>>("read", value);
                 if let Ok(list) = list {
                     let all = (0..).map(Key::Int).zip(list);

@@ -1,4 +1,5 @@
-//! Consensus: clients propose a value, and learn which value was decided. Each key is a separate decision.
+//! The calls to a consensus service and their results: clients propose a value, and learn which value was decided. Each key is a
+//! separate decision.
 
 use serde_json::value::RawValue;
 
@@ -18,7 +19,7 @@ pub struct ConsensusCall {
     pub op: ConsensusOp,
 }
 
-/// The operations of a decision.
+/// The operations on a decision.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum ConsensusOp {
     /// Proposes this value, and returns the value that was decided.
@@ -27,7 +28,7 @@ pub enum ConsensusOp {
     Learn,
 }
 
-/// The answer of a decision.
+/// The answer to a call about a decision.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum ConsensusReturn {
     /// The decided value; `None` if there is no decision yet.

@@ -1,5 +1,5 @@
-//! Counters: clients add to a counter and read it. The calls have the same names as in Jepsen's workload `counter`. With
-//! negative amounts, they are also those of Maelstrom's workload `pn-counter`.
+//! Counters: clients add to a counter and read it. The calls have the same names as in Jepsen's workload `counter`. Amounts
+//! may be negative, so the calls also cover Maelstrom's workload `pn-counter`.
 
 use serde_json::value::RawValue;
 

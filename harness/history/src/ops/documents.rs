@@ -1,5 +1,5 @@
-//! Documents: rows that are written one at a time and looked up one at a time. A search returns all rows at once, and promises
-//! to miss none (a strong read). The calls have the same names as in Jepsen's `dirty-read` tests of Elasticsearch and Crate.
+//! The operation type for document stores. Clients write and look up rows one at a time. A *strong read* is a search that must
+//! return all rows. The calls have the same names as in Jepsen's `dirty-read` tests of Elasticsearch and Crate.
 
 use serde_json::value::RawValue;
 

@@ -1,4 +1,5 @@
-//! A service that repeats every text that it gets. The call has the same name as in Maelstrom's workload `echo`.
+//! The call and the answer of an echo service, which returns every text that it gets. The call has the same name as in
+//! Maelstrom's workload `echo`.
 
 use serde_json::value::RawValue;
 
@@ -43,7 +44,7 @@ impl Codec for Echo {
     }
 
     fn decode_return(_: &EchoCall, value: Option<&RawValue>) -> Result<EchoReturn, String> {
-        // Maelstrom's histories have the whole answer, in which the text is one field.
+        // Maelstrom's histories record the whole body of the answer, with the text in the field `echo`.
         #[derive(serde::Deserialize)]
         #[serde(untagged)]
         enum Said {

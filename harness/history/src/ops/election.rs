@@ -1,4 +1,4 @@
-//! Elections: clients ask a node who leads, and in which term.
+//! The operation type for leader elections: a client asks a node who the leader is, and in which term.
 
 use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;

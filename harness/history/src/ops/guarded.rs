@@ -1,5 +1,5 @@
-//! Guarded inserts: a transaction checks whether a group is empty, and inserts a row if it is. At most one insert into each
-//! group may succeed. The call has the same name as in Jepsen's test `adya`, which looks for the anomaly G2 of transactions.
+//! Guarded inserts: a transaction inserts a row into a group of rows only if it finds the group empty. At most one insert into
+//! each group may succeed. The call is named `insert`, as in Jepsen's test `adya`, which looks for the isolation anomaly G2.
 
 use serde_json::value::RawValue;
 
@@ -15,8 +15,8 @@ pub struct Guarded;
 pub struct GuardedCall {
     /// The group.
     pub key: Key,
-    /// The row. Two inserts into the same group use different rows, or even different tables. So the inserts do not conflict
-    /// with each other as rows. Only the check whether the group is empty can prevent the second one.
+    /// The row. Two inserts into the same group use different rows, or even different tables. So the inserts have no
+    /// write-write conflict, and only the check for an empty group can prevent the second insert.
     pub row: i64,
 }
 
@@ -51,7 +51,7 @@ impl Codec for Guarded {
             "insert" => Ok(GuardedCall {
                 key: key.ok_or("a guarded insert needs a \"key\"")?,
                 row: match parse::<[Option<i64>; 2]>(f, value) {
-                    // Jepsen writes a pair: the row of one of two tables, and nil for the other.
+                    // Jepsen uses two tables, and writes `[row nil]` or `[nil row]` to show which table gets the row.
                     Ok([Some(row), None] | [None, Some(row)]) => row,
                     _ => parse(f, value)?,
                 },

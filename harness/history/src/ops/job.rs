@@ -1,5 +1,5 @@
-//! Jobs that count records: clients submit a job, and read its state and its output. The input of a job with `n` records is the
-//! numbers from 1 to `n`.
+//! The operations on jobs that count records: clients submit a job, and read its state and its output. The input of a job with
+//! `n` records is the numbers from 1 to `n`.
 
 use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;

@@ -1,4 +1,4 @@
-//! Reads and writes the arguments and results of calls as JSON, and makes the error messages for invalid ones.
+//! Reads and writes the arguments and results of calls as JSON, and builds the error messages for invalid calls.
 
 use serde::{Serialize, de::DeserializeOwned};
 use serde_json::value::RawValue;
@@ -24,16 +24,16 @@ pub(super) fn parse_or_nothing<T: DeserializeOwned>(
 
 /// Returns a value as JSON.
 pub(super) fn text<T: Serialize>(value: &T) -> String {
-    serde_json::to_string(value).expect("numbers, strings and lists of them can be written")
+    serde_json::to_string(value).expect("numbers, strings and lists are serializable")
 }
 
-/// Returns the error message for a function that an operation does not have.
+/// Returns the error message for an unknown function `f`. `what` names the kind of object, and `has` lists its functions.
 pub(super) fn unknown(what: &str, f: &str, has: &str) -> String {
     format!("{what} has no call {f:?}; it has {has}")
 }
 
-/// Converts the name of a field in a JSON object to a key. JSON allows only strings there, so a name that looks like a number
-/// becomes a number.
+/// Converts the name of a field in a JSON object to a key. JSON writes even an integer key as a string, so a name that looks like
+/// an integer becomes an integer key.
 pub(super) fn key(name: &str) -> Key {
     name.parse()
         .map_or_else(|_| Key::Text(name.into()), Key::Int)

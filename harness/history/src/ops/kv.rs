@@ -1,5 +1,5 @@
-//! Stores of strings: clients get a value, put one, or append to it. The calls have the same names as in the key-value histories
-//! of Porcupine, a checker for linearizability.
+//! The calls of a key-value store whose values are strings: get, put and append. The calls have the same names as in the
+//! key-value histories of Porcupine, a checker for linearizability.
 
 use std::sync::Arc;
 
@@ -15,7 +15,7 @@ pub struct Kv;
 /// A call to a store.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct KvCall {
-    /// The key; `None` if there is only one.
+    /// The key; `None` if the store has only one key.
     pub key: Option<Key>,
     /// The operation.
     pub op: KvOp,
@@ -26,9 +26,9 @@ pub struct KvCall {
 pub enum KvOp {
     /// Reads the string.
     Get,
-    /// Replaces the string by this one.
+    /// Replaces the string with the given text.
     Put(Arc<str>),
-    /// Appends this to the string.
+    /// Appends the given text to the string.
     Append(Arc<str>),
 }
 

@@ -1,12 +1,12 @@
-//! The calls of the lock workload and their results: clients acquire and release locks. A client holds a lock from the answer to
-//! its acquire until it sends the release.
+//! The calls of the lock workload and their results: clients acquire and release locks. A client holds a lock from the moment
+//! its `acquire` call returns until it sends its `release` call.
 
 use serde_json::value::RawValue;
 
 use super::json::{parse_or_nothing, unknown};
 use crate::{Codec, Fields, Key, Operation};
 
-/// Independent locks that start free.
+/// Independent locks, each free at first.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Lock;
 
@@ -33,7 +33,7 @@ pub enum LockOp {
 pub enum LockReturn {
     /// The lock was acquired or released.
     Done,
-    /// The lock was acquired, with this fencing token. With the tokens, a resource can refuse late writes of earlier owners.
+    /// The lock was acquired, with this fencing token. With the tokens, a resource can refuse late writes by earlier owners.
     Token(i64),
 }
 

@@ -1,6 +1,7 @@
-//! Logs of messages, as in Kafka and similar systems. Each log is a partition of a topic, and has a key. Producers send messages
-//! to logs and learn their offsets. Consumers choose their logs (`assign`), or let the system choose some for them
-//! (`subscribe`). Then they poll for the next messages. The calls have the same names as in Jepsen's workload `kafka`.
+//! The calls on message logs, as in Kafka and similar systems, and their JSON form. Each log is a partition of a topic, and is
+//! identified by a key. A producer sends a message to a log and learns the message's offset. A consumer chooses its logs
+//! (`assign`) or lets the system choose (`subscribe`), and then polls for the next messages. The calls have the same names as in
+//! Jepsen's workload `kafka`.
 //!
 //! ```text
 //! {"f":"send","value":[["send",1,7]]}                    → [["send",1,[0,7]]]
@@ -9,10 +10,10 @@
 //! {"f":"assign","value":[1,2]}, {"f":"subscribe","value":[1,2]}, {"f":"crash"}
 //! ```
 //!
-//! Jepsen writes two pieces of information into separate fields. Here, they are parts of the value:
+//! Jepsen writes two pieces of information into separate fields. schism puts them into `value` instead:
 //!
 //! - An assignment that begins at the start of its logs is `{"keys":[1,2],"seek-to-beginning?":true}`.
-//! - If a consumer received or lost logs during a call, the result of the call ends with their keys: `["rebalance",[1,2]]`.
+//! - If a consumer gained or lost logs during a call, the result ends with the keys of those logs: `["rebalance",[1,2]]`.
 
 use std::collections::BTreeMap;
 
@@ -38,7 +39,7 @@ pub enum LogCall {
     },
     /// Subscribes to these logs. The system decides which of them the client consumes.
     Subscribe(Vec<Key>),
-    /// Sends and polls in this order. If the system has transactions, all steps are in one transaction.
+    /// Performs these sends and polls in order. If the system has transactions, all steps are in one transaction.
     Do(Box<[LogStep]>),
     /// Discards the client with its state, and creates a new one.
     Crash,
@@ -69,7 +70,7 @@ pub enum LogReturn {
     Did {
         /// The results, in the order of the steps.
         steps: Box<[LogSeen]>,
-        /// The logs that this consumer received or lost during the call.
+        /// The logs that this consumer gained or lost during the call.
         rebalanced: Box<[Key]>,
     },
 }
@@ -246,7 +247,8 @@ fn name(steps: &[LogStep]) -> &'static str {
     }
 }
 
-/// Normalizes keys, so that they equal the keys in the results of polls, which are read from the field names of a JSON object.
+/// Normalizes keys to match the keys in poll results: `"1"` becomes `1`. In a poll result, the keys are the field names of a JSON
+/// object, so `"1"` and `1` look the same there.
 fn list(keys: Vec<Key>) -> Vec<Key> {
     keys.into_iter().map(as_in_objects).collect()
 }

@@ -1,4 +1,5 @@
-//! Sets whose operations take one element: add, remove and contains. Each operation returns a boolean.
+//! The calls and answers in a history of sets. The operations are `add`, `remove` and `contains`. Each takes one element and
+//! returns a boolean.
 
 use serde_json::value::RawValue;
 

@@ -1,5 +1,5 @@
-//! A table in which the database gives each row a timestamp from its clock. Each `add` inserts a row whose value is the largest
-//! value so far plus one. The calls have the same names as in Jepsen's test `monotonic` of CockroachDB.
+//! The calls on a table in which the database stamps each row with the time of its clock. Each `add` inserts a row whose value is
+//! the largest value so far plus one. The calls have the same names as in Jepsen's `monotonic` test for CockroachDB.
 
 use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
@@ -23,7 +23,7 @@ pub struct MonotonicCall {
 /// The operations of a table.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum MonotonicOp {
-    /// Reads the largest value and inserts the next one, in one transaction.
+    /// Reads the largest value and inserts that value plus one, in a single transaction.
     Add,
     /// Reads all rows.
     Read,
@@ -34,7 +34,7 @@ pub enum MonotonicOp {
 pub enum MonotonicReturn {
     /// The row that was inserted.
     Inserted(Stamped),
-    /// All rows, in the order of their timestamps as the system sorts them.
+    /// All rows, sorted by timestamp. The database does the sorting.
     Rows(Vec<Stamped>),
 }
 

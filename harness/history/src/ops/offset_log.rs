@@ -1,6 +1,6 @@
-//! Logs in which every message has an offset: clients send a message, or poll from an offset. The calls have the same names as
-//! in Jepsen's workload `kafka`, but use only one partition. `send` returns `[offset message]`, and `poll` returns a list of
-//! such pairs.
+//! The operations on a log in which every message has an offset. Clients send a message, or poll from an offset. The calls have
+//! the same names as in Jepsen's workload `kafka`, but use only one partition. `send` returns `[offset message]`, and `poll`
+//! returns a list of such pairs.
 
 use serde_json::value::RawValue;
 
@@ -86,7 +86,7 @@ impl Codec for OffsetLog {
         let OffsetLogOp::Send(sent) = call.op else {
             return Ok(OffsetLogReturn::Messages(parse("poll", value)?));
         };
-        // Jepsen repeats the message if the offset is not known.
+        // If the offset is unknown, Jepsen records just the sent message as the result.
         let unknown = value.is_none_or(|v| v.get() == "null" || v.get() == sent.to_string());
         if unknown {
             return Ok(OffsetLogReturn::Done);

@@ -1,5 +1,5 @@
-//! A lock and the resource that it protects. The resource records the fencing token of each write. A slow client may still write
-//! after its lock has passed to another client, and the recorded tokens then show it.
+//! The calls on a lock and on the resource that it protects. The resource records the fencing token of each write. If a slow
+//! client writes after its lock has passed to another client, the recorded tokens can reveal the late write.
 
 use serde_json::value::RawValue;
 
@@ -9,7 +9,7 @@ use super::{
 };
 use crate::{Codec, Fields, Key, Operation};
 
-/// Independent locks that start free, each with a resource without writes.
+/// Independent locks, each with its own resource. At first, the locks are free and the resources have no writes.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Protected;
 
@@ -18,13 +18,13 @@ pub struct Protected;
 pub enum ProtectedCall {
     /// Acquires or releases the lock.
     Lock(LockCall),
-    /// Writes to the resource, with the token of an acquire.
+    /// Writes to the resource, with the token that an acquire returned.
     Write {
         /// The lock that protects the resource.
         key: Option<Key>,
         /// The token.
         token: i64,
-        /// Whether the resource refuses a token that is older than its newest one. The outcome is then
+        /// Whether the resource refuses a token that is older than the newest token it has seen. A refused write has the outcome
         /// [`Outcome::Fail`](crate::Outcome::Fail).
         fenced: bool,
     },

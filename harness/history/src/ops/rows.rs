@@ -1,6 +1,6 @@
-//! Rows that are written together. A write gives all rows of a table the same value in one transaction, and a read reads them
-//! all in one transaction. The workload `atomic-commit` makes these calls. They have the same names as in Jepsen's test
-//! `dirty-reads` of Galera.
+//! The calls of the workload `atomic-commit`, which writes rows together. A write gives all rows of a table the same value in one
+//! transaction, and a read reads them all in one transaction. The calls have the same names as in Jepsen's `dirty-reads` test for
+//! Galera.
 
 use serde_json::value::RawValue;
 

@@ -1,5 +1,5 @@
-//! The calls of the semaphore workload: clients acquire and release permits. A call that does not state a number of permits means
-//! one permit, as in Jepsen.
+//! The calls of the semaphore workload: clients acquire and release permits. If a call gives no number of permits, the number
+//! is 1, as in Jepsen.
 
 use serde_json::value::RawValue;
 

@@ -1,5 +1,5 @@
-//! Sets that only grow: clients add an element, or read the whole set. The calls have the same names as in Jepsen's workloads
-//! `set` and `set-full`.
+//! The calls and answers of grow-only sets: clients add an element, or read the whole set. The calls have the same names as in
+//! Jepsen's workloads `set` and `set-full`.
 
 use serde_json::value::RawValue;
 

@@ -1,5 +1,5 @@
 //! Registers that are written one at a time and read several at a time. This is the simplest operation that shows whether a read
-//! of several objects is taken at one moment. The calls have the same names as in Jepsen's workloads `long-fork` and
+//! sees several objects at the same moment. The calls have the same names as in Jepsen's workloads `long-fork` and
 //! `causal-reverse`.
 
 use serde_json::value::RawValue;
@@ -98,7 +98,7 @@ impl Codec for Snapshot {
         f == "write"
     }
 
-    /// Returns `None`: the operation is about several objects together, so they are not independent.
+    /// Returns `None`: a read covers several registers, so the registers cannot be checked independently.
     fn key(_: &SnapshotCall) -> Option<&Key> {
         None
     }

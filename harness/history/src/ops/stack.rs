@@ -1,4 +1,4 @@
-//! Stacks: clients push and pop items. The last item in is the first one out.
+//! The calls to stacks and their results: clients push and pop items, in last-in, first-out order.
 
 use serde_json::value::RawValue;
 

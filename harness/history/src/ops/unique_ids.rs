@@ -1,4 +1,5 @@
-//! A service that gives out unique ids. The call has the same name as in Jepsen's workload `unique-ids`.
+//! Defines how a history records the calls to a service that gives out unique ids. The only call is `generate`, as in Jepsen's
+//! workload `unique-ids`.
 
 use serde_json::value::RawValue;
 

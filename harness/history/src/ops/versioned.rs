@@ -6,7 +6,7 @@ use serde_json::value::RawValue;
 use super::json::{parse, parse_or_nothing, text, unknown};
 use crate::{Codec, Fields, Key, Operation};
 
-/// Independent registers of integers with versions. They are absent and have version 0 at first.
+/// Independent registers of integers with versions. At first, each register is absent and has version 0.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Versioned;
 

@@ -1,18 +1,19 @@
 //! Tests every parser, and `History::new`, with texts that are almost valid. No parser may panic, overflow the stack, use memory
-//! out of proportion to the text, or return an overlong message. What a codec reads must stay the same when it is written and
-//! read again.
+//! out of proportion to the text, or return an overlong message. If a codec accepts a text, then encoding the result and
+//! decoding it again must give the same value.
 //!
-//! Each text is made from a valid text (`seeds`) by changes that parsers often handle wrongly (`mutate`): numbers too large for
-//! any type, a hundred thousand nested brackets, halves of characters, pieces of other valid texts. A text depends only on
-//! `SCHISM_FUZZ_SEED` and the number of the case. So when a case fails, the test prints the command that repeats it:
+//! Each case takes a valid text from `seeds`, and `mutate` changes it in ways that parsers often mishandle. Examples are numbers
+//! too large for any type, a hundred thousand nested brackets, truncated characters, and pieces of other valid texts. A text
+//! depends only on `SCHISM_FUZZ_SEED` and the number of the case, so every case can be repeated. When a case fails, the test
+//! prints the command that repeats it:
 //!
 //! ```text
 //! SCHISM_FUZZ_CASE=journal:4711 cargo test -p schism-history --test fuzz
 //! ```
 //!
-//! `SCHISM_FUZZ_SECONDS=60` continues for 60 seconds, and `SCHISM_FUZZ_SEED=2` tries other texts. If a case ends the whole
-//! process (a stack overflow, no memory), there is no message. `SCHISM_FUZZ_TRACE=1` then helps: it prints the name of each case
-//! before the case is tried.
+//! `SCHISM_FUZZ_SECONDS=60` runs the test for 60 seconds, and `SCHISM_FUZZ_SEED=2` tries other texts. If a case overflows the
+//! stack or runs out of memory, the process dies before it can print the command. To find that case, set `SCHISM_FUZZ_TRACE=1`,
+//! which prints the name of each case before the case is tried.
 
 mod mutate;
 mod parsers;
@@ -29,10 +30,10 @@ use parsers::{MESSAGE, PARSERS, Parser};
 
 /// The number of texts for each parser if `SCHISM_FUZZ_SECONDS` is not set.
 const USUAL: u64 = 250;
-/// The bytes of memory that a parser may take for any text, in addition to `TIMES` for each byte.
+/// The fixed part of a parser's memory limit, in bytes. The limit for a text of `n` bytes is `ROOM + TIMES * n`.
 const ROOM: u64 = 48 << 20;
 /// The bytes of memory that a parser may take for each byte of a text. The number is large because two bytes of text can become
-/// an event of a hundred bytes, which is in memory twice.
+/// an event of a hundred bytes, and two copies of the event are in memory.
 const TIMES: u64 = 400;
 
 fn setting(name: &str) -> Option<String> {
@@ -53,7 +54,7 @@ fn one(parser: &Parser, number: u64, seed: u64) {
     let text = mutate::text(&mut chance, &(parser.seeds)());
     if setting("SCHISM_FUZZ_TRACE").is_some() {
         let mut err = std::io::stderr().lock();
-        writeln!(err, "{}:{number} ({} bytes)", parser.name, text.len()).expect("a terminal");
+        writeln!(err, "{}:{number} ({} bytes)", parser.name, text.len()).expect("stderr is open");
     }
     let before = peak();
     let said = catch_unwind(AssertUnwindSafe(|| (parser.parse)(&text, &mut chance)));
@@ -70,12 +71,12 @@ fn one(parser: &Parser, number: u64, seed: u64) {
     let length = text.len() as u64;
     assert!(
         said <= MESSAGE,
-        "{} says {said} bytes; see {again}\n{shown}",
+        "{} returns an error message of {said} bytes; see {again}\n{shown}",
         parser.name
     );
     assert!(
         grown <= ROOM + TIMES * length,
-        "{} takes {grown} bytes for {length}; see {again}\n{shown}",
+        "{} takes {grown} bytes of memory for a text of {length} bytes; see {again}\n{shown}",
         parser.name
     );
 }

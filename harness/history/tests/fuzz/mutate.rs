@@ -1,4 +1,4 @@
-//! Generates texts that are almost valid.
+//! Generates almost valid inputs for the fuzz tests of the history parsers, by making random changes to valid texts.
 
 /// A source of random numbers (SplitMix64; Steele, Lea & Flood 2014, section 4).
 pub(crate) struct Chance(u64);
@@ -74,7 +74,7 @@ const PIECES: [&[u8]; 44] = [
     b"\xef\xbb\xbf",
 ];
 
-/// The beginnings of forms that can be nested, and their ends.
+/// The opening and closing delimiters of forms that can be nested.
 const NESTS: [(&[u8], &[u8]); 7] = [
     (b"[", b"]"),
     (b"{\"a\":", b"}"),

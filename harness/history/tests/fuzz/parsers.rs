@@ -15,7 +15,7 @@ use serde_json::value::RawValue;
 
 use crate::{mutate::Chance, seeds};
 
-/// The greatest length of a message that people are shown, in bytes.
+/// The greatest length of an error message that users see, in bytes.
 pub(crate) const MESSAGE: usize = 1024;
 
 pub(crate) struct Parser {
@@ -121,7 +121,7 @@ fn datum(text: &[u8]) -> usize {
     match edn::parse(text) {
         Ok(Some(datum)) => {
             let written = datum.to_string();
-            let again = edn::parse(written.as_bytes()).expect("what is written can be read");
+            let again = edn::parse(written.as_bytes()).expect("printed EDN can be parsed");
             // Compare the texts, because NaN does not equal itself.
             let same = again.as_ref().map(ToString::to_string);
             assert_eq!(same.as_ref(), Some(&written));
@@ -133,7 +133,7 @@ fn datum(text: &[u8]) -> usize {
         }
         Ok(None) => 0,
         Err((at, reason)) => {
-            assert!(at <= text.len(), "{at} is not in the text");
+            assert!(at <= text.len(), "position {at} is outside the text");
             quoted(&reason, text.len())
         }
     }
@@ -150,8 +150,8 @@ fn read(format: Format, text: &[u8], chance: &mut Chance) -> usize {
     made(format, Reader::new(format, text), chance)
 }
 
-/// Reads ops and converts them to some kind of history. The conversion may fail, because the seed inputs have ops of all kinds,
-/// but its error must not be too long.
+/// Reads operations and converts them to a randomly chosen kind of history. The conversion may fail, because the input can
+/// contain operations of any kind. If the conversion fails, the error message must not be too long.
 fn made<R: std::io::Read>(format: Format, reader: Reader<R>, chance: &mut Chance) -> usize {
     let mut ops = Vec::new();
     for op in reader {
@@ -173,7 +173,7 @@ fn made<R: std::io::Read>(format: Format, reader: Reader<R>, chance: &mut Chance
         3 => said(foreign::history::<ops::Log>(ops(), keys)),
         _ => said(foreign::history::<Txn>(ops(), keys)),
     };
-    assert!(converted <= MESSAGE, "{converted} bytes said of an op");
+    assert!(converted <= MESSAGE, "the error has {converted} bytes");
     0
 }
 
@@ -197,8 +197,8 @@ fn faults(text: &[u8]) -> usize {
     }
 }
 
-/// Decodes bytes into register events, and builds a history from them. Each event takes four bytes: how much the index and the
-/// time grow, the process, and the kind of event.
+/// Decodes bytes into register events, and builds a history from them. Each event takes four bytes: the increase of the index,
+/// the increase of the time, the process, and the kind of event.
 fn paired(bytes: &[u8]) -> usize {
     let (mut index, mut time) = (0u32, 0u64);
     let events = bytes.chunks_exact(4).map(|word| {
@@ -244,18 +244,18 @@ fn paired(bytes: &[u8]) -> usize {
     }
 }
 
-/// Checks the length of a message that is shortened before people see it. The message may quote the text, but must not add much
-/// to it.
+/// Checks the length of an error message that is truncated before users see it. The message may quote the whole input, whose
+/// length is `text`, but must not add much to it.
 fn quoted(reason: &str, text: usize) -> usize {
     assert!(
         reason.len() <= MESSAGE + 8 * text,
-        "{} bytes of {text}",
+        "an error message of {} bytes for an input of {text} bytes",
         reason.len()
     );
     1
 }
 
-/// A call in its written form.
+/// A call as it is written in JSON.
 #[derive(Deserialize)]
 struct Line<'a> {
     f: String,
@@ -264,7 +264,7 @@ struct Line<'a> {
     value: Option<&'a RawValue>,
 }
 
-/// Tests a codec. The text is the name of an operation, a call, and a return.
+/// Tests a codec. The text has three parts: the name of an operation type, a call in JSON, and its return value in JSON.
 fn codec(text: &[u8]) -> usize {
     let Some((name, rest)) = std::str::from_utf8(text)
         .ok()

@@ -14,7 +14,7 @@ pub(crate) const REGISTER: &[&[u8]] = &[
 "#,
 ];
 
-/// Calls with their results, each after the name of its operation.
+/// Encoded calls. Each seed consists of the name of an operation, a call, and the result of the call.
 pub(crate) const CODECS: &[&[u8]] = &[
     br#"register {"f":"write","key":"x","value":17} null"#,
     br#"register {"f":"read","key":1} 17"#,
@@ -57,7 +57,7 @@ pub(crate) const EDN: &[&[u8]] = &[
     br#"({:process :nemesis, :type :info, :f :start, :value #{"n1" "n2"}} {:type :invoke :f :read :value [7 nil] :process 1})"#,
 ];
 
-/// Single values of EDN.
+/// Single EDN values.
 pub(crate) const DATA: &[&[u8]] = &[
     br#"{:a [1 2.5 -3N 1/3 4.0M ##Inf], "b" #{\a \newline \u00e9}, nil (true false sym/bol #inst "2026-01-01")}"#,
     br#"[1 #_ 2 ; comment
@@ -99,8 +99,8 @@ pub(crate) const FAULTS: &[&[u8]] = &[
 "#,
 ];
 
-/// Bytes from which events are made. Each event takes four bytes: how much the index and the time grow, the process, and the
-/// kind of event.
+/// Bytes from which events are made. Each event takes four bytes: the increment of the index, the increment of the time, the
+/// process, and the kind of event.
 pub(crate) const EVENTS: &[&[u8]] = &[
     &[1, 0, 0, 0, 1, 1, 1, 0, 1, 0, 0, 1, 1, 0, 1, 2],
     &[1, 0, 0, 0, 1, 0, 0, 3, 1, 5, 7, 0, 1, 0, 7, 1],

@@ -1,15 +1,17 @@
 //! A minimal program that creates and uses labs, which are clusters of namespaces on this machine. The tests of this crate start
-//! it, and it helps to inspect labs without the rest of schism.
+//! this program. You can also use it to inspect labs without the rest of schism.
 //!
 //! ```text
-//! schism-lab up    DIR N [disk STORE]  creates a detached lab of N nodes with this run directory
-//! schism-lab own   DIR N [disk STORE]  creates an owned lab, prints "up", and keeps the lab until standard input ends
+//! schism-lab up    DIR N [disk STORE]  creates a lab of N nodes with the run directory DIR; the lab lasts until `down`
+//! schism-lab own   DIR N [disk STORE]  creates a lab that ends with this process, prints "up", and waits until standard input ends
 //! schism-lab in    DIR CMD…            runs CMD in the lab's control network
 //! schism-lab ssh   DIR NODE [CMD…]     logs in to a node
 //! schism-lab crash DIR NODE            kills all processes of a node
 //! schism-lab boot  DIR NODE            starts a node that is down
 //! schism-lab down  DIR                 destroys the lab
 //! ```
+//!
+//! With `disk STORE`, the nodes keep their data on disk, in the directory STORE.
 #![expect(
     clippy::print_stdout,
     clippy::print_stderr,

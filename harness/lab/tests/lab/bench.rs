@@ -1,5 +1,5 @@
-//! Helpers for tests of labs, which are clusters of namespaces on this machine. They create labs that always end with the test,
-//! log in to nodes, and check that a lab leaves nothing behind.
+//! Helpers for tests of labs. A lab is a cluster whose nodes are Linux namespaces on this machine. The helpers create labs that
+//! always end with the test, log in to nodes, and check that a lab leaves nothing behind.
 
 use std::{
     collections::BTreeSet,
@@ -12,7 +12,7 @@ use std::{
 
 use schism_lab::{Lab, LabConfig, preflight};
 
-/// The program that labs start.
+/// The executable that a lab starts for its own processes.
 pub(crate) const EXE: &str = env!("CARGO_BIN_EXE_schism-lab");
 const PATIENCE: Duration = Duration::from_secs(20);
 
@@ -36,12 +36,13 @@ pub(crate) fn config(test: &str, nodes: u8) -> LabConfig {
     LabConfig::new(format!("test-{}-{test}", std::process::id()), nodes, EXE)
 }
 
-/// Returns a lab for a test. It is owned, so that it ends with the test.
+/// Starts a lab for a test. The lab ends when the test drops the returned handle, or when the test process dies.
 pub(crate) fn lab(test: &str, nodes: u8) -> Lab {
     Lab::up(&config(test, nodes).owned()).unwrap()
 }
 
-/// Runs a shell command on a node. Uses the system's ssh inside the control network, which checks the node's host key.
+/// Runs a shell command on a node with the system's ssh, which checks the node's host key. ssh runs in the lab's control network,
+/// from which the nodes can be reached.
 pub(crate) fn ssh(lab: &Lab, node: &str, script: &str) -> Output {
     let mut command = Command::new("timeout");
     command
@@ -74,7 +75,7 @@ pub(crate) fn eventually(what: &str, mut so: impl FnMut() -> bool) {
     }
 }
 
-/// Returns the state of the host that a lab must not change.
+/// Returns the host's network configuration and mounts. A lab must not change them.
 pub(crate) fn host() -> Vec<String> {
     let say = |argv: &[&str]| {
         let output = Command::new(argv[0]).args(&argv[1..]).output();
@@ -136,8 +137,8 @@ impl Traces {
         (self.processes.len(), self.namespaces.len())
     }
 
-    /// Returns the traces that are still there. A process counts if it is in a namespace of the lab, even if it did not exist
-    /// when the traces were collected.
+    /// Returns the traces that still exist. They include every process in a namespace of the lab, even a process that started
+    /// after the traces were collected.
     pub(crate) fn left(&self) -> Vec<String> {
         let mut left = Vec::new();
         for pid in all() {

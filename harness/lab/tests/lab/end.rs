@@ -20,7 +20,8 @@ fn down_leaves_nothing() {
     let lab = Lab::up(&config("down", 3).owned().storage(Storage::Disk)).unwrap();
     let traces = Traces::of(&lab);
     let (processes, namespaces) = traces.count();
-    // There may be more than seven processes: an sshd may still be busy with the connection that checked whether it answers.
+    // The lab has at least seven processes: the supervisor, plus an init and an sshd on each node. There may be more, because an
+    // sshd may still be handling the connection of the readiness check.
     assert!(processes > 2 * 3, "{processes}");
     assert_eq!(namespaces, 4 + 5 * 3);
     assert_eq!(host(), before);
@@ -49,7 +50,7 @@ fn killing_the_supervisor_leaves_nothing() {
     traces.vanish();
     assert_eq!(host(), before);
     assert!(matches!(lab.crash("n1"), Err(LabError::NotUp { .. })));
-    // The next caller that looks for the lab removes its files.
+    // The next attempt to find the lab removes the lab's files.
     assert!(matches!(
         Lab::find(&config.name),
         Err(LabError::NotUp { .. })
@@ -98,8 +99,8 @@ fn an_owner_that_dies_during_the_start_leaves_nothing() {
     if !possible() {
         return;
     }
-    // Even a lab that should become detached must end if its creator dies during the start. This lab has many nodes, so that
-    // there is time to kill the creator before the lab becomes detached.
+    // This lab is meant to outlive its creator, but it must still end if the creator dies during startup. The lab has many nodes,
+    // so that there is time to kill the creator before startup is complete.
     let config = config("early", 20);
     let mut owner = Command::new(EXE)
         .arg("up")
@@ -119,7 +120,7 @@ fn an_owner_that_dies_during_the_start_leaves_nothing() {
     let output = owner.wait_with_output().unwrap();
     assert!(
         output.stdout.is_empty(),
-        "too late to test anything: {output:?}"
+        "the lab was already up when its creator was killed: {output:?}"
     );
     traces.vanish();
     assert!(matches!(

@@ -42,7 +42,7 @@ fn a_crashed_node_comes_back_with_its_disk_and_without_its_memory() {
             [NodeState::Ready, NodeState::Down, NodeState::Ready]
         );
         assert!(!ssh(&lab, "n2", "true").status.success());
-        // A second crash is no error.
+        // Crashing a node that is already down is not an error.
         lab.crash("n2").unwrap();
         lab.boot("n2").unwrap();
         assert_eq!(states(&lab), [NodeState::Ready; 3]);
@@ -76,7 +76,7 @@ fn requests_that_cannot_be_met_are_refused_with_the_reason() {
         "n1: is already up: crash it before booting it"
     );
     assert!(refusal(lab.crash("n3")).starts_with("no node n3 in lab "));
-    // The disk is broken: the error names the node and quotes its log.
+    // Break the node's disk. The boot error must name the node and quote its log.
     lab.crash("n1").unwrap();
     std::fs::remove_dir_all(lab.config().store.join("n1/upper")).unwrap();
     let refused = refusal(lab.boot("n1"));
@@ -96,7 +96,7 @@ fn a_name_is_taken_once_and_names_do_not_disturb_each_other() {
     assert!(
         matches!(Lab::up(one.config()), Err(LabError::AlreadyUp { pid, .. }) if pid == one.supervisor_pid())
     );
-    // Both labs have the same addresses, but different machines.
+    // The two labs use the same addresses, but their nodes are separate machines.
     run(&one, "n1", "echo one > /etc/which");
     run(&two, "n1", "test ! -e /etc/which");
     let names: Vec<String> = Lab::list()
@@ -157,7 +157,8 @@ fn on_an_overlay_the_disk_is_replaced_by_memory_and_the_user_is_told() {
     if !possible() {
         return;
     }
-    // A node's root is an overlay, so a lab inside this lab cannot use the disk.
+    // Start a lab inside a node of another lab. A node's root is an overlay filesystem, and an overlay cannot store its changes
+    // on another overlay. So the inner lab cannot use the disk.
     let lab = lab("outer", 1);
     let program = std::fs::read(EXE).unwrap();
     let mut copy = Command::new(EXE)

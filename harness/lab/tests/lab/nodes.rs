@@ -112,7 +112,7 @@ fn killing_everything_in_a_node_leaves_its_first_process_and_all_others() {
         "0"
     );
     assert_eq!(run(&lab, "n2", sshd), other);
-    // Even root in the node cannot end the first process from inside.
+    // Even root in the node cannot kill the node's process 1 from inside.
     run(&lab, "n1", "kill -9 1; kill -TERM 1");
     assert_eq!(born("n1", 1), first);
 }
@@ -216,7 +216,7 @@ fn the_control_network_is_an_island() {
         String::from_utf8(output.stdout).unwrap().trim(),
         own.to_str().unwrap()
     );
-    // A test has several threads, and moving only one of them into another network must be refused.
+    // The test process has several threads. `enter_network` must refuse, because it would move only the calling thread.
     let refused = lab.enter_network().unwrap_err().to_string();
     assert!(
         refused.contains("threads, and the others would stay outside"),

@@ -1,4 +1,4 @@
-//! A sink that keeps all events in memory.
+//! A sink that receives the events of a run and keeps them all in memory.
 
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
@@ -6,8 +6,8 @@ use history::{Event, Nanos, Operation};
 
 use super::{Notice, Sink};
 
-/// All events of a run, and all notices (other messages of the driver). This is for tests, and for runs that are short enough
-/// to be judged without a file. Clones share the same data.
+/// All events and notices of a run. A notice is any other message about the run, such as a warning that calls have stalled. Use
+/// a collector for tests, and for runs that are short enough to be judged in memory. Clones share the same data.
 #[derive(Debug)]
 pub struct Collector<O: Operation>(Arc<Mutex<Collected<O>>>);
 

@@ -2,8 +2,8 @@
 //!
 //! The sink, which receives the recorded events, counts without a lock. After a batch of events, it publishes a copy of its
 //! numbers for readers, at most once every [`PUBLISH`]. A run has only a few kinds of calls, a few nodes and a few error classes,
-//! so small maps are enough. The error classes come from the targets. If a target makes a new class for every error, only the
-//! first [`CLASSES`] are counted separately.
+//! so small maps are enough. The error classes come from the targets. A target might make a new class for every error, so only
+//! the first [`CLASSES`] classes are counted separately.
 
 use std::{
     collections::{BTreeMap, VecDeque},
@@ -36,7 +36,7 @@ pub struct Outcomes {
 }
 
 impl Outcomes {
-    /// Returns the number of all calls.
+    /// Returns the total number of calls.
     pub fn total(self) -> u64 {
         self.ok + self.fail + self.info
     }
@@ -77,7 +77,7 @@ pub struct Snapshot {
     pub outcomes: Outcomes,
     /// The outcomes by kind of call, such as `read`, and by node.
     pub by: BTreeMap<(&'static str, Option<NodeId>), Outcomes>,
-    /// The outcomes of the last seconds, the oldest first. Seconds in which no call ended are left out.
+    /// The outcomes in each recent second, oldest first. Seconds in which no call ended are left out.
     pub seconds: VecDeque<Second>,
     /// The errors that made calls end as `fail` or `info`, by class.
     pub errors: BTreeMap<String, ErrorCount>,
@@ -178,7 +178,7 @@ impl Counter {
                 ..Second::default()
             });
         }
-        seconds.back_mut().expect("at least the one just pushed")
+        seconds.back_mut().expect("the queue is not empty")
     }
 
     fn publish(&mut self, now: Nanos) {

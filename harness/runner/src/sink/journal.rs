@@ -1,4 +1,4 @@
-//! The journal on disk: `history.jsonl`, written during the run.
+//! Writes the journal, `history.jsonl`, which records every event of a run while the run is in progress.
 //!
 //! The recorder's thread writes the journal, so that a slow disk delays neither the workers nor the driver. (`log.rs` says what
 //! happens if the disk stays slow.) The journal is flushed to the operating system about every 20 ms. Flushed events are not

@@ -1,5 +1,5 @@
-//! A histogram of latencies. Its buckets grow with the value, so that a quantile is wrong by at most one eighth. It covers
-//! values from nanoseconds to centuries, and takes 4 kB.
+//! A histogram of latencies. Larger values have wider buckets, and the error of a quantile is at most one eighth of its value.
+//! The histogram covers values from nanoseconds to centuries, and takes 4 kB.
 
 use std::time::Duration;
 
@@ -28,7 +28,7 @@ impl Latencies {
         self.total += 1;
     }
 
-    /// Returns the duration that a share `q` of all values does not exceed; `None` if there are no values.
+    /// Returns the `q` quantile (0.5 is the median), rounded up to the end of its bucket; `None` if there are no values.
     pub(super) fn quantile(&self, q: f64) -> Option<Duration> {
         let rank = ((self.total as f64 * q).ceil() as u64).max(1);
         let mut seen = 0;
@@ -67,7 +67,7 @@ mod tests {
         let values = powers.flat_map(|p| [p - 1, p, p + p / 3, p + (p - 1)]);
         for value in values {
             let bound = upper(bucket(value));
-            assert!(bound >= value, "{value} is above its bucket's {bound}");
+            assert!(bound >= value, "{value} is above the bound {bound}");
             assert!(bound - value <= value / 8, "{value} is far below {bound}");
         }
     }

@@ -16,7 +16,7 @@ use super::Error;
 pub(super) enum Durability {
     /// The file must survive: it and its directory are synced.
     Synced,
-    /// The file may be lost, because it can be made again or is only useful while this process lives.
+    /// The file may be lost, because it can be recreated or is only useful while this process runs.
     Cached,
 }
 
@@ -46,7 +46,7 @@ pub(super) fn write(path: &Path, contents: &[u8], durability: Durability) -> Res
     })
 }
 
-/// Makes `root/name` a link to `target`, which is below `root`. The link is relative, so that a store can be moved.
+/// Makes `root/name` a link to `target`, which is below `root`. The link is relative, so that the directory `root` can be moved.
 pub(super) fn link(root: &Path, name: &str, target: &Path) -> Result<(), Error> {
     let link = root.join(name);
     let beside = beside(&link);
@@ -74,7 +74,7 @@ pub(super) fn json_line(name: &str, value: &impl Serialize) -> Result<String, Er
     Ok(text)
 }
 
-/// Returns a unique name in the same directory. It begins with a dot, so listings skip it.
+/// Returns a unique temporary name in the same directory as `path`. The name begins with a dot, so listings skip it.
 fn beside(path: &Path) -> PathBuf {
     static NEXT: AtomicU64 = AtomicU64::new(0);
     let name = path.file_name().unwrap_or_default().to_string_lossy();

@@ -28,7 +28,7 @@ pub enum RunState {
 pub struct RunEntry {
     /// The name of the run directory: `20261121T024512Z-k3f9`.
     pub id: String,
-    /// The name of the case: `register`.
+    /// The name of the case, made of the workload and the target: `register-etcd`.
     pub case: String,
     /// The names of the faults: `partition+kill`.
     pub faults: String,
@@ -44,7 +44,7 @@ pub struct RunEntry {
     pub path: PathBuf,
 }
 
-/// A line of the index.
+/// A line of the store's index of runs.
 #[derive(Serialize)]
 pub(super) struct IndexLine<'a> {
     id: &'a str,
@@ -102,7 +102,7 @@ pub(super) fn read(path: &Path) -> Option<RunEntry> {
     })
 }
 
-/// Returns the word of a verdict, such as `pass`.
+/// Returns the field `verdict` of a verdict file, such as `pass`.
 pub(super) fn verdict_word(verdict: &Value) -> Option<&str> {
     verdict.get("verdict")?.as_str()
 }

@@ -1,5 +1,5 @@
-//! Names that are safe in paths, shells, URLs and artifact uploaders. They consist of ASCII letters, digits and `._+-`, and do
-//! not begin with a dot or a dash.
+//! Creates and checks the names of a run's files and folders, including run ids. These names are safe in paths, shells, URLs and
+//! artifact uploaders: they consist of ASCII letters, digits and `._+-`, and do not begin with a dot or a dash.
 
 use chrono::{DateTime, NaiveDateTime, Utc};
 
@@ -22,9 +22,9 @@ pub fn safe_name(text: &str) -> String {
     name
 }
 
-/// Returns the suffix of a run id: five characters that distinguish runs started in the same second. Suffixes sort in the order
-/// of the milliseconds in which their runs started. The first two characters come from the fraction of the second in which the
-/// run started, and the other three from `entropy`.
+/// Returns the suffix of a run id: five characters that distinguish runs started in the same second. The first two characters
+/// encode the millisecond in which the run started, so the suffixes of these runs sort by start time. The other three characters
+/// come from `entropy`.
 pub fn run_suffix(started: DateTime<Utc>, entropy: u64) -> String {
     // The digits are in the order of their character codes, since names are sorted in that order.
     const DIGITS: &[u8; 32] = b"23456789abcdefghijkmnpqrstuvwxyz";

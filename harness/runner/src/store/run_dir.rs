@@ -1,5 +1,5 @@
-//! The directory of one run. This module writes the files of the run. The verdict is the last of them, and marks the run as
-//! complete. Writing it is called sealing the run.
+//! Writes the files in the directory of one run. The verdict is written last, and marks the run as complete. Writing the verdict
+//! is called sealing the run.
 
 use std::{
     fs,
@@ -16,7 +16,7 @@ use super::{
     entry, name,
 };
 
-/// A run directory. The name of a file in it is a relative path, whose parts must be safe names (see
+/// A run directory. Files are named by paths relative to the directory. Each component of a path must be a safe name (see
 /// [`safe_name`](super::safe_name)). Missing parent directories are created.
 #[derive(Debug, Clone)]
 pub struct RunDir {
@@ -49,7 +49,7 @@ impl RunDir {
         let path = self.path.join(name);
         let parent = path.parent().expect("a file in a directory");
         fs::create_dir_all(parent).map_err(Error::io("create", parent))?;
-        // Safe names cannot lead upwards, but one of the directories may be a link to another place.
+        // A safe name cannot be `..`, but one of the directories may be a symbolic link that leads out of the run directory.
         let real = parent.canonicalize().map_err(Error::io("find", parent))?;
         let root = self.path.canonicalize();
         let root = root.map_err(Error::io("find", &self.path))?;
@@ -74,7 +74,7 @@ impl RunDir {
         self.write_text(name, &text)
     }
 
-    /// Appends a line of JSON to a file. The line is written in one piece, so that lines of several threads stay separate. If
+    /// Appends a line of JSON to a file. The line is written in one piece, so that lines from several threads never mix. If
     /// the process is killed, at most the last line is incomplete.
     pub fn append_json(&self, name: &str, value: &impl Serialize) -> Result<(), Error> {
         self.append(name, &atomic::json_line(name, value)?)
@@ -95,12 +95,12 @@ impl RunDir {
             .map_err(Error::io("append to", &path))
     }
 
-    /// Records the phase of the run, and that this process executes the run and was alive at `now`.
+    /// Records the phase of the run. Also records that this process is executing the run and was alive at `now`.
     pub fn set_state(&self, phase: &str, now: DateTime<Utc>) -> Result<(), Error> {
         self.write_state(&State::ours(phase, now))
     }
 
-    /// Records the phase like [`RunDir::set_state`], with the progress of the calls.
+    /// Records the same as [`RunDir::set_state`], and also the progress of the calls.
     pub fn set_progress(
         &self,
         phase: &str,
@@ -128,8 +128,8 @@ impl RunDir {
         self.seal_as(verdict, None::<&()>)
     }
 
-    /// Seals the run like [`RunDir::seal`], but with a line for the index that the caller provides. The caller may know more
-    /// about the run than the store does.
+    /// Seals the run like [`RunDir::seal`], but lets the caller provide the run's line in the index. This is for callers that know
+    /// more about the run than the store does.
     pub fn seal_as(
         &self,
         verdict: &impl Serialize,

@@ -16,7 +16,7 @@ pub struct Owner {
 }
 
 impl Owner {
-    /// Returns this process.
+    /// Returns the current process.
     pub fn ours() -> Self {
         let pid = std::process::id();
         Self {
@@ -37,7 +37,7 @@ impl Owner {
     }
 }
 
-/// The progress of the calls in a run, for programs that watch it.
+/// The progress of a run's calls, for programs that monitor the run.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Progress {

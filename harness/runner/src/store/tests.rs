@@ -24,7 +24,7 @@ fn states(store: &Store) -> Vec<(String, RunState, Option<String>)> {
         .collect()
 }
 
-/// Returns a process that has already ended.
+/// Returns an owner that counts as dead: it has the id of this process, but a different start time.
 fn dead() -> Owner {
     Owner {
         pid: std::process::id(),
@@ -292,7 +292,7 @@ fn a_run_is_never_made_over_another() {
     let left: Vec<_> = fs::read_dir(run.path().parent().unwrap())
         .unwrap()
         .collect();
-    assert_eq!(left.len(), 1, "nothing is left of the attempt");
+    assert_eq!(left.len(), 1, "the failed attempt leaves no files behind");
 }
 
 #[test]

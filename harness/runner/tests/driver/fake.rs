@@ -1,5 +1,5 @@
-//! Test doubles for the driver, which makes the calls of a run: a fake target whose nodes can misbehave, and a generator that
-//! keeps all workers busy.
+//! Test doubles for the driver: a fake target whose nodes can misbehave, and a generator that keeps all workers busy. The driver
+//! is the part of the runner that makes the calls of a run.
 
 use std::{
     collections::BTreeMap,
@@ -41,7 +41,7 @@ pub(crate) struct Fake {
     registers: Mutex<BTreeMap<Key, i64>>,
     pub(crate) connects: AtomicUsize,
     pub(crate) calls: AtomicUsize,
-    /// The number of blocked clients that have continued.
+    /// The number of clients that were blocked at the gate and have since been released.
     pub(crate) released: AtomicUsize,
     pub(crate) down: AtomicBool,
     gate: Mutex<mpsc::Receiver<()>>,
@@ -123,7 +123,7 @@ impl Client<Register> for FakeClient {
             Manner::RefusesLate if !fake.down.load(Ordering::Relaxed) => {}
             Manner::RefusesLate => return Outcome::Fail(Reason::new(NO_CONNECTION)),
             Manner::Blocks => {
-                // An error means that the gate no longer exists, which counts as open.
+                // An error means that the gate's sender was dropped, which counts as open.
                 let _ = fake.gate.lock().unwrap().recv();
                 fake.released.fetch_add(1, Ordering::Relaxed);
             }

@@ -1,5 +1,5 @@
-//! Tests the driver, which makes the calls of a run, against fake targets in memory. Checks what it records, and that it never
-//! hangs.
+//! Tests the driver against fake in-memory targets. The driver is the component that makes the calls of a run. The tests check
+//! what the driver records, and that it never hangs.
 
 #![expect(clippy::unwrap_used, reason = "a test that cannot go on has failed")]
 
@@ -69,7 +69,7 @@ impl Rig {
         }
     }
 
-    /// Makes `count` writes, and waits for their ends.
+    /// Makes `count` writes, and waits until they have ended.
     async fn writes(&mut self, count: i64) -> schism_runner::PhaseSummary {
         self.driver
             .run(writes(count), &self.stop, HOUR)
@@ -100,13 +100,13 @@ fn class(span: &Span<Register>) -> String {
 fn eventually(what: &str, mut condition: impl FnMut() -> bool) {
     let deadline = Instant::now() + Duration::from_secs(20);
     while !condition() {
-        assert!(Instant::now() < deadline, "never: {what}");
+        assert!(Instant::now() < deadline, "timed out before {what}");
         std::thread::sleep(Duration::from_millis(2));
     }
 }
 
-/// Runs a test with the clock of tokio paused. When all tasks wait, this clock jumps to the next timer, so no test of a
-/// deadline really waits for it.
+/// Runs a test with the clock of tokio paused. When all tasks wait, this clock jumps to the next timer, so a test can reach
+/// a deadline without waiting in real time.
 fn paused(test: impl Future<Output = ()>) {
     tokio::runtime::Builder::new_current_thread()
         .enable_all()
@@ -128,7 +128,7 @@ fn an_honest_target_gives_a_history_of_oks() {
         assert!(spans.iter().all(|s| class(s) == "ok"));
         assert!(
             rig.fake.connects.load(Ordering::Relaxed) <= 7,
-            "a client serves many calls"
+            "each worker should connect at most once"
         );
         for span in &spans {
             let worker = span.process.0 as usize % 7;
@@ -205,14 +205,14 @@ fn calls_without_a_connection_fail_and_attempts_grow_rare() {
             assert_eq!(
                 rig.seen.notices().len(),
                 2,
-                "one notice a worker, not one a call"
+                "there should be one notice per worker, not one per call"
             );
 
             rig.fake.down.store(false, Ordering::Relaxed);
             let after = rig.writes(100).await;
             assert_eq!(
                 after.outcomes.ok, 100,
-                "it goes on once connections can be opened"
+                "calls should succeed once the target accepts connections"
             );
         });
     }
@@ -294,7 +294,7 @@ fn a_stall_is_reported_with_the_nodes_that_are_waited_for() {
             first.describe(&rig.nodes),
             "no call has ended for 3 s; waiting for n2 (1), n3 (1)"
         );
-        assert_eq!(notices.len(), 3, "every three seconds of ten");
+        assert_eq!(notices.len(), 3, "one notice per 3 s of a 10 s stall");
     });
 }
 
@@ -388,7 +388,7 @@ fn a_sink_that_fails_ends_the_run_with_its_reason() {
         );
         assert!(
             !rig.seen.events().is_empty(),
-            "the other sinks have heard everything"
+            "the sink that works should still receive events"
         );
         let again = rig.driver.run(endless(), &rig.stop, HOUR).await;
         assert!(matches!(again, Err(RunError::Closed)));
@@ -412,11 +412,11 @@ fn the_journal_is_the_record_readable_when_cut_anywhere_and_never_overwritten() 
         assert_eq!(
             read.history.spans(),
             rig.spans(),
-            "on disk when the phase has ended"
+            "all calls should be on disk when the phase has ended"
         );
         for cut in (0..written.len()).step_by(97) {
             let left = journal::read::<Register>(&written[..cut]).unwrap();
-            assert!(left.lines <= 200, "whatever a kill leaves is a history");
+            assert!(left.lines <= 200, "a truncated journal has too many lines");
         }
         rig.driver.close().await.unwrap();
         assert_eq!(counters.snapshot().outcomes.ok, 100);

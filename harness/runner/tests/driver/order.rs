@@ -1,5 +1,5 @@
 //! Tests that the events are recorded in an order in which they could have happened. Also tests that the recorded interval of
-//! each call contains the interval that its client saw: it starts no later, and ends no earlier.
+//! each call contains the interval that the client saw: the recorded interval starts no later, and ends no earlier.
 
 use std::{collections::BTreeMap, time::Duration};
 
@@ -48,7 +48,7 @@ proptest! {
     }
 }
 
-/// Uses real threads, so the order of the events is a different one each time.
+/// Uses real threads, so the order of the events differs from run to run.
 #[test]
 fn windows_contain_the_true_ones_under_real_concurrency() {
     let runtime = tokio::runtime::Builder::new_multi_thread()
@@ -80,18 +80,18 @@ fn check(rig: &Rig, slack: u64) -> Result<(), TestCaseError> {
     }
     let history = History::new(rig.nodes.clone(), events);
     prop_assert!(history.is_ok());
-    let history = history.expect("just seen");
+    let history = history.expect("checked by the assertion above");
     prop_assert!(history.spans().iter().all(|s| s.completed.is_some()));
 
-    // Values are distinct within a phase, so a recorded call can be found by its text.
+    // Each call writes a different value, so a recorded call can be found by its text.
     let name = |call: &RegisterCall| format!("{call:?}");
     let spans: BTreeMap<_, _> = history.spans().iter().map(|s| (name(&s.call), s)).collect();
     for Window { call, from, to } in rig.fake.windows.lock().unwrap().iter() {
         let span = spans[&name(call)];
-        prop_assert!(span.start.0 <= from + slack, "stamped after it was sent");
+        prop_assert!(span.start.0 <= from + slack, "start recorded too late");
         prop_assert!(
             span.end.is_some_and(|end| end.0 >= *to),
-            "stamped before the answer"
+            "end recorded before the client answered"
         );
     }
     Ok(())

@@ -1,7 +1,8 @@
-//! Changes the clocks of processes that were started with libfaketime, a preloaded library that fakes the time. The fault uses
-//! libfaketime if the clocks of running processes cannot be changed, or if the user asks for it. Such clocks can jump, but not
-//! drift, because libfaketime counts a drift from the start of each process. A drift that begins later would first make the clock
-//! of each process jump, each by a different amount.
+//! Changes the clocks of processes that were started with libfaketime, a preloaded library that fakes the time. The clock fault
+//! uses libfaketime if the user asks for it, or if schism cannot change the clocks of processes that are already running.
+//!
+//! With libfaketime, a clock can jump but not drift, because libfaketime counts drift from the start of each process. Starting a
+//! drift later would therefore make the clock of each process jump by a different amount, depending on the age of the process.
 
 use std::time::Duration;
 
@@ -23,7 +24,7 @@ pub enum Means {
 }
 
 /// Finds out whether the processes of these nodes can be started with the library, and refuses the fault on nodes where they
-/// cannot. If the user did not ask for the library, the refusal also says why it is needed.
+/// cannot. If the user did not ask for the library, the refusal also says why the library is needed.
 pub(super) fn check(case: &mut Case<'_>, fault: &WrongClock, nodes: &[(Node, Option<String>)]) {
     if nodes.is_empty() {
         return;

@@ -1,6 +1,6 @@
-//! Changes the machine's own clock, for nodes that are whole machines. First, the services that correct the clock (chrony and
-//! others) are stopped, and then `date` sets it. To restore the clock, the right time is computed from the machine's uptime,
-//! which does not depend on the clock.
+//! Changes the machine's own clock, for nodes that are whole machines. The fault first stops the services that correct the
+//! clock (chrony and others), and then sets the clock with `date`. To restore the clock, the undo computes the right time from
+//! the machine's uptime, which does not depend on the clock.
 //!
 //! All containers on a kernel share its clock. So this fault is refused if a node is a container, if two nodes run on the same
 //! kernel, or if a node runs on the same kernel as schism. The tests examine the commands and never run them, so no test sets a
@@ -56,8 +56,8 @@ pub(super) fn check(case: &mut Case<'_>) {
     }
 }
 
-/// Returns the reason why the clock of a node cannot be set; `None` if it can. `text` is what the script `FACTS` printed on the
-/// node. Adds the node's kernel to `kernels`.
+/// Returns the reason why the clock of a node cannot be set, or `None` if it can. `text` is what the script `FACTS` printed on
+/// the node. Adds the node's kernel to `kernels`.
 fn objection(node: &Node, text: &str, kernels: &mut BTreeMap<String, String>) -> Option<String> {
     let (kernel, state) = text.split_once('\n').unwrap_or((text, ""));
     if let Some(other) = kernels.insert(kernel.trim().to_owned(), node.name.clone()) {

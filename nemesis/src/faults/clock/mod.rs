@@ -1,11 +1,13 @@
 //! The fault that makes clocks wrong: ahead, behind, jumping, or running at another speed. Wrong clocks cause failures in leases
 //! that trust the time, in last-write-wins conflict resolution, and in identifiers and certificates that contain a time.
 //!
-//! If the system has its own clocks that can be changed ([`Clocks`]), the fault uses the system's commands to set them. Otherwise
-//! `schism node clock` runs on the node and changes the clocks of the system's processes, even after they restart. The machine's
-//! own clock is only changed on request, and only if each node is a whole machine ([`machine`]). If running processes cannot be
-//! changed, they are started with a library that shows them another time ([`library`]). Each affected node gets a different
-//! error, because clocks with the same error would agree with each other.
+//! The fault has four ways to change a clock:
+//! - If the system under test has its own adjustable clocks ([`Clocks`]), the fault sets them with the system's commands.
+//! - Otherwise `schism node clock` runs on the node and changes the clocks of the system's processes, even after they restart.
+//! - If the clocks of running processes cannot be changed, the processes are started with libfaketime ([`library`]).
+//! - The machine's own clock is changed only on request, and only if each node is a whole machine ([`machine`]).
+//!
+//! Each affected node gets a different clock error, because clocks with the same error would agree with each other.
 
 mod library;
 mod machine;
@@ -44,7 +46,7 @@ pub enum Wrong {
 }
 
 const ALL: [Wrong; 4] = [Wrong::Ahead, Wrong::Back, Wrong::Strobe, Wrong::Drift];
-/// The errors that are possible if the system changes its own clocks, or if the machine's clock is changed.
+/// The only errors that are possible with the system's own clocks, with the machine's clock, and with libfaketime.
 const JUMPS: [Wrong; 2] = [Wrong::Ahead, Wrong::Back];
 
 /// A fault that makes clocks wrong.
@@ -59,7 +61,7 @@ pub struct WrongClock {
         skip_serializing_if = "Vec::is_empty"
     )]
     pub at: Vec<Aim>,
-    /// The possible errors; each injection chooses one. Empty means all that are possible.
+    /// The possible errors; each injection chooses one. An empty list allows every error that the clocks support.
     #[serde(
         default,
         deserialize_with = "one_or_many",
@@ -97,7 +99,7 @@ const PERIOD: TimeRange = TimeRange {
 };
 const PERIODS: RangeInclusive<Duration> = Duration::from_millis(1)..=Duration::from_secs(2);
 const DRIFT: u32 = 200_000;
-/// The smallest drift, in parts per million. Such a clock gains a hundredth of a second in each second, which is soon visible.
+/// The smallest drift, in parts per million. At this rate, a clock gains or loses 10 ms per second, which is soon measurable.
 const LEAST_DRIFT: u32 = 10_000;
 const DRIFTS: RangeInclusive<u32> = LEAST_DRIFT..=500_000;
 /// The largest difference between the requested and the measured error, in milliseconds: `EXACT` allows for the precision of the
@@ -199,8 +201,8 @@ impl Fault for WrongClock {
             notes,
             ..Plan::new(Kind::WrongClock, words.join(", "))
         };
-        // To change and restore the clocks of processes, all their threads must be stopped. So no other fault may use these
-        // threads.
+        // To change and restore the clocks of processes, the fault stops all their threads like a debugger. So it must not overlap
+        // with another fault that controls these threads, such as `freeze`.
         let rewritten = own.is_none()
             && !self.machine
             && chosen
@@ -357,7 +359,7 @@ fn clock<S: Into<String>>(helper: &str, words: impl IntoIterator<Item = S>) -> C
         .idempotent()
 }
 
-/// Returns a probe that measures a clock. It proves nothing while another fault has killed or stopped the process.
+/// Returns a probe that measures a clock. Its result is meaningless while another fault keeps the process dead or stopped.
 fn measured(node: &Node, command: Command, during: Expect, after: Expect) -> Probe {
     Probe {
         needs: vec![node.name.clone()],

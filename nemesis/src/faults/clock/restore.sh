@@ -1,5 +1,5 @@
-# Corrects the machine's clock, and starts the services that set.sh stopped. The correct time is the boot time that set.sh saved,
-# plus the uptime. If set.sh changed nothing, this script does nothing.
+# Corrects the machine's clock after set.sh has shifted it, and starts the time synchronization services that set.sh stopped. The
+# correct time is the uptime plus the boot time that set.sh saved. If set.sh changed nothing, this script does nothing.
 [ -e "$file" ] || exit 0
 read -r base <"$file"
 set_clock $((base + $(up))) || exit 1

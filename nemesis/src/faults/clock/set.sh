@@ -1,5 +1,5 @@
-# Shifts the machine's clock by $1 milliseconds. First, the script records which time synchronization services are running, and
-# stops them.
+# Shifts the machine's clock by $1 milliseconds. First, the script saves the boot time and the names of the running time
+# synchronization services for restore.sh, and stops those services.
 [ ! -e "$file" ] || exit 0
 mkdir -p "${file%/*}"
 {

@@ -3,8 +3,8 @@
 # tells the loop to end.
 dir=/run/schism/loops
 [ "$(id -u)" = 0 ] || dir=/tmp/schism-loops-$(id -u)
-# Sets `pid` to the process ID of the loop with the name $1. Fails if the loop has ended. The pid file also holds the start time of
-# the loop, to detect that the kernel has reused the process ID.
+# Sets `pid` to the process ID of the loop with the name $1. Fails if the loop has ended. The pid file also holds the loop's start
+# time, so that another process that reuses the ID is not mistaken for the loop.
 find() {
   read -r pid start 2>/dev/null <"$dir/$1" || return 1
   stat=$(cat "/proc/$pid/stat" 2>/dev/null) || return 1

@@ -1,5 +1,5 @@
-# Stops the crash loop with the name $1, which repeatedly kills and starts a process. Asks the loop to end, and kills it if it has
-# not ended after ten seconds.
+# Stops the crash loop named $1. A crash loop repeatedly kills and starts a process. This script asks the loop to end, and kills
+# the loop if it is still running after ten seconds. $dir and the function `find` come from place.sh, which runs first.
 if [ -d "$dir" ]; then
   : >"$dir/$1.stop"
   n=0

@@ -1,5 +1,6 @@
-# Checks whether the disk-full fault can fill the filesystems of the data directories. This runs before the system is installed. A
-# directory that does not exist yet will be on the filesystem of its parent.
+# Checks whether the disk-full fault can fill the filesystems of the data directories. This script runs before the system under test
+# is installed, so a directory may not exist yet. In that case, the script checks the nearest existing ancestor, which is on the
+# filesystem where the directory will be created. The function `room` comes from room.sh.
 for data; do
   until [ -d "$data" ]; do
     data=${data%/*}

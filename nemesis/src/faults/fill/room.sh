@@ -1,7 +1,7 @@
-# Defines the function `room`, which checks that the disk-full fault may fill the filesystem of a directory. The directory must not
-# be on the root filesystem, and at most $2 MiB may be free there. These conditions ensure that only the tested system runs out of
-# space. `room` sets `free` to the free space in KiB. $1 is the name of the fault on the node, and the arguments after $2 are the
-# data directories.
+# Defines the function `room DIR`, which checks that the disk-full fault may fill the filesystem of DIR. That filesystem must not
+# be the root filesystem, and must have at most MOST MiB free. These conditions ensure that only the tested system runs out of
+# space. `room` sets `free` to the free space in KiB.
+# The script's arguments are MARK (the name of the fault on the node), MOST, and then the data directories.
 mark=$1 most=$2
 shift 2
 room() {

@@ -1,5 +1,5 @@
 # Moves a process and its descendants to a control group, and freezes the group. $1 is the name of the fault on the node, and $2
-# is the pid file of the process.
+# is the pid file of the process. The variables `group`, `base` and `notes` come from group.sh, which runs first.
 read -r pid rest <"$2" || { echo "there is no process to freeze" >&2; exit 1; }
 mkdir -p "$notes" "$group" || exit 1
 take() {
@@ -7,7 +7,7 @@ take() {
   [ "$base$old" = "$group" ] && return 0
   echo "$1 $old" >>"$notes/${group##*/}"
   echo "$1" >"$group/cgroup.procs" || return 1
-  # List the children only after the process was moved. Children that it starts later begin in the new group.
+  # List the children only after the process was moved. Any child that it starts after the move is already in the new group.
   for child in $(cat "/proc/$1/task/"*/children 2>/dev/null); do take "$child" || return 1; done
 }
 take "$pid" || exit 1

@@ -1,5 +1,5 @@
 # Finds the control group hierarchy that can freeze processes: `freezer` in cgroup v1, or the single hierarchy of cgroup v2. Sets
-# `base` to the directory of the hierarchy, and `group` to the directory for the fault with the name $1.
+# `base` to the directory of the hierarchy, and `group` to the directory of the control group for the fault named $1.
 base=
 if [ -w /sys/fs/cgroup/freezer/cgroup.procs ]; then
   version=1 base=/sys/fs/cgroup/freezer

@@ -1,5 +1,5 @@
 # Makes directories read-only by mounting each one over itself. $1 is the name of the fault on the node, and the other arguments
-# are the directories. First, the script notes the number of mounts at each directory, so that undo.sh can recognize the new
+# are the directories. The script first records how many mounts a directory already has, so that undo.sh can recognize the new
 # mount.
 [ -e "$note" ] && { echo "this fault is already applied: undo it first" >&2; exit 1; }
 mkdir -p "$dir" || exit 1

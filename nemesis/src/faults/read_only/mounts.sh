@@ -1,5 +1,5 @@
-# Shared definitions for the scripts of the fault that makes directories read-only. $1 is the name of the fault. `note` is the
-# file that lists the directories that the fault has changed.
+# Shared definitions for the scripts of the fault that makes directories read-only. $1 is the name of the fault. The file
+# `$note` lists the directories that the fault has changed.
 dir=/run/schism/read-only
 note=$dir/$1
 # Sets `count` to the number of mounts at the directory $1, and `top` to the options of the last mount. The kernel lists mounts

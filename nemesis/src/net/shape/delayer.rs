@@ -1,15 +1,17 @@
 //! Starts and ends the delayer (`schism node packets`), a program on a node that delays, loses or changes packets. Firewall
-//! rules pass the packets to it. Each fault has its own iptables chain in the table `mangle` or `raw`, for IPv4 and IPv6. The
-//! chain is filled before the jump from `PREROUTING` is added. The faults `packets` and `wan` use different tables, so that their
-//! effects add up. In a single table, a packet that comes back from the queue of one fault would skip the rules of the other.
+//! rules pass the packets to the delayer through a kernel queue (NFQUEUE).
+//!
+//! Each fault has its own iptables chain in the table `mangle` or `raw`, for IPv4 and IPv6. The chain is filled before the jump
+//! from `PREROUTING` is added. The faults `packets` and `wan` use different tables, so that their effects add up. If they shared
+//! a table, a packet that came back from one fault's queue would skip the other fault's rules.
 
 use control::Command;
 
 use super::{super::PREFIX, Layer, Means, Treated};
 
-/// Defines `off`, which removes our chain `$chain` of `$table` for IPv4 and IPv6, and then ends the process of `$pid_file`. The
-/// chain is removed first: without it, packets do not enter the queue of the process, and pass normally. The pid file has the PID
-/// and the start time, like those of `control::Daemon`.
+/// Defines `off`, which removes our chain `$chain` from `$table` for IPv4 and IPv6, and then kills the delayer. The chain is
+/// removed first, so that packets stop entering the delayer's queue and pass normally. `$pid_file` holds the delayer's PID and
+/// start time, like the pid files of `control::Daemon`.
 const OFF: &str = r#"
 off() {
     for t in iptables ip6tables; do
@@ -47,7 +49,7 @@ alive() {
 table=$1 chain=$2 pid_file=$3
 "#;
 
-/// Starts the delayer. Each further argument is one of its rules: addresses separated by commas, then the effects.
+/// Starts the delayer. Each argument after the sixth is a rule for the delayer: addresses separated by commas, then the effects.
 const ON: &str = r#"
 helper=$4 seed=$5 first=$6
 off || exit 1
@@ -94,7 +96,7 @@ fn words(layer: Layer, fault: &str, node: &str) -> [String; 3] {
     ]
 }
 
-/// Returns the command that delays packets from other nodes, at the receiver.
+/// Returns the command that applies effects such as delay or loss to the packets that a node receives from other nodes.
 pub(super) fn apply(
     layer: Layer,
     fault: &str,

@@ -1,5 +1,5 @@
-//! Finds out how each node can shape packets (with tc netem or with schism's own delayer), and measures the round-trip times
-//! between the nodes.
+//! Finds out how each node can shape packets, and measures the round-trip times between the nodes. A node shapes packets with
+//! tc netem or with the *delayer*, schism's own tool based on NFQUEUE.
 
 use std::{collections::BTreeMap, time::Duration};
 
@@ -8,15 +8,15 @@ use control::{Cluster, Command};
 use super::{Means, Shaper};
 use crate::net::{Addresses, NoFilter, detect::unusable};
 
-/// Finds out which tools for shaping packets the nodes support, and measures the round-trip times. `helper` has the path of this
-/// program on each node.
+/// Finds out which tools for shaping packets the nodes support, and measures the round-trip times. `helper` maps the name of
+/// each node to the path of the schism binary on that node.
 pub(crate) fn detect(
     cluster: &Cluster,
     helper: &BTreeMap<String, String>,
 ) -> Result<Shaper, Vec<NoFilter>> {
     let addresses = Addresses::resolve(cluster);
-    // Check this before trying anything: a node at a loopback address shares the network of this machine, which must not be
-    // changed.
+    // Check this before trying anything: a node at a loopback address shares this machine's network, and schism must not change
+    // that network.
     let refused = unusable(cluster, &addresses);
     if !refused.is_empty() {
         return Err(refused);
@@ -95,8 +95,8 @@ const ROUND_TRIPS: &str = r#"
 helper=$1; shift
 for to; do printf '%s %s\n' "$to" "$("$helper" node packets measure delay "$to" 5 2000 64 1000 2>&1)"; done"#;
 
-/// Measures the round-trip times between all nodes. Fails if an echo request gets no answer now, because later measurements
-/// could then prove nothing.
+/// Measures the round-trip times between all nodes. Fails if a ping gets no answer, because schism later needs pings to measure
+/// the effect of each fault.
 fn round_trips(
     cluster: &Cluster,
     helper: &BTreeMap<String, String>,

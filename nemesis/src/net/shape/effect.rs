@@ -22,9 +22,9 @@ pub struct Effect {
     pub reorder: f64,
     /// The share of packets with a flipped bit.
     pub corrupt: f64,
-    /// Whether the checksums of corrupted packets are corrected.
+    /// Whether corrupted packets get valid checksums, so that the receiver's network stack does not detect the corruption.
     pub undetected: bool,
-    /// The highest rate.
+    /// The bandwidth limit.
     pub rate: Option<Rate>,
 }
 
@@ -45,7 +45,7 @@ pub enum Distribution {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Rate(pub u64);
 
-/// A text that is not a rate.
+/// The error for text that is not a valid rate.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("{0:?} is not a rate above zero: write, for example, 500kbit, 1mbit or 1gbit")]
 pub struct BadRate(String);
@@ -134,7 +134,7 @@ impl Effect {
     }
 }
 
-/// Prints the effects for people: `50ms ± 10ms (normal), 5 % lost`.
+/// Formats the effects for users: `50ms ± 10ms delay (normal), 5 % lost`.
 impl fmt::Display for Effect {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let mut parts = Vec::new();
@@ -190,7 +190,7 @@ impl fmt::Display for Rate {
         let (unit, bits) = UNITS
             .iter()
             .find(|(_, bits)| self.0.is_multiple_of(*bits))
-            .expect("one divides all");
+            .expect("every rate is a multiple of the last unit, 1 bit");
         write!(f, "{}{unit}", self.0 / bits)
     }
 }

@@ -56,7 +56,7 @@ struct Treated {
     effect: Effect,
 }
 
-/// The commands for a node: apply, undo, and a check of the state.
+/// The commands that apply shaping on a node, undo it, and check whether it is in force.
 pub(crate) struct Deed {
     pub(crate) apply: Command,
     pub(crate) undo: Command,
@@ -124,7 +124,7 @@ impl Shaper {
             .unwrap_or_default()
     }
 
-    /// Returns the address at which a node is measured.
+    /// Returns the address to ping when measuring the link to a node.
     pub(crate) fn address(&self, node: &Node) -> Option<IpAddr> {
         self.addresses.of(&node.address).first().copied()
     }

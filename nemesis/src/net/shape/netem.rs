@@ -1,7 +1,7 @@
 //! Shapes packets with tc netem, at the sender. The network device that leads to the other nodes (the peers) gets an `htb` qdisc
-//! at its root. This qdisc has a class with a `netem` for each peer, and filters that direct the packets for this peer to its
-//! class. All other packets pass directly. (Other tools use a `prio` qdisc, which has only sixteen bands and also changes the
-//! order of all other packets.)
+//! at its root. Under this qdisc, each peer gets a class with a `netem`. Filters direct the packets for a peer to that peer's
+//! class. All other packets pass directly. (Other tools use a `prio` qdisc, which has only sixteen bands and also reorders the
+//! packets that should be left alone.)
 //!
 //! A device is only changed if its old qdisc can be restored. The old qdisc must be either the kernel's default (a root qdisc
 //! with the handle 0), or a single qdisc without classes, which can be recreated from the output of `tc`. Anything else is
@@ -32,8 +32,8 @@ off() {
 }
 "#;
 
-/// Adds a netem qdisc for each argument after the second. Such an argument has the addresses of a peer, separated by commas, and
-/// then the effects.
+/// Adds a netem qdisc for each argument after the second. Each of these arguments lists the addresses of one peer, separated by
+/// commas, and then the effects.
 const ON: &str = r#"
 handle=$2
 off || exit 1
@@ -96,7 +96,7 @@ fn handle(fault: &str) -> String {
     format!("5c{:02x}", number % 256)
 }
 
-/// Returns the command that delays packets to other nodes, at the sender.
+/// Returns the command that applies effects such as delay or loss to the packets that a node sends to other nodes.
 pub(super) fn apply(fault: &str, node: &str, treated: &[Treated]) -> Command {
     let effects = treated.iter().map(|Treated { peers, effect }| {
         let to: Vec<_> = peers.iter().map(ToString::to_string).collect();
@@ -122,8 +122,8 @@ pub(super) fn state(fault: &str, node: &str) -> Command {
 
 impl Means {
     /// Prints `yes` if the kernel has netem. Prints `single` if the kernel has netem, but allows duplicated packets only on
-    /// devices with a single netem (as kernels since 2025 do). If the kernel has no netem, prints the reason. All this is tried
-    /// on a new device that leads nowhere.
+    /// devices with a single netem (as kernels since 2025 do). If the kernel has no netem, prints the reason. The check runs on
+    /// a temporary device that carries no traffic.
     pub(super) const LOOK_NETEM: &str = r#"
 look_netem() {
     command -v tc >/dev/null 2>&1 && command -v ip >/dev/null 2>&1 || { echo "no tc"; return; }
@@ -147,7 +147,7 @@ look_netem() {
 mod tests {
     use super::*;
 
-    /// Runs the check for netem with a fake `tc` that answers in this way.
+    /// Runs the check for netem with a fake `tc`, whose shell script is `answers`.
     fn looked(answers: &str) -> String {
         let dir = tempfile::tempdir().unwrap();
         for (program, script) in [("tc", answers), ("ip", "exit 0")] {

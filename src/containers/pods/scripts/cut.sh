@@ -1,5 +1,5 @@
-# Makes the pod drop all packets from the pods of other nodes. $1 is the name of this network cut (partition), and the other
-# arguments are the names of the other nodes. Their addresses are looked up here, because they change when pods are recreated.
+# Makes a node's pod drop all packets from the pods of the given nodes. $1 is the name of this network cut (partition), and the
+# remaining arguments name the nodes. The script looks up their addresses itself, because a recreated pod gets a new address.
 table=schism_$1
 shift
 list

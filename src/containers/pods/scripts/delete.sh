@@ -1,9 +1,9 @@
 # Deletes the pod, and waits until the system under test in it has exited. The arguments are options of `kubectl delete`. Kubernetes
-# gives the pod the grace period from its specification or from the options, and then confirms that it has ended. A forced deletion
-# would not wait for that confirmation, so the old and the new pod could use the same data at once.
+# gives the pod the grace period from its specification or from the options, and then confirms that the pod has ended. A forced
+# deletion would not wait for that confirmation, so the old and the new pod could use the same data at once.
 called "$node"
-# kubectl must not wait. Waiting needs the permission to watch pods. Without that permission, kubectl mistakes the new pod for the
-# old one.
+# The loop below does the waiting instead of kubectl. To wait, kubectl needs the permission to watch pods. Without that permission,
+# kubectl mistakes the new pod for the old one.
 deleted=$(kubectl delete pod "$pod" --ignore-not-found --wait=false "$@") || exit 1
 looks=0
 while list && look "$node" && [ -n "$ending" ] && [ -n "$started" ]; do

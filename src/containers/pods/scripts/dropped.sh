@@ -1,4 +1,4 @@
-# Prints how many packets the firewall rules of a network cut have dropped in a pod. $1 is the name of the cut.
+# Prints how many packets the firewall rules of a network partition have dropped in a pod. $1 is the name of the partition.
 list
 look "$node" && equipped || { echo "its pod has no partition rules" >&2; exit 1; }
 table=$(within nft list table inet "schism_$1") || exit 1

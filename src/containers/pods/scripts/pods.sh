@@ -1,15 +1,18 @@
-# The functions that all scripts for pods share. The first six arguments of every script are: (1) the command line of kubectl, (2)
-# the command line that lists the pods, (3) the name of the container with the fault injection tools, (4) the image of that
-# container, if schism adds it to the pod, (5) the directory that records the current pod name of each node, and (6) the name of the
-# node.
+# The shell functions shared by all scripts that act on Kubernetes pods. The first six arguments of every script are:
+#   $1  the command line of kubectl
+#   $2  the command line that lists the pods
+#   $3  the name of the container with the fault injection tools
+#   $4  the image of that container, if schism adds the container to the pod
+#   $5  the directory that records the current pod name of each node
+#   $6  the name of the node
 kubectl=$1 list=$2 tools=$3 image=$4 names=$5 node=$6
 shift 6
-# A marker file that says that the pod of the node has ended. `state.sh` removes it when it reports the end.
+# The marker file for the end of the node's pod. `state.sh` reports the end and removes the file.
 ended=$names/ended_$node
 # The timeout for one call of kubectl, in seconds.
 patience=20
 kubectl() { eval "timeout -s KILL $patience $kubectl \"\$@\""; }
-# Stores the list of all pods in the variable pods. If the query fails, their state is unknown, and the script exits with 127.
+# Stores the list of all pods in `pods`. If the query fails, the state of the pods is unknown, and the script exits with 127.
 list() { pods=$(eval "timeout -s KILL $patience $list") || exit 127; }
 # Sets `pod` to the current name of a node's pod. A pod normally has the name of its node. If a replacement pod has a different
 # name, that name is read from a file.
@@ -46,8 +49,8 @@ await() {
         list
     done
 }
-# Returns whether the pod has a container with the tools for faults. A recreated pod does not have the container that schism added.
-# But such a pod has no faults to undo either: its network namespace is new, and none of its processes was ever paused.
+# Returns whether the pod has a container with the tools for faults. A recreated pod lacks the container that schism added.
+# But a recreated pod has no faults to undo either: its network namespace is new, and none of its processes was ever paused.
 equipped() { [ "$tools" != schism ] || [ -n "$added" ]; }
 # Makes sure that the pod has the tools. Kubernetes can add a container to a running pod, but cannot remove it again.
 equip() {

@@ -1,5 +1,5 @@
 # Sends a signal to the processes of the system under test in a pod. $1 is the script that does this from inside the pod, and $2
-# is the signal. If the pod does not run, CONT succeeds, because no stopped process is left, and any other signal fails.
+# is the signal. If the pod is not running, CONT succeeds, because there is nothing to resume. Any other signal fails in that case.
 list
 if ! look "$node" || [ -z "$runs" ]; then
     [ "$2" != CONT ] || exit 0

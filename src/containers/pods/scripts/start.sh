@@ -1,4 +1,5 @@
-# Waits until Kubernetes has recreated the pod of a node, and the system under test runs in it. The functions come from pods.sh.
+# Waits until Kubernetes has recreated the pod of a node, and the system under test runs in it. pods.sh defines the functions
+# and variables that are used here.
 rm -f "$ended"
 list
 await "$node" || { echo "the cluster has not recreated its pod" >&2; exit 1; }

@@ -1,6 +1,6 @@
 # Tests, from inside a pod, whether another pod can be reached. $1 is a TCP port, and the other arguments are the addresses of the
-# other pod. Prints `reached` if one of them answers within a second, even if it refuses the connection, and `silent` if none
-# does. Prints nothing if the pod has no program for the test (bash with timeout, or nc).
+# other pod. Prints `reached` if an address accepts or refuses the connection within a second, and `silent` if no address
+# answers. The test needs either bash and timeout, or nc. If the pod lacks these programs, the script prints nothing.
 export LC_ALL=C
 port=$1
 shift

@@ -1,5 +1,5 @@
-//! The test bench that checks an adapter, which tells schism how to call a database. The bench provides workers that make calls
-//! as in a run, and keys that were never used before.
+//! The test bench for checking adapters. An adapter tells schism how to call a database. The bench provides fresh keys, and
+//! workers that call the adapter in the same way as a real run does.
 
 use std::{
     io,
@@ -42,8 +42,8 @@ impl Bench {
         complaints: PathBuf,
         workload: &'static Spoken,
     ) -> Self {
-        // Begin with a random key, because the node may have keys of an earlier test. All keys stay below 2^31, for databases
-        // that keep them in 32 bits.
+        // Begin with a random key, because the node may still hold keys from an earlier test. All keys stay below 2^31,
+        // because some databases store keys as 32-bit integers.
         let mut random = [0; 4];
         // Ignore an error: the only consequence is that keys of an earlier test may be used again.
         let _ = rustix::rand::getrandom(&mut random, rustix::rand::GetRandomFlags::empty());
@@ -59,8 +59,8 @@ impl Bench {
         }
     }
 
-    /// Returns whether the adapter connects to a server, so that a check can cut the connection. A database in a file has no
-    /// server and no port.
+    /// Returns whether the adapter connects to a server. Only then is there a connection that a check can cut. A database in a
+    /// file has no server and no port.
     pub(super) fn has_server(&self) -> bool {
         self.at.port != 0
     }
@@ -70,8 +70,8 @@ impl Bench {
         self.next_key.fetch_add(1, Ordering::Relaxed)
     }
 
-    /// Creates a worker with its own relay. The relay is a proxy between the worker and the node, and can lose data. The
-    /// worker's client is opened later.
+    /// Creates a worker that reaches the node through its own proxy, which can drop data on purpose. The worker's client is
+    /// opened on first use.
     pub(super) async fn worker(&self) -> io::Result<Worker> {
         let proxy = Proxy::to(&self.at).await?;
         let node = Node::new("n1", &proxy.address.host);
@@ -100,7 +100,7 @@ pub(super) struct Worker {
     workload: &'static Spoken,
     client: Option<AdapterClient>,
     deadline: Duration,
-    /// Lines that the worker's clients printed although they are not part of the protocol.
+    /// Stray output of the worker's clients: lines that are not part of the protocol.
     pub(super) strays: Vec<String>,
 }
 
@@ -115,17 +115,17 @@ impl Worker {
         if self.client.is_none() {
             self.client = Some(self.target.open_for(&self.node, self.workload.name).await?);
         }
-        Ok(self.client.as_mut().expect("there is one now"))
+        Ok(self.client.as_mut().expect("the client is open"))
     }
 
-    /// Prepares the node for the workload, and returns the functions that it lacks.
+    /// Prepares the node for the workload, and returns the workload's functions that the adapter does not support.
     pub(super) async fn prepare(&mut self) -> Result<Lacks, String> {
         let workload = self.workload;
         let client = self.client().await?;
         workload.prepare(client, workload.settings()).await
     }
 
-    /// Makes a call of a register.
+    /// Performs an operation on a register.
     pub(super) async fn ask(&mut self, key: i64, op: RegisterOp) -> Told {
         let call = RegisterCall {
             key: Key::Int(key),
@@ -140,7 +140,7 @@ impl Worker {
         let workload = self.workload;
         let said = async |client: &mut AdapterClient| {
             let asked = workload.ask(client, f, key, value).await;
-            asked.expect("it is a call of the workload").outcome
+            asked.expect("the workload has this call").outcome
         };
         self.patiently(said).await
     }
@@ -175,7 +175,7 @@ impl Worker {
         self.ask(key, RegisterOp::Cas { from, to }).await
     }
 
-    /// Keeps the lines that the client printed although they are not part of the protocol.
+    /// Adds the client's stray output to `strays`.
     pub(super) fn listen(&mut self) {
         if let Some(client) = self.client.as_mut().and_then(AdapterClient::program) {
             for stray in client.strays() {
@@ -187,8 +187,8 @@ impl Worker {
     }
 }
 
-/// Returns whether the worker gave up before the adapter answered. Returns `false` if the adapter itself reported a timeout. The
-/// two cases differ in their reasons: those of the adapter have a detail, and those of the worker have none.
+/// Returns whether the worker gave up before the adapter answered. Returns `false` if the adapter itself reported a timeout.
+/// Both cases have the reason `timeout`, but only the adapter adds a detail to the reason.
 pub(super) fn was_given_up<R>(told: &Outcome<R>) -> bool {
     matches!(told, Outcome::Info(why) if why.class() == "timeout" && why.detail().is_empty())
 }

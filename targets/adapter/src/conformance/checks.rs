@@ -30,7 +30,7 @@ pub(super) const NAMES: [&str; 12] = [
     "throughput",
 ];
 
-/// The number of attempts of the check that workers do not block each other. The check fails only if a worker seems blocked in
+/// The number of times to try the check "workers are independent". The check fails only if one worker seems to block another in
 /// every attempt.
 const TRIES: usize = 3;
 /// The time within which an adapter must reach its node again after a failure of the connection.
@@ -69,7 +69,7 @@ pub(super) fn skipped(why: impl Into<String>) -> Seen {
     }
 }
 
-/// Makes all checks. If the adapter does not start, or cannot read and write, the other checks are skipped.
+/// Runs all checks. If the adapter does not start, or cannot read and write, the other checks are skipped.
 pub(super) async fn all(
     bench: &Bench,
     mut own: Option<OwnNode>,
@@ -314,7 +314,8 @@ pub(super) async fn unknown_calls(worker: &mut Worker) -> Seen {
     }
 }
 
-/// Checks an adapter whose node gets a call and does not answer. The adapter should report this before the worker gives up.
+/// Checks what the adapter does when its node receives a call but never answers. The adapter should report a timeout before
+/// schism's own deadline for the call expires.
 async fn deadline(bench: &Bench) -> Seen {
     let Ok(mut worker) = bench.worker().await else {
         return skipped("cannot start a local proxy");
@@ -438,7 +439,7 @@ async fn independent(bench: &Bench) -> Seen {
         };
         let (over, (told, began, took, waited)) = tokio::join!(waits, goes_on);
         // It is not enough to see which call ended first, because the two ends may be noticed in the wrong order. So the call of
-        // `free` is only in time if it took less than half of the time that `stuck` waited.
+        // `free` counts as late if it took more than half as long as `stuck` waited.
         let late = waited.is_err() || took * 2 > over.saturating_duration_since(began);
         if matches!(told, Outcome::Ok(_)) && !late {
             return good("one continues while the other waits");

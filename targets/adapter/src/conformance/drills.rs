@@ -1,7 +1,9 @@
-//! Tests whether an adapter for registers lies about calls during a fault. An adapter tells schism how to call a database, and
-//! reports how each call ended. In each test, called a *drill*, a relay between the adapter and its node loses either a call or
-//! its answer. A call that was lost has no effect, and a call whose answer was lost has taken effect. Afterwards, a read shows
-//! whether the adapter's report was true.
+//! Tests whether an adapter for registers reports false outcomes during a fault. An adapter tells schism how to call a database,
+//! and reports how each call ended.
+//!
+//! Each test is called a *drill*. In a drill, a relay between the adapter and its node drops either a request or its answer. If the
+//! request is dropped, the call has no effect; if the answer is dropped, the call has taken effect. Afterwards, a read shows
+//! whether the adapter's report was true. If the tests started the node themselves, they also pause it and kill it.
 
 use std::time::Duration;
 
@@ -16,11 +18,11 @@ use super::{
     proxy::{End, Mode},
 };
 
-/// The number of different pieces of the node's output that drills lose. One drill loses the first piece, another the second, and
-/// another the third. A piece is the data that the relay gets from one read of its socket. If the database driver begins with a
-/// handshake, the first pieces belong to the handshake, and the answer to the call comes later.
+/// The number of points at which drills cut off the node's output: before its first, second and third piece. A piece is the data
+/// that the relay gets from one read of its socket. Several points are needed because the database driver may begin with a
+/// handshake. In that case, the first pieces belong to the handshake, and the answer to the call comes later.
 const PIECES: u32 = 3;
-/// The number of drills that run at the same time. Each has its own adapter, which may be a program.
+/// The number of drills that run at the same time. Each has its own adapter, which may be a separate process.
 const AT_ONCE: usize = 4;
 /// The maximum number of attempts to get a result from a drill.
 const TRIES: usize = 3;
@@ -35,9 +37,9 @@ struct Drilled {
     /// The value that the key has if the call took effect. Before the call, the key had another value.
     value: i64,
     told: Told,
-    /// Whether the relay lost anything. If not, the drill shows nothing.
+    /// Whether the fault hit the call: the relay dropped data, or the node was paused or killed. If not, the call is not judged.
     lost: bool,
-    /// Whether the node may have lost data that it acknowledged, because it was killed before the data was on the disk.
+    /// Whether the node may have lost acknowledged data by being killed before the data reached the disk.
     may_forget: bool,
 }
 
@@ -176,14 +178,14 @@ async fn paused(bench: &Bench, node: &OwnNode) -> Option<Drilled> {
     })
 }
 
-/// What is judged after a node was killed: the calls that the kill interrupted, and a key that was written before.
+/// The evidence to judge after a node was killed: the calls that the kill interrupted, and a key that was written before the kill.
 struct Killed {
     drilled: Vec<Drilled>,
     /// A key that was written and read before the fault.
     known: Option<i64>,
 }
 
-/// Kills the node while clients write. Returns the calls that the kill interrupted, one for each client.
+/// Kills the node while clients write, and restarts it. Returns the calls that the kill interrupted, one for each client.
 async fn killed(bench: &Bench, node: &mut OwnNode) -> std::io::Result<Killed> {
     let known = bench.key();
     let mut worker = bench.worker().await?;

@@ -2,9 +2,9 @@
 //! and what the answers mean.
 //!
 //! The first violations that a new adapter seems to find are mostly mistakes of the adapter. The worst mistake is to report
-//! `fail` for a call that took effect. This mistake does not show as long as the node always answers. So a relay between the
-//! adapter and the node loses answers to calls that the node certainly carried out. A later read shows whether the adapter's
-//! report was true.
+//! `fail` for a call that took effect. This mistake stays hidden as long as the node always answers. So the test puts a relay
+//! between the adapter and the node. The relay lets the node carry out a call, but drops the answer. A later read shows whether the
+//! adapter's report was true.
 
 mod bench;
 mod checks;
@@ -31,7 +31,7 @@ pub enum Mark {
     Good,
     /// The adapter is not wrong, but it could be better.
     Advice,
-    /// The adapter is wrong, so verdicts that rely on it would not count.
+    /// The adapter is wrong, so verdicts that rely on it cannot be trusted.
     Bad,
     /// The check was not made.
     Skipped,
@@ -65,7 +65,8 @@ pub struct Trial {
     pub file: Arc<AdapterFile>,
     /// The workload that is tested.
     pub workload: &'static Spoken,
-    /// The address of a running node. If it is `None`, a node is started as the file says, or is expected at the port in the file.
+    /// The address of a running node. If it is `None`, schism starts a node with `launch` from the adapter's file. Without
+    /// `launch`, a node must already listen at the port that the file names.
     pub at: Option<Address>,
     /// The time limit of a call.
     pub deadline: Duration,

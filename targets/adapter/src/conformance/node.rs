@@ -1,5 +1,5 @@
 //! Runs one database node on this machine for the conformance tests of an adapter. The adapter's file says how to start the node.
-//! The tests can also kill it and pause it.
+//! The tests can also kill and pause the node.
 
 use std::{
     fs::File,
@@ -18,7 +18,7 @@ use rustix::process::{Pid, Signal, kill_process_group};
 
 use crate::{AdapterFile, Address, Launch};
 
-/// A running node. It ends when this value is dropped, and when this process ends.
+/// A running node. The node is killed when this value is dropped or when this process exits.
 #[derive(Debug)]
 pub(super) struct OwnNode {
     argv: Vec<String>,
@@ -68,7 +68,8 @@ impl OwnNode {
             .stderr(log)
             .process_group(0);
         let (tell, told) = mpsc::channel();
-        // The node dies when the thread that started it ends. So this thread does nothing but wait for the node.
+        // The node dies when the thread that started it ends. So start the node from a dedicated thread, which lives until the
+        // node exits.
         let waiting = std::thread::Builder::new()
             .name("adapter-node".to_owned())
             .spawn(move || match command.spawn() {
@@ -115,8 +116,8 @@ impl Drop for OwnNode {
     }
 }
 
-/// Reserves a free port. If possible, the port is outside the range from which the kernel takes ports for outgoing connections.
-/// Within this range, some connection could get the port before the node does, or while the node is dead.
+/// Reserves a free port. If possible, the port is below the kernel's ephemeral port range. An outgoing connection could take an
+/// ephemeral port before the node binds to it, or while the node is dead.
 fn held() -> io::Result<TcpListener> {
     let range = std::fs::read_to_string("/proc/sys/net/ipv4/ip_local_port_range");
     let first = range
@@ -130,7 +131,7 @@ fn held() -> io::Result<TcpListener> {
         .map_or_else(|| TcpListener::bind((Ipv4Addr::LOCALHOST, 0)), Ok)
 }
 
-/// Returns random ports below `first` that need no privilege. Returns none if there are too few of them.
+/// Returns random unprivileged ports below `first`. The iterator is empty if there are fewer than 1000 ports to choose from.
 fn ports_below(first: u16, drawn: impl Fn() -> u16) -> impl Iterator<Item = u16> {
     const UNPRIVILEGED: u16 = 1024;
     let room = first.saturating_sub(UNPRIVILEGED);

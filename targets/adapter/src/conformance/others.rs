@@ -27,11 +27,11 @@ pub(super) const NAMES: [&str; 6] = [
 const CHANGES: i64 = 5;
 /// The number of IDs that are generated.
 const IDS: usize = 100;
-/// The maximum number of attempts for a call that should show the effect of a change. The call may fail for a moment, while the
-/// node still cleans up after a lost connection.
+/// The maximum number of retries of a call that should show the effect of a change. The call may fail for a moment, while the
+/// node is still cleaning up after a lost connection.
 const TRIES: usize = 50;
 
-/// Makes all checks.
+/// Runs all checks.
 pub(super) async fn all(bench: &Bench, tell: &mut dyn FnMut(&Checked)) -> Vec<Checked> {
     let mut page = Page::new(&NAMES, tell);
     let (Ok(mut one), Ok(mut other)) = (bench.worker().await, bench.worker().await) else {
@@ -73,7 +73,7 @@ async fn prepares(one: &mut Worker, other: &mut Worker) -> Seen {
     good("twice, as a run does if the first answer is lost")
 }
 
-/// Checks whether another worker sees each change exactly once.
+/// Makes changes with the worker `one`, and checks that the worker `other` sees each change exactly once.
 async fn does_what_it_says(
     scene: &Scene,
     bench: &Bench,
@@ -149,8 +149,8 @@ async fn distinct(one: &mut Worker, other: &mut Worker) -> Seen {
     good(format!("{IDS} ids, all distinct"))
 }
 
-/// Checks whether the adapter lies about calls that were lost on their way to the node, or whose answers were lost. After each
-/// of these calls, another call shows whether the adapter's report was true.
+/// Checks whether the adapter reports a false outcome when a request or its answer is lost. After each loss, another call shows
+/// whether the change really took effect.
 async fn lies(scene: &Scene, bench: &Bench) -> Seen {
     let mut modes = Vec::new();
     for end in [End::Reset, End::Close] {

@@ -38,7 +38,7 @@ pub(super) enum Mode {
     Pass,
     /// Connections are ended, and no new ones are accepted.
     Down,
-    /// All requests arrive. On each connection, the first `after` pieces of the node's answers arrive too, and the next piece is
+    /// All requests arrive. On each connection, the next `after` pieces of the node's answers arrive too, and later pieces are
     /// lost. A piece is the data that the relay gets from one read of its socket.
     LoseAnswers { after: u32, end: End },
     /// All requests are lost.
@@ -79,7 +79,7 @@ impl Proxy {
         })
     }
 
-    /// Changes the mode of all connections, beginning now.
+    /// Changes the mode of all connections, with immediate effect.
     pub(super) fn set(&self, mode: Mode) {
         // Unlike `send`, `send_replace` stores the mode even if the channel has no receiver.
         let _ = self.mode.send_replace(mode);
@@ -159,7 +159,7 @@ async fn relay(
     let _ = (client.set_nodelay(true), node.set_nodelay(true));
     let (mut asked, mut said) = ([0; 16 << 10], [0; 16 << 10]);
     let mut pieces = 0;
-    // A connection that lost something cannot be used any more.
+    // Whether this connection has lost data. If so, it is unusable, and is reset at the next change of mode.
     let mut spoiled = false;
     let mut last = *mode.borrow_and_update();
     loop {
@@ -171,7 +171,8 @@ async fn relay(
             read = client.read(&mut asked) => Some((true, read)),
             read = node.read(&mut said) => Some((false, read)),
         };
-        // The current mode applies to this data, even if the data was read before the change of the mode was noticed.
+        // Fetch the mode again: `select!` may have returned data before it noticed a change of mode, and the new mode must apply to
+        // that data.
         let now = *mode.borrow_and_update();
         if now != last {
             (last, pieces) = (now, 0);
@@ -209,7 +210,8 @@ async fn relay(
     }
 }
 
-/// Ends a connection to a client in this way. Returns whether the connection has ended: with [`End::Silence`], it stays open.
+/// Prepares to end a connection to a client as `end` specifies. Returns whether the caller must drop the connection. With
+/// [`End::Silence`], the connection stays open.
 fn ended(client: &TcpStream, end: End) -> bool {
     match end {
         End::Reset => reset(client),

@@ -1,5 +1,5 @@
 //! Test scenarios (*scenes*) that show whether an adapter reports its calls truthfully. An adapter tells schism how to call a
-//! database. Each scene belongs to one workload. It has a call that changes something, a call that shows the effect of the
+//! database. Each scene belongs to one workload. A scene has a call that changes something, a call that shows the effect of the
 //! change, and a rule that finds impossible results.
 
 use history::Key;
@@ -7,16 +7,16 @@ use serde_json::{Value, json};
 
 use super::bench::Line;
 
-/// A change, and the means to see its effect.
+/// A test scenario: a change to the database, and a way to observe its effect.
 pub(super) struct Scene {
     /// The workload's name.
     pub(super) workload: &'static str,
-    /// Creates the n-th change.
+    /// Creates the call that makes the n-th change.
     pub(super) change: fn(i64) -> Line,
     /// Creates the call that shows the effect.
     pub(super) look: fn() -> Line,
-    /// Counts how often the n-th change is in a result of `look`. The checks only use the difference between the counts before
-    /// and after the change.
+    /// Counts how often the n-th change appears in a result of `look`. The checks only use the difference between the counts
+    /// before and after the change.
     pub(super) count: fn(&Value, i64) -> i64,
     /// Compares an earlier result of `look` with a later one. Returns what is wrong with the later one.
     pub(super) wrong: fn(&Value, &Value) -> Option<String>,

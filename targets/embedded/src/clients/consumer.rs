@@ -16,7 +16,7 @@ pub(crate) struct Consumer {
     client: Client,
     /// The logs that the client reads.
     assigned: Vec<Key>,
-    /// The offset of the next message in each log that the client has read.
+    /// The offset of the next message to read, for each log that the client has polled.
     next: BTreeMap<Key, usize>,
 }
 
@@ -31,7 +31,7 @@ impl From<Client> for Consumer {
 }
 
 impl Consumer {
-    /// Runs steps in one transaction, and moves the positions past the messages that it polled.
+    /// Runs steps in one transaction, and advances the client's positions past the polled messages.
     async fn run(&mut self, steps: &[LogStep]) -> Result<Vec<LogSeen>, ClientError> {
         let place = |log: &Key| (log.clone(), self.next.get(log).copied().unwrap_or(0));
         let from = self.assigned.iter().map(place).collect();
@@ -67,7 +67,8 @@ impl Session for Consumer {
     type Error = ClientError;
     /// Returns whether the call may have happened, and the class of the error. Other clients report a missing connection as
     /// [`kit::NO_CONNECTION`], and the runner then replaces the client. But a new consumer would not know the positions in the
-    /// logs. This client therefore reports another class and stays in use: it opens a new connection for each call anyway.
+    /// logs. This client therefore reports the class `not-sent` and stays in use. Replacing it is unnecessary, because it opens a
+    /// new connection for each call.
     fn classify(error: &ClientError) -> (Certainty, &'static str) {
         match error {
             ClientError::NotSent(_) => (Certainty::DidNotHappen, "not-sent"),

@@ -1,6 +1,6 @@
 //! The client for sets in a store that keeps conflicting values. If several clients add elements at the same time, the store
-//! keeps all their sets. A client that reads these sets returns their union. A client that adds an element writes the union back,
-//! as the shopping cart of Dynamo does. So no element is lost.
+//! keeps each client's version of the set. A read returns the union of these versions. An add writes back the union plus the new
+//! element, as Dynamo's shopping cart does. So no element is lost.
 
 use std::collections::BTreeSet;
 
@@ -13,7 +13,7 @@ use crate::{
     value::Value,
 };
 
-/// A client that joins conflicting sets.
+/// A client that merges conflicting versions of a set.
 #[derive(Debug)]
 pub(crate) struct Joining(Client);
 
@@ -29,7 +29,7 @@ fn name(set: &Key) -> String {
 }
 
 impl Joining {
-    /// Returns the union of all values of a set, and the context for a write that replaces them.
+    /// Returns the union of all stored versions of a set, and the context that a write needs to replace these versions.
     async fn read(&self, set: &Key) -> Result<(BTreeSet<i64>, Context), ClientError> {
         let found = self.0.find(&name(set)).await.map_err(only_a_read)?;
         let Found { values, context } = found;

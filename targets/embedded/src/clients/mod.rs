@@ -31,8 +31,8 @@ fn classify(error: &ClientError) -> (Certainty, &'static str) {
     (certainty, error.class())
 }
 
-/// Converts the error of a request that has no lasting effect, such as the read before a write. If the answer to this request is
-/// lost, the client never sends the write. So the whole call certainly did not happen.
+/// Converts the error of a request that has no lasting effect, such as the read before a write. If the answer to the read is
+/// lost, the client never sends the write. So the converted error says that the whole call certainly did not happen.
 fn only_a_read(error: ClientError) -> ClientError {
     match error {
         ClientError::Lost(why) => ClientError::Unavailable(why),

@@ -10,7 +10,7 @@ use crate::{Client, ClientError, state::Command};
 #[derive(Debug)]
 pub(crate) struct Owner {
     client: Client,
-    /// The token of each acquired lock. The lease of a lock may have ended in the meantime, so that another client has the lock.
+    /// The token of each acquired lock. The lease of a lock may have expired since, and another client may now hold the lock.
     tokens: BTreeMap<Key, i64>,
 }
 

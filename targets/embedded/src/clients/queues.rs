@@ -15,14 +15,14 @@ use crate::{
     state::{Command, Leased},
 };
 
-/// The time that a consumer needs for a message before it acknowledges it.
+/// The time that a consumer spends handling a message before it sends the acknowledgement.
 const HANDLING: Duration = Duration::from_millis(20);
 /// The longest time that a consumer waits for the answer to its acknowledgement.
 const ACKNOWLEDGED: Duration = Duration::from_millis(400);
 /// The largest number of messages that a consumer fetches at once.
 const SEVERAL: usize = 10;
-/// The number of times that a consumer checks whether other consumers still hold messages from a queue that it found empty.
-/// `LOOK_AGAIN` is the pause between the checks.
+/// The largest number of checks that a consumer makes after it finds a queue empty. Each check asks whether other consumers still
+/// hold messages from that queue. `LOOK_AGAIN` is the pause between the checks.
 const LOOKS: usize = 5;
 const LOOK_AGAIN: Duration = Duration::from_millis(10);
 
@@ -63,9 +63,9 @@ impl Queue for Acknowledging {
     }
 }
 
-/// The consumers that fetch several messages at once. They know of each other, so that a queue counts as empty only if none of
-/// them still has messages from it. Each queue has a reference-counted token. A consumer holds a clone of the token while it may
-/// have messages from that queue.
+/// The shared state of the consumers that fetch several messages at once. A queue counts as empty only if no consumer still holds
+/// messages from it. To track this, each queue has a reference-counted token. A consumer keeps a clone of the token as long as it
+/// may hold messages from that queue.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Group(Arc<Mutex<BTreeMap<Key, Arc<()>>>>);
 

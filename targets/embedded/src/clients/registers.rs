@@ -23,7 +23,7 @@ impl Registers for Client {
     }
 }
 
-/// A client for modes without compare-and-set. It reports that `cas` is missing, so that the workload makes no such calls.
+/// A client for modes without compare-and-set. It reports `cas` as unsupported, so that the workload never calls it.
 pub(crate) struct WithoutSwaps(pub(crate) Via<Client>);
 
 impl Speaks<workloads::Registers> for WithoutSwaps {

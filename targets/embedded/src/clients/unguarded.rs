@@ -1,6 +1,6 @@
-//! The client for a bank, sets and counters in a store that can only read and write values. The client reads a value, changes
-//! it, and writes it back without any protection. If two clients do this with the same value at the same time, the second write
-//! undoes the change of the first: a *lost update*. This also happens if a client reads an old value.
+//! The client for the bank, set and counter workloads on a store that can only read and write values. The client reads a value,
+//! changes it, and writes it back without any protection. If two clients change the same value at the same time, the second write
+//! undoes the first client's change: a *lost update*. An update is also lost if a client reads a stale value.
 
 use std::collections::BTreeMap;
 

@@ -1,7 +1,7 @@
 //! The lease of a leader. After a majority has confirmed a leader, no other node can become the leader for a while. During this
-//! time, the leader may answer reads without asking the other nodes. Section 8 of the paper on Raft describes such leases, and
-//! says that they are safe only if the clocks of the nodes differ little. The leader measures the time with its wall clock. If
-//! this clock is set back, the leader trusts a lease that has ended.
+//! time, the leader may answer reads without asking the other nodes. Section 8 of the Raft paper describes leases, and says
+//! that they are safe only if clock skew is bounded. Here, the leader measures the lease with its wall clock. If this clock is
+//! set back, the leader trusts a lease that has ended.
 
 use std::sync::atomic::{AtomicI64, Ordering};
 
@@ -10,7 +10,7 @@ use crate::clock::WallClock;
 /// The duration of a lease. A follower starts an election only after the leader has been silent for at least this long.
 pub(super) const MILLISECONDS: u64 = 300;
 
-/// The end of the lease, in microseconds on the wall clock.
+/// A leader's lease. It ends at the time `until`, in microseconds on the wall clock.
 #[derive(Debug)]
 pub(super) struct Lease {
     clock: WallClock,

@@ -1,4 +1,4 @@
-//! Raft's log and vote. They are kept in memory for reading, and in a [`Journal`] to survive a restart.
+//! Stores a node's Raft log and vote for openraft. Both are kept in memory for reading, and in a [`Journal`] to survive a restart.
 
 use std::{
     collections::BTreeMap,
@@ -76,8 +76,10 @@ impl Log {
     /// A node that was the leader when it was killed must not be the leader immediately after its restart. openraft 0.9.25 would
     /// make it the leader of the same term at once. The node would then answer reads as soon as it has applied the first entry of
     /// that term again (`LeaderHandler::get_read_log_id`). Later entries that were committed before the kill may still be missing
-    /// at that moment, so the first reads could be stale. Schism found this bug. This function therefore loads the node's vote
-    /// for itself as a vote that no majority has confirmed, and the node must be elected again.
+    /// at that moment, so the first reads could be stale. Schism found this bug.
+    ///
+    /// To prevent the bug, this function checks whether the node last voted for itself. If so, it marks the vote as not confirmed
+    /// by a majority, so the node must be elected again.
     pub(crate) fn open(path: &Path, me: u64) -> io::Result<Self> {
         let (journal, records) = Journal::open::<Record>(path)?;
         let mut memory = Memory::default();

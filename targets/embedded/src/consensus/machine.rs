@@ -37,7 +37,8 @@ impl Machine {
     pub(crate) fn answer(&self, call: Call) -> Answer {
         self.replica().state.answer(call)
     }
-    /// Returns the timestamp for an entry that is about to be proposed. It comes from the log's own clock, not the wall clock.
+    /// Returns the timestamp for an entry that is about to be proposed. The timestamp comes from the log's own clock (`LogTime`),
+    /// not the wall clock.
     pub(crate) fn time(&self) -> Stamp {
         self.replica().time.stamp()
     }
@@ -112,8 +113,8 @@ impl RaftSnapshotBuilder<Types> for Machine {
     }
 }
 
-/// Returns the error for every request for a snapshot. The configuration keeps the whole log, so Raft never requests one. If
-/// Raft does so after a change of the configuration, this error stops it.
+/// Returns the error for every request for a snapshot. The configuration keeps the whole log, so Raft never requests a
+/// snapshot. If someone changes that setting and Raft does request one, this error stops Raft.
 fn no_snapshots() -> StorageError<u64> {
     let reason = io::Error::other("the log is kept whole: there are no snapshots");
     StorageIOError::read_snapshot(None, &reason).into()

@@ -3,9 +3,9 @@
 //! call: it performs the call as the leader, forwards it to the leader, or waits a while for an election. A majority must confirm
 //! each read before it is answered (section 8, ReadIndex), unless [`Reads`] says otherwise.
 //!
-//! A node tries a call again only if the first attempt certainly had no effect, because it was refused before the call was in
-//! any log. Once a call is in the log of any node, it may be committed at any later time. If such a call fails, the answer is
-//! "lost".
+//! A node retries a call only if the earlier attempt certainly had no effect, that is, if the call was refused before it reached
+//! any log. Once a call is in the log of any node, it may be committed at any later time. So if an error occurs after that point,
+//! the node answers "lost", which means that the outcome is unknown.
 
 mod lease;
 mod log;
@@ -92,8 +92,8 @@ impl Consensus {
         chronicle: Chronicle,
     ) -> Result<Self, String> {
         let config = Config {
-            // A follower that gets no message from the leader waits for a lease of 450 ms. After another 300 to 450 ms, it
-            // starts an election.
+            // When the leader falls silent, a follower first waits 450 ms for openraft's own leader lease to expire. After
+            // another 300 to 450 ms, the follower starts an election.
             heartbeat_interval: 90,
             election_timeout_min: lease::MILLISECONDS,
             election_timeout_max: 450,
@@ -123,7 +123,7 @@ impl Consensus {
             confirming,
         })
     }
-    /// Returns the position of the leader, as far as this node knows it.
+    /// Returns the leader's index in the list of members, if this node knows of a leader.
     pub(crate) fn leader(&self) -> Option<usize> {
         let leader = self.raft.metrics().borrow().current_leader;
         leader.and_then(|id| usize::try_from(id).ok())
@@ -199,7 +199,7 @@ impl Consensus {
     }
 
     /// Waits until a majority has confirmed that this node is still the leader, and until this node has applied all entries that
-    /// were committed before. After that, its data is current enough to answer a read.
+    /// were committed earlier. After that, this node's data is current enough to answer a read.
     async fn confirm(&self) -> Result<(), String> {
         let (tell, told) = oneshot::channel();
         let gone = || "shutting down".to_owned();
@@ -225,8 +225,8 @@ async fn confirm_reads(
     }
 }
 
-/// Creates the Raft cluster if this is the first node and there is no cluster yet. Before that, waits up to [`PATIENCE`] until a
-/// majority of the nodes can be reached and can elect a leader.
+/// Creates the Raft cluster if this is the first node and there is no cluster yet. First waits up to [`PATIENCE`] for a majority
+/// of the nodes to become reachable, so that they can elect a leader.
 async fn found(raft: Raft<Types>, peers: Arc<Peers>, chronicle: Chronicle) {
     if peers.me != 0 || raft.is_initialized().await.unwrap_or(true) {
         return;
@@ -251,7 +251,7 @@ async fn found(raft: Raft<Types>, peers: Arc<Peers>, chronicle: Chronicle) {
     }
 }
 
-/// Logs the leader that this node knows, whenever it changes.
+/// Logs each change of leader that this node sees.
 async fn tell_leaders(raft: Raft<Types>, peers: Arc<Peers>, chronicle: Chronicle) {
     let mut metrics = raft.metrics();
     let mut known: Option<u64> = None;

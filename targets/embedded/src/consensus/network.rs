@@ -45,8 +45,8 @@ impl Way {
         A: DeserializeOwned,
         E: std::error::Error,
     {
-        // Report the node as unreachable, so that Raft waits a little before the next message. A node that has just refused a
-        // message would refuse the next one, too.
+        // A node that has just refused a message would refuse the next one, too. So report such a node as unreachable, which
+        // makes Raft wait a little before it sends the next message.
         let refused = |e: CallError| RPCError::Unreachable(Unreachable::new(&e));
         match self.peers.call(self.to, path, request, within).await {
             Ok(reply) if reply.status == 200 => serde_json::from_slice(&reply.body)

@@ -1,5 +1,5 @@
-//! The clock of the embedded store's Raft log, called the *time of the log*. It decides when the leases of locks end, and counts
-//! the milliseconds during which the store has had a leader.
+//! The clock of the embedded store's Raft log, called the *time of the log*. It counts the milliseconds during which the store has
+//! had a leader, and decides when the leases of locks end.
 //!
 //! A leader writes the time into the entries that need it, so that all replicas make the same decisions. Wall clocks are not
 //! used, since they may be wrong or jump. Each leader starts from the latest time that it found in the log, and measures from
@@ -80,9 +80,9 @@ mod tests {
         let mut time = LogTime::default();
         assert_eq!(time.pass(first, None), 0);
         assert_eq!(time.pass(first, stamp(first, 500)), 500);
-        assert_eq!(time.pass(first, stamp(first, 400)), 500, "it was overtaken");
+        assert_eq!(time.pass(first, stamp(first, 400)), 500, "never goes back");
         assert_eq!(time.pass(second, None), 500);
-        assert_eq!(time.pass(second, stamp(first, 9000)), 500, "too early");
+        assert_eq!(time.pass(second, stamp(first, 9000)), 500, "stale leader");
         let next = time.stamp();
         assert!(next.leader == second && (500..9000).contains(&next.time));
         assert_eq!(time.pass(second, stamp(second, 501)), 501);

@@ -2,9 +2,9 @@
 //! suspected or has failed.
 //!
 //! Each member has an *incarnation*, a number that only the member itself increases. If a member hears that it is suspected, or
-//! that it has failed, it starts its next incarnation, and so contradicts the rumour. Of two rumours about a member, the one
-//! about the later incarnation wins. If both are about the same incarnation, the one with the worse state wins. So all nodes come
-//! to the same result, in whatever order they hear the rumours.
+//! that it has failed, it starts its next incarnation, and so contradicts the rumour. If two rumours about a member conflict,
+//! the later incarnation wins. Within one incarnation, the worse state wins. So all nodes come to the same result, in whatever
+//! order they hear the rumours.
 
 use std::collections::BTreeMap;
 
@@ -28,7 +28,7 @@ pub(super) struct Rumour {
     pub(super) health: Health,
 }
 
-/// The members that a node knows, by their positions, each with the latest rumour about it.
+/// The latest rumour about each member that a node knows. The key is the member's position in the cluster's list of nodes.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Members(BTreeMap<usize, Rumour>);
 
@@ -44,8 +44,8 @@ impl Members {
         self
     }
 
-    /// Learns the rumours that another node knows. If they say that this node (`me`) is suspected or has failed, it contradicts
-    /// them.
+    /// Merges in the rumours that another node knows. If a rumour says that this node (`me`) is suspected or has failed, this
+    /// node contradicts the rumour by starting its next incarnation.
     pub(super) fn hear(&mut self, others: &Self, me: usize) {
         for (member, rumour) in &others.0 {
             let known = self.0.entry(*member).or_insert(*rumour);
@@ -98,9 +98,8 @@ impl Members {
             .collect()
     }
 
-    /// Returns the term, a number that never decreases, and that grows whenever the node hears that a member joined, failed or
-    /// returned. If two nodes name different leaders in the same term, each of them has missed something that the other one
-    /// knows.
+    /// Returns the term. This number never decreases, and it grows whenever the node hears that a member joined, failed or
+    /// returned. Two nodes can name different leaders in the same term only if each has heard a rumour that the other has missed.
     pub(super) fn term(&self) -> i64 {
         let changes = self.all().map(|(_, rumour)| {
             1 + 2 * rumour.incarnation + u64::from(rumour.health == Health::Failed)
@@ -129,7 +128,11 @@ mod tests {
         let (mut one, mut other) = (five(), five());
         one.suspect(3);
         let suspicion = one.0[&3];
-        assert_eq!(one.alive().count(), 5, "it is only suspected");
+        assert_eq!(
+            one.alive().count(),
+            5,
+            "a suspected member still counts as alive"
+        );
         other.hear(&one, 3);
         one.hear(&other, 0);
         assert_eq!(one, other);

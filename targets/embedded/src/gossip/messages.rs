@@ -1,6 +1,6 @@
-//! Stores the messages of clients, which spread to all nodes by gossip. The node that gets a message from a client is its
-//! *origin*, and gives it the next sequence number. So one count per origin describes which messages a node has, and a peer can
-//! send exactly the missing ones.
+//! Stores the messages of clients, which spread to all nodes by gossip. The *origin* of a message is the node that got it from
+//! a client. Each origin numbers its messages, and nodes store them in that order without gaps. So one count per origin describes
+//! which messages a node has, and a peer can send exactly the missing ones.
 
 use std::collections::BTreeMap;
 
@@ -29,7 +29,7 @@ pub(super) struct Batch {
 pub(super) struct Messages(BTreeMap<usize, Vec<(Key, i64)>>);
 
 impl Messages {
-    /// Returns a message that a client has just given to the node `by`, as a batch.
+    /// Returns a batch with a single message, which a client has just given to the node `by`.
     pub(super) fn next(&self, by: usize, set: Key, message: i64) -> Batch {
         Batch {
             by,
@@ -64,7 +64,7 @@ impl Messages {
         batches
     }
 
-    /// Returns the part of a batch that is new here.
+    /// Returns the part of a batch that this node does not have yet.
     pub(super) fn new_in(&self, batch: Batch) -> Option<Batch> {
         let Batch {
             by,
@@ -83,7 +83,7 @@ impl Messages {
         })
     }
 
-    /// Adds a batch that is new here.
+    /// Adds a batch that this node does not have yet.
     pub(super) fn add(&mut self, batch: Batch) {
         self.0.entry(batch.by).or_default().extend(batch.messages);
     }

@@ -1,12 +1,12 @@
 //! The gossip mode of the embedded store: nodes learn of each other, of failures and of messages only by gossip. Source: A. Das,
 //! I. Gupta and A. Motivala, "SWIM: Scalable weakly-consistent infection-style process group membership protocol", DSN 2002.
 //!
-//! At first, a node knows only itself and the first node. Periodically, it *probes* the next member that it knows (`probes.rs`).
+//! At first, a node knows only itself and the first node. It periodically *probes* each known member in turn (`probes.rs`).
 //! Each probe and each answer contain everything that the sender knows of the members (`members.rs`). An answer also carries the
 //! clients' messages that the probing node lacks (`messages.rs`). So each message eventually reaches every node.
 //!
-//! Each node chooses as its leader the first member that it believes to be alive. Nobody votes. So the sides of a partition have
-//! different leaders.
+//! Each node chooses as its leader the first member that it believes to be alive. There is no vote, so each side of a partition
+//! ends up with its own leader.
 
 mod members;
 mod messages;
@@ -35,7 +35,7 @@ use crate::{
     wire::{Answer, Call, parse},
 };
 
-/// The position of the node that all nodes know from the beginning.
+/// The index of the seed node, which all nodes know from the beginning.
 const FIRST: usize = 0;
 
 /// What nodes tell each other: the contents of a probe, and of the answer to it.
@@ -132,7 +132,8 @@ impl Gossip {
         self.lock().members.alive().next() == Some(self.peers.me)
     }
 
-    /// Returns whether this node knows that all nodes are alive, and whether all of them know the same as this node.
+    /// Returns whether gossip has converged: this node believes that all nodes are alive, and every other node has the same
+    /// member list and the same messages as this node.
     pub(crate) async fn agrees(&self) -> bool {
         for to in self.peers.others().collect::<Vec<_>>() {
             let Some((members, seen)) = self.probe(to).await else {
@@ -184,8 +185,8 @@ impl Gossip {
         self.change(|members| members.hear(&news.members, self.peers.me))
     }
 
-    /// Changes what this node knows of the members, and saves the result, so that the node does not go back to an earlier term
-    /// after it is killed.
+    /// Changes this node's member list, and saves the result. The term is computed from that list, so saving it keeps the node
+    /// from going back to an earlier term after a restart.
     fn change(&self, change: impl FnOnce(&mut Members)) -> io::Result<()> {
         let mut state = self.lock();
         let mut members = state.members.clone();
@@ -210,7 +211,7 @@ impl Gossip {
 }
 
 impl State {
-    /// Stores the messages that are new here.
+    /// Stores the messages that this node does not have yet.
     fn store(&mut self, batches: Vec<Batch>) -> io::Result<()> {
         let batches = batches.into_iter();
         let new: Vec<Batch> = batches

@@ -1,10 +1,10 @@
 //! The failure detector of the gossip store: finds out which members are alive. In each period, a node probes the next member
-//! that it knows. If the member does not answer, the node asks some other members to probe it (an *indirect probe*). If they get
-//! no answer either, the node *suspects* the member. A suspected member has some time to refute the suspicion. If it does not, it
-//! counts as *failed*.
+//! on its list. If that member does not answer, the node asks a few helpers to probe the member (an *indirect probe*). If the
+//! helpers get no answer either, the node *suspects* the member. A member that does not refute the suspicion in time counts as
+//! *failed*.
 //!
 //! Unlike in the SWIM paper (see `mod.rs`), members that have failed are still probed, so that the sides of a partition find each
-//! other again when it ends.
+//! other again when the partition heals.
 
 use std::{collections::BTreeMap, io, sync::Arc, time::Duration};
 
@@ -58,7 +58,7 @@ impl Gossip {
         next.or_else(|| others.next()).copied()
     }
 
-    /// Probes a member, if necessary through others, and suspects it if nobody gets an answer.
+    /// Probes a member directly and, if that fails, through other members. Suspects the member if no probe gets an answer.
     async fn look_after(self: Arc<Self>, member: usize) {
         if self.probe(member).await.is_some() {
             return;
@@ -83,8 +83,8 @@ impl Gossip {
         self.note(self.change(|members| members.suspect(member)));
     }
 
-    /// Probes a member, and merges what it reports into this node's state. Returns that member's list of members and the messages
-    /// that it has seen, or `None` if it does not answer.
+    /// Probes a member, and merges what it reports into this node's state. Returns the member's own membership list and how many
+    /// messages it has seen from each origin. Returns `None` if the member does not answer.
     pub(super) async fn probe(&self, member: usize) -> Option<(Members, Seen)> {
         let ours = self.tell(Vec::new());
         let path = "/peer/gossip/probe";
@@ -98,7 +98,7 @@ impl Gossip {
         Some(knows)
     }
 
-    /// Marks the members that have been suspected for too long as failed.
+    /// Marks a member as failed if it has been suspected for too long.
     fn end_suspicions(&self) -> io::Result<()> {
         let ended: Vec<(usize, Rumour)> = {
             let mut state = self.lock();

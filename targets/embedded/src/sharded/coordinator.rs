@@ -34,12 +34,12 @@ pub(super) enum Ended {
     Refused,
     /// Some keys are not on the node that was asked. Nothing was changed.
     Moved,
-    /// There is no result, for this reason.
+    /// The attempt has no result. The answer says why.
     Failed(Answer),
 }
 
 impl Sharded {
-    /// Lets each node perform its part, one after the other.
+    /// Asks each node to perform its part, one after the other.
     pub(super) async fn one_by_one(&self, parts: Parts) -> Ended {
         let mut done = Vec::new();
         for (node, task) in parts {

@@ -1,5 +1,5 @@
-//! Records the commit decisions of a coordinator, the node that receives a transaction and decides whether to commit it. The
-//! coordinator only records the transactions that it commits. A transaction without a record was aborted ("presumed abort").
+//! Records the commit decisions of a coordinator. The coordinator is the node that receives a transaction and decides whether to
+//! commit it. Only commits are recorded: a finished transaction without a record was aborted ("presumed abort").
 
 use std::{
     collections::BTreeSet,
@@ -17,7 +17,7 @@ use crate::journal::Journal;
 pub(crate) struct Id {
     /// The index of the coordinator among the nodes.
     pub(crate) by: usize,
-    /// The number of times that the coordinator had been started when the transaction began.
+    /// The number of times that the coordinator had been restarted when the transaction began.
     start: usize,
     /// The number of the transaction, counted from the coordinator's last start.
     nth: u64,

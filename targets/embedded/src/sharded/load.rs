@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 pub(super) struct Load {
     /// The number of calls since the node was started.
     pub(super) all: u64,
-    /// The calls on each slot since the node last chose a slot to move.
+    /// The number of calls on each slot (a group of keys) since the node last chose a slot to move to another node.
     pub(super) recent: BTreeMap<u64, u64>,
 }
 

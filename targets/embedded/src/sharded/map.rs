@@ -3,11 +3,11 @@
 //!
 //! - *Hash*: the hash of a key decides. Neighbouring keys are in different slots, so their calls go to different nodes.
 //! - *Range*: neighbouring keys share a slot, as in F. Chang et al., "Bigtable: A Distributed Storage System for Structured
-//!   Data", OSDI 2006. A transaction on them needs only one node. But if clients use only neighbouring keys, this node gets all
-//!   calls.
+//!   Data", OSDI 2006. A transaction on the keys of one slot needs only one node. But if all clients use the same slot, its node
+//!   gets all calls.
 //!
-//! Every node calculates the first location of a slot from the same hashes (see `homes.rs`). A node that has given a slot away
-//! knows where it went, and gives the new location to nodes that still ask for the slot.
+//! Every node calculates the initial location of a slot from the same hashes (see `homes.rs`). A node that has given a slot away
+//! knows where the slot went, and gives the new location to nodes that still ask for the slot.
 
 use std::{
     collections::BTreeMap,
@@ -27,9 +27,9 @@ const RANGE: u64 = 16;
 /// The location of a slot.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub(crate) struct Location {
-    /// The number of times that the slot had moved. The location with the highest number is the latest one.
+    /// How many moves brought the slot to this location. The location with the highest number is the latest one.
     pub(super) moves: u64,
-    /// The position of the node that has the slot.
+    /// The index of the node that has the slot.
     pub(super) node: usize,
 }
 
@@ -79,7 +79,7 @@ impl Map {
         })
     }
 
-    /// Returns the position of the node that has a key, as far as this node knows.
+    /// Returns the index of the node that has a key, as far as this node knows.
     pub(super) fn owner(&self, key: &str) -> usize {
         self.location(self.slot(key)).node
     }

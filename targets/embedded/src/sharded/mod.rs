@@ -34,10 +34,11 @@ use crate::{
     wire::{Answer, Call, parse},
 };
 
-/// The longest time for one message to another node. It includes the time for which the other node waits for its lock.
+/// The timeout for one message to another node. It includes the time that the receiver spends waiting for its own lock.
 const MESSAGE: Duration = Duration::from_secs(1);
-/// The longest time that a call waits for keys that are on their way to another node, and the pause between two attempts.
+/// The longest time that a call waits while its keys are moving to another node.
 const ON_THE_WAY: Duration = Duration::from_secs(1);
+/// The pause between two attempts of a call whose keys are moving.
 const AGAIN: Duration = Duration::from_millis(10);
 
 /// One node: it has some of the keys, and coordinates the transactions that it receives.
@@ -135,8 +136,8 @@ impl Sharded {
                 let all = 0..self.peers.members().len();
                 all.map(|node| (node, Task::Balances)).collect()
             }
-            // Take the money from the first account before the other one gets it: if there is too little money, nothing has
-            // changed yet.
+            // Debit `from` before crediting `to`. If `from` has too little money, the transfer is then refused before anything
+            // has changed.
             Call::Command(Command::Transfer { from, to, amount }) if *amount >= 0 => {
                 let changes = [(from, -amount), (to, *amount)];
                 let changes = changes.map(|(key, by)| (owner(&key.to_string()), (key.clone(), by)));

@@ -4,10 +4,10 @@
 //!
 //! How a slot moves depends on [`Reshard`]:
 //!
-//! - *Careful*: the node refuses calls on the slot, sends a copy until the other node has it, and then sends callers there. In
-//!   the meantime, the callers wait. Kills and lost messages only make them wait longer.
-//! - *Careless*: the node performs calls on the slot until the other node has the copy. Writes that arrive while the copy is on
-//!   its way are in no copy, and are lost.
+//! - *Careful*: the old owner refuses calls on the slot, and keeps sending a copy until the new owner confirms it. The old owner
+//!   then redirects callers to the new one. In the meantime, the callers wait. Kills and lost messages only make them wait longer.
+//! - *Careless*: the old owner keeps performing calls on the slot until the new owner has the copy. Writes that arrive while the
+//!   copy is on its way are missing from the copy, and are lost.
 
 use std::{sync::Arc, time::Duration};
 
@@ -24,7 +24,7 @@ use crate::{chronicle::Level, options::Reshard, peers::Reply, wire::Answer};
 
 /// The time between two moves from one node.
 const ROUND: Duration = Duration::from_secs(2);
-/// The time that a copy takes. It is long for the few keys here, because a slot in a real store has gigabytes.
+/// The simulated time for copying a slot. A slot here has only a few keys, but a slot in a real store holds gigabytes.
 const COPYING: Duration = Duration::from_millis(200);
 
 /// A copy of a slot on its way to another node.
@@ -60,7 +60,7 @@ impl Sharded {
         }
     }
 
-    /// Returns how many calls the keys of a node have got since it was started.
+    /// Returns how many calls have used the keys of a node since that node was started.
     async fn calls(&self, node: usize) -> Option<u64> {
         if node == self.peers.me {
             return Some(self.shard.calls());
@@ -90,12 +90,12 @@ impl Sharded {
             if !taken && self.reshard == Reshard::Careless {
                 return tell(format!("slot {slot} stays, because {to} did not take it"));
             }
-            // The other node may have the slot although its answer was lost. So try again until this is certain.
+            // The other node may have the slot although its answer was lost. So retry until it confirms the move.
         }
     }
 }
 
-/// Returns the node with the fewest calls if `me` has the most. `calls` has no number for nodes that did not answer.
+/// Returns the node with the fewest calls if `me` has the most. `calls` has `None` for nodes that did not answer.
 fn relief(me: usize, calls: &[Option<u64>]) -> Option<usize> {
     let known = calls.iter().enumerate();
     let known = known.filter_map(|(node, calls)| Some(((*calls)?, node)));
@@ -104,7 +104,7 @@ fn relief(me: usize, calls: &[Option<u64>]) -> Option<usize> {
 }
 
 impl Shard {
-    /// Returns how many calls the keys of this node have got since it was started.
+    /// Returns how many calls have used the keys of this node since the node was started.
     pub(crate) fn calls(&self) -> u64 {
         self.load().all
     }
@@ -143,7 +143,7 @@ impl Shard {
         Some(Parcel { slot, to, contents })
     }
 
-    /// Takes over a slot. Does nothing if this node has got it already.
+    /// Takes over a slot. Does nothing if this node has already received it.
     pub(super) async fn take(&self, parcel: Parcel) -> Result<(), Answer> {
         let Parcel { slot, to, contents } = parcel;
         let mut data = self.lock().await?;
@@ -153,7 +153,7 @@ impl Shard {
         }
     }
 
-    /// Removes a slot that another node has. Does nothing if the slot has come back in the meantime.
+    /// Removes a slot after another node has taken it over. Does nothing if the slot has come back in the meantime.
     pub(super) async fn leave(&self, parcel: &Parcel) -> Result<(), Answer> {
         let mut data = self.lock().await?;
         match parcel.to > self.map.location(parcel.slot) {

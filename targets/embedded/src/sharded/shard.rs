@@ -1,6 +1,8 @@
-//! The data of one node in the sharded store. Only one transaction uses the data at a time. After the node has promised to
-//! perform a part of a transaction, the data stays locked until the coordinator of the transaction has decided (two-phase
-//! commit). Keys are grouped into slots, which can move between nodes.
+//! The data of one node in the sharded store. Only one transaction uses the data at a time. Keys are grouped into slots, which
+//! can move between nodes.
+//!
+//! A *task* is this node's part of a transaction. In two-phase commit, the node first *promises* to perform the task (the prepare
+//! phase). The data then stays locked until the transaction's coordinator has decided.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -26,7 +28,7 @@ use crate::{journal::Journal, wire::Answer};
 
 /// The longest time for which a transaction waits for the data.
 const PATIENCE: Duration = Duration::from_millis(500);
-/// The time after which a node that waits for a decision asks the coordinator for it.
+/// The time for which a node waits for a decision before it asks the coordinator.
 const NO_NEWS: Duration = Duration::from_millis(500);
 
 #[derive(Debug, Serialize, Deserialize)]
@@ -47,7 +49,7 @@ pub(super) enum Record {
 
 pub(super) struct Data {
     pub(super) contents: Contents,
-    /// The slot that is on its way to another node. Nobody may use it until the other node has it.
+    /// The slot that is on its way to another node. No transaction may use the slot until it has arrived there.
     pub(super) leaving: Option<(u64, Location)>,
     journal: Journal,
 }
@@ -114,7 +116,7 @@ impl Shard {
         Ok((shard, promise))
     }
 
-    /// Performs a task at once.
+    /// Performs a task at once, without two-phase commit.
     pub(crate) async fn run(&self, task: Task) -> Result<Told, Answer> {
         let mut data = self.lock().await?;
         if let Some(moved) = self.lacks(&data, &task) {
@@ -234,7 +236,7 @@ impl Data {
                 map.learn(slot, to);
             }
             Record::Taken(slot, here, changes) => {
-                // If the slot was on its way to another node, that node must have received it, and now gives it back.
+                // If the slot is still marked as leaving, that move must have finished, because the slot is now coming back.
                 self.leaving = self.leaving.filter(|(leaving, _)| *leaving != slot);
                 self.contents.remove(|key| map.slot(key) == slot);
                 self.contents.set(changes);

@@ -39,8 +39,8 @@ pub(crate) enum Told {
     Balances(Vec<(Key, i64)>),
     /// The task is impossible. Nothing was changed.
     Refused,
-    /// Some keys are not on this node. Nothing was changed. Contains the location of each slot (group of keys) that holds such a
-    /// key, unless the slot is still being moved.
+    /// Some keys are not on this node. Nothing was changed. The map gives the location of each slot (group of keys) that holds
+    /// one of these keys. It omits slots that are still being moved.
     Moved(BTreeMap<u64, Location>),
 }
 
@@ -72,7 +72,7 @@ impl Task {
 }
 
 impl Contents {
-    /// Returns the result of a task and the changes that it makes, if any. Changes nothing yet.
+    /// Returns the result of a task and the changes that the task would make, if any. Does not apply the changes.
     pub(super) fn plan(&self, task: Task) -> (Told, Option<Changes>) {
         let one = |key, value| Changes {
             values: BTreeMap::from([(key, value)]),

@@ -1,4 +1,6 @@
-//! Tests the shards of the embedded store directly, without a network.
+//! Tests the shards of the embedded store directly, without a network. A *promise* is a shard's prepared part of a transaction,
+//! which waits for the coordinator's decision. A *slot* is a group of keys that moves between nodes as a unit, and a *parcel* is
+//! the copy of a slot that is sent to the new node.
 
 use std::path::Path;
 
@@ -68,7 +70,7 @@ async fn a_promise_locks_the_data_and_outlives_a_restart() {
     let (_, promise) = shard.promise(decisions.begin(), transfer(4)).await.unwrap();
     drop((shard, promise));
     let (shard, promise) = open(dir, owner);
-    let mut promise = promise.expect("it was not decided");
+    let mut promise = promise.expect("an undecided promise survives a restart");
     shard.decided(promise.id, true);
     assert_eq!(promise.decision().await, Some(true));
     shard.keep(promise, true);

@@ -1,4 +1,4 @@
-//! The bank accounts in the state of the store.
+//! The bank accounts in the state machine of the embedded store, for the workload `bank`.
 
 use std::collections::BTreeMap;
 
@@ -22,7 +22,7 @@ impl Bank {
         self.0.iter().map(|(account, n)| (account, *n)).collect()
     }
 
-    /// Moves money if both accounts exist and the first has enough. Returns whether the money was moved.
+    /// Moves money if both accounts exist and `from` has enough. Returns whether the money was moved.
     pub(super) fn transfer(&mut self, from: &Key, to: &Key, amount: i64) -> bool {
         let (Some(has), Some(gets)) = (self.0.get(from), self.0.get(to)) else {
             return false;
@@ -46,9 +46,9 @@ mod tests {
         bank.open(2, 10);
         let (a, b) = (Key::Int(0), Key::Int(1));
         assert!(bank.transfer(&a, &b, 10));
-        assert!(!bank.transfer(&a, &b, 1), "nothing is left");
-        assert!(!bank.transfer(&a, &b, -1), "that would be theft");
-        assert!(!bank.transfer(&b, &Key::Int(2), 1), "nobody is there");
+        assert!(!bank.transfer(&a, &b, 1), "the account is empty");
+        assert!(!bank.transfer(&a, &b, -1), "the amount is negative");
+        assert!(!bank.transfer(&b, &Key::Int(2), 1), "no account 2 yet");
         assert!(bank.transfer(&b, &b, 20));
         bank.open(3, 10);
         assert_eq!(bank.balances(), [(&a, 0), (&b, 20), (&Key::Int(2), 10)]);

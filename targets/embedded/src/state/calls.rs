@@ -11,11 +11,11 @@ use crate::{
 /// The result of applying an entry of the log.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) enum Applied {
-    /// The entry did not come from a client.
+    /// No result: the entry did not come from a client, or it only reads a register.
     Nothing,
     /// The call took effect.
     Done,
-    /// A compare-and-set found another value than the expected one.
+    /// A compare-and-set did not find the expected value.
     Mismatch,
     /// The answer of a command, in JSON.
     Answer(String),
@@ -41,7 +41,7 @@ impl State {
         }
     }
 
-    /// Applies a call. `now` is the time of the log, which decides whether leases have ended.
+    /// Applies a call. `now` is the time on the Raft log's own clock, which decides whether leases have ended.
     pub(crate) fn perform(&mut self, call: Call, now: u64) -> Applied {
         let Request { key, op } = match call {
             Call::Register(request) => request,

@@ -1,4 +1,4 @@
-//! Values by their keys: registers, and lists that transactions append to.
+//! The key-value state of the embedded store. A key holds either a register or a list that transactions append to.
 
 use std::collections::BTreeMap;
 
@@ -39,8 +39,8 @@ impl Cells {
         self.0.insert(key, value);
     }
 
-    /// Returns the results that the reads of a transaction would have, and the values that it would change. `get` returns the current
-    /// value of a key.
+    /// Runs a transaction on a copy of its keys. Returns the results of the reads, and the new values of the keys that changed.
+    /// `get` returns the current value of a key.
     pub(crate) fn plan(
         steps: Vec<Step>,
         get: impl Fn(&str) -> Option<Value>,

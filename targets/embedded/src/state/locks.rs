@@ -1,9 +1,9 @@
 //! Locks with leases, and the resources that they protect.
 //!
-//! A client that was slow or cut off may believe that it has a lock although the lease has ended and another client has it. So
-//! each owner gets a *fencing token* that is larger than all earlier ones. The protected resource can refuse tokens that are
-//! older than the newest token that it has seen. It does so only for calls that ask for this (`fenced`). Without fencing, two
-//! clients can write in turn, and the list of tokens in the resource shows this.
+//! A slow or partitioned client may believe that it still holds a lock after its lease has ended and another client has taken
+//! over. To guard against such clients, each owner gets a *fencing token* that is larger than all earlier tokens. If a write is
+//! marked as `fenced`, the protected resource refuses it when a newer token has already been written. Without fencing, the old
+//! owner can still write after the new owner. The resource records the token of each write, so its list is then out of order.
 
 use std::collections::BTreeMap;
 
@@ -89,14 +89,14 @@ mod tests {
         assert!(second > first);
         assert!(
             !locks.release(&lock, first, 101 + LEASE),
-            "it has passed on"
+            "the lock has a new owner"
         );
         assert!(locks.release(&lock, second, 101 + LEASE));
-        assert!(!locks.release(&lock, second, 101 + LEASE), "it has none");
+        assert!(!locks.release(&lock, second, 101 + LEASE), "no owner");
         let third = locks.acquire(lock.clone(), 102 + LEASE).unwrap();
         let other = locks.acquire(Key::Int(1), 102 + LEASE).unwrap();
         assert!(third > second && other > third);
-        assert!(!locks.release(&lock, third, 102 + 2 * LEASE), "it is over");
+        assert!(!locks.release(&lock, third, 102 + 2 * LEASE), "lease over");
     }
 
     #[test]

@@ -30,12 +30,13 @@ pub(crate) type Place = (Key, usize);
 pub(crate) enum Did {
     /// The message was sent and has this offset.
     Sent(usize),
-    /// The next messages of each log. The number is the offset of the first.
+    /// For each log with new messages: the log's key, the offset of the first new message, and the messages.
     Polled(Vec<(Key, usize, Vec<i64>)>),
 }
 
 impl Logs {
-    /// Runs the sends and polls of one transaction. A transaction polls only messages that existed before it, never its own.
+    /// Runs the sends and polls of one transaction. A poll returns only messages that existed before the transaction began, so
+    /// it never returns what the same transaction sent.
     pub(super) fn run(&mut self, steps: Vec<LogStep>, mut from: Vec<Place>) -> Vec<Did> {
         let end = |log: &Key| self.0.get(log).map_or(0, Vec::len);
         let ends: Vec<usize> = from.iter().map(|(log, _)| end(log)).collect();

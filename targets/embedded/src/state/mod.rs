@@ -1,5 +1,6 @@
-//! The state of the store in the modes that keep a log, and the commands that change it. Each replica applies the same commands
-//! in the same order. So the results may only depend on the state, the command, and the time that the log gives for the command.
+//! The state machine of the embedded store, for the modes that keep a log: the state, and the commands that change the state.
+//! Each replica applies the same commands in the same order, and must get the same results. So a result may depend only on the
+//! state, the command, and the command's timestamp in the log.
 
 mod bank;
 mod calls;
@@ -45,7 +46,7 @@ pub(crate) enum Command {
     Open { accounts: u32, balance: i64 },
     /// Returns the balances of all accounts.
     Balances,
-    /// Moves money. Returns whether the balance was sufficient.
+    /// Moves money. Returns whether the money was moved, which requires a sufficient balance.
     Transfer { from: Key, to: Key, amount: i64 },
     /// Adds an element to a set.
     Insert { set: Key, element: i64 },
@@ -61,7 +62,7 @@ pub(crate) enum Command {
     Enqueue { queue: Key, message: i64 },
     /// Permanently removes the first message from a queue, and returns it.
     Dequeue { queue: Key },
-    /// Permanently removes the first messages from a queue, at most this many, and returns them.
+    /// Permanently removes up to `most` messages from the front of a queue, and returns them.
     Fetch { queue: Key, most: usize },
     /// Leases a message to a consumer. If the consumer does not acknowledge it in time, another consumer gets it, too.
     Lease { queue: Key },
@@ -75,7 +76,8 @@ pub(crate) enum Command {
     Guarded { lock: Key, token: i64, fenced: bool },
     /// Returns the tokens of all writes to the resource that a lock protects.
     Tokens { lock: Key },
-    /// Sends messages to logs and polls them from these positions, in one transaction. Returns the result of each step.
+    /// Sends messages to logs and polls logs, in one transaction. Polls start at the positions in `from`. Returns the result of
+    /// each step.
     Stream {
         steps: Vec<LogStep>,
         from: Vec<Place>,
@@ -103,7 +105,8 @@ impl Command {
 }
 
 impl State {
-    /// Applies a command, and returns the answer in JSON. `now` is the time of the log, which decides whether leases have ended.
+    /// Applies a command, and returns the answer in JSON. `now` is the command's timestamp in the log, and decides whether
+    /// leases have ended.
     pub(crate) fn apply(&mut self, command: Command, now: u64) -> String {
         match command {
             Command::Transact(steps) => json(&self.cells.transact(steps)),

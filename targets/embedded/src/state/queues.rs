@@ -1,9 +1,8 @@
 //! The message queues that the embedded store keeps. There are three ways to take a message out:
 //!
 //! - [`Queues::dequeue`] removes and returns it, so it is delivered once.
-//! - [`Queues::lease`] gives it to a consumer for a while, as the visibility timeout of Amazon SQS does. The consumer acknowledges
-//!   the message after it has handled it, and only this removes the message. If the lease ends first, another consumer gets the
-//!   message, too.
+//! - [`Queues::lease`] gives it to a consumer for a while, as the visibility timeout of Amazon SQS does. The message is removed
+//!   only when the consumer has handled and acknowledged it. If the lease ends first, another consumer gets the message, too.
 //! - [`Queues::fetch`] removes and returns several messages at once. The store forgets them even if the consumer has not handled
 //!   them yet, as with the automatic acknowledgements of RabbitMQ.
 
@@ -25,8 +24,8 @@ pub(super) struct Queues {
 #[derive(Debug, Default)]
 struct Queue {
     waiting: VecDeque<i64>,
-    /// The messages that were leased and not acknowledged, each with the time at which its lease ends. Their keys are the numbers
-    /// of the leases, so the first entry is the lease that ends first.
+    /// The messages that were leased and not acknowledged, each with the time at which its lease ends. The key is the number of
+    /// the lease. Leases are numbered in order and all last equally long, so the first entry is the lease that ends first.
     leased: BTreeMap<i64, (i64, u64)>,
 }
 
@@ -55,7 +54,7 @@ impl Queues {
         self.queues.get_mut(queue)?.waiting.pop_front()
     }
 
-    /// Removes the first messages, at most `most`, and returns them.
+    /// Removes up to `most` messages from the front of a queue, and returns them.
     pub(super) fn fetch(&mut self, queue: &Key, most: usize) -> Vec<i64> {
         let Some(Queue { waiting, .. }) = self.queues.get_mut(queue) else {
             return Vec::new();
@@ -87,7 +86,7 @@ impl Queues {
         Leased::Message { message, lease }
     }
 
-    /// Removes a leased message. Returns false if it was leased again in the meantime.
+    /// Removes a leased message. Returns false if the message was already acknowledged, or has been leased again.
     pub(super) fn acknowledge(&mut self, queue: &Key, lease: i64) -> bool {
         let queue = self.queues.get_mut(queue);
         queue.is_some_and(|queue| queue.leased.remove(&lease).is_some())

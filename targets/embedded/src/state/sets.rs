@@ -14,7 +14,7 @@ impl Sets {
         self.0.entry(set).or_default().insert(element);
     }
 
-    /// Returns the elements of a set, in their order.
+    /// Returns the elements of a set, in ascending order.
     pub(super) fn elements(&self, set: &Key) -> Vec<i64> {
         self.0.get(set).into_iter().flatten().copied().collect()
     }

@@ -1,4 +1,4 @@
-//! Tests the store whose nodes learn of each other and of messages by gossip.
+//! Tests the embedded store in gossip mode, in which the nodes spread membership changes and messages by gossip.
 
 use history::{
     Key, Outcome,
@@ -50,7 +50,7 @@ fn messages() {
         assert_eq!(added, Outcome::Ok(SetReturn::Done));
     };
     add(3, 1);
-    // Kill the node at once, when it may not have passed the message on yet.
+    // Kill the node immediately, possibly before it has forwarded the message.
     run(&processes.kill(&up.nodes[3]));
     cut_off(&up, &[0, 1]);
     add(0, 2);
@@ -95,7 +95,8 @@ fn split_brain() {
     assert!(first.iter().all(|told| *told == first[0]), "{first:?}");
     assert_eq!(first[0].1, named("n1"));
 
-    // Four nodes remain, so both halves lose the same number of members.
+    // Kill one of the five nodes, so that the other four can be split evenly. A node's term grows with each member that it sees
+    // fail. Both halves lose the same number of members, so they reach the same term.
     run(&up.service.system().processes().unwrap().kill(&up.nodes[4]));
     cut_off(&up, &[0, 1]);
     let (term, _) = until("two leaders in one term", || {

@@ -1,5 +1,5 @@
 //! Runs each workload on a real cluster of the embedded store, and judges the results with the checkers that a run uses. While
-//! the clients work, the leader is killed, stopped or cut off. Before the last calls, all nodes are killed and started again.
+//! the clients work, the leader is killed, paused or cut off. Before the final calls, all nodes are killed and started again.
 
 use std::sync::{
     Arc, Mutex,
@@ -24,11 +24,11 @@ use workloads::{
 
 use super::*;
 
-/// The number of clients in a test. Each asks a different node.
+/// The number of clients in a test. Each client connects to a different node.
 const CLIENTS: usize = 5;
 /// The number of calls that each client makes for each fault of the leader.
 const CALLS: i64 = 90;
-/// The pause after each call. With it, each fault begins and ends while the clients still make calls.
+/// The pause after each call. It slows the clients down, so that each fault begins and ends while they are still making calls.
 const PAUSE: Duration = Duration::from_millis(8);
 
 /// Returns the tests of this file.
@@ -111,7 +111,7 @@ impl Running {
         let primaries = self.service.system().primaries().unwrap();
         until("a leader", || primaries.primaries(&nobody()).unwrap().pop())
     }
-    /// Opens a client of a node, after the preparations that a run makes.
+    /// Prepares the store for the workload, as a real run does, and opens a client of a node.
     pub(crate) fn client<W: Workload>(&self, node: usize) -> impl Client<W::Op> + use<W> {
         let (opening, node) = (self.service.opening::<W>().unwrap(), &self.nodes[node]);
         self.runtime.block_on(async {
@@ -176,7 +176,8 @@ impl<O: history::Operation> Record<O> {
 /// A function that returns the nth call of a client.
 type Ask<W> = fn(client: i64, nth: i64) -> CallOf<W>;
 
-/// Runs a workload while the leader suffers these faults one after the other, and checks whether the store keeps its promise.
+/// Runs a workload, and injects the faults `troubles` into the leader one after the other. Asserts that the history satisfies the
+/// consistency model that the store promises.
 fn judge<W: Workload>(troubles: &[Trouble], calls: Ask<W>, last: Vec<CallOf<W>>) {
     let up = Running::new(CONSENSUS);
     drop(up.client::<W>(0));
@@ -214,8 +215,8 @@ fn judge<W: Workload>(troubles: &[Trouble], calls: Ask<W>, last: Vec<CallOf<W>>)
                     let is_lost = matches!(outcome, Outcome::Info(_));
                     record.note(process, Moment::Complete(outcome));
                     if is_lost {
-                        // The call may still take effect at any time, so it never ends in the record. A process can only have
-                        // one open call, so the client continues as a new process.
+                        // The call may still take effect at any time, so the checkers treat it as open forever. A process can
+                        // only have one open call, so the client continues as a new process.
                         process += CLIENTS;
                         client = None;
                     }
@@ -253,7 +254,7 @@ fn judge<W: Workload>(troubles: &[Trouble], calls: Ask<W>, last: Vec<CallOf<W>>)
         .iter()
         .filter(|span| matches!(span.outcome, Outcome::Ok(_)));
     let (went_well, all) = (went_well.count(), history.spans().len());
-    // Many calls fail for a good reason: the lock is taken, or the account is empty.
+    // Require only a fifth of the calls to succeed. Many calls fail for a good reason: the lock is taken, or the account is empty.
     assert!(5 * went_well > all, "{went_well} of {all}");
     let assumed = Assumed {
         real_time: true,
@@ -264,8 +265,8 @@ fn judge<W: Workload>(troubles: &[Trouble], calls: Ask<W>, last: Vec<CallOf<W>>)
     for checker in W::checkers(&history, &assumed, promise).unwrap() {
         let verdict = checker.check(&history, Default::default());
         let verdict = serde_json::to_value(verdict).unwrap();
-        // A drain whose answer was lost may have taken any number of messages. The checker then reaches no verdict, and the test
-        // accepts this. A message that came out twice would still be reported.
+        // If the answer to a drain of the queue was lost, the drain may have taken any number of messages. In that case the
+        // verdict is `unknown`, which the test accepts. The checker would still report a message that was delivered twice.
         let text = verdict["because"]["text"].as_str().unwrap_or_default();
         let is_excused = text.contains("messages were delivered; 0 were not");
         let passes = verdict["verdict"] == "pass" || is_excused;

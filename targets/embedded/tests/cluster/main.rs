@@ -1,6 +1,6 @@
 //! Tests the embedded store as a cluster of real processes, without root. The tests start this test binary again in other roles.
-//! With the arguments `node embedded …`, it is a server or the server's guard process. With `owner DIR`, it is a process that is
-//! killed while it owns a cluster.
+//! With the arguments `node embedded …`, the binary runs as a server or as the guard (the servers' parent process). With
+//! `owner DIR`, it launches a cluster and waits for a test to kill it.
 
 #![expect(
     clippy::unwrap_used,
@@ -33,7 +33,7 @@ use embedded::{
 use libtest_mimic::{Arguments, Trial};
 use schism_embedded as embedded;
 
-/// A time limit that no test ever reaches.
+/// A generous time limit, which only a failing test reaches.
 const LONG: Duration = Duration::from_secs(20);
 /// Consensus (Raft) with its default kind of reads.
 const CONSENSUS: Mode = Mode::Consensus {
@@ -187,7 +187,7 @@ fn until<T>(what: &str, mut look: impl FnMut() -> Option<T>) -> T {
         if let Some(found) = look() {
             return found;
         }
-        assert!(Instant::now() < deadline, "never: {what}");
+        assert!(Instant::now() < deadline, "timed out waiting for: {what}");
         std::thread::sleep(Duration::from_millis(10));
     }
 }
@@ -380,7 +380,7 @@ fn stale_reads() {
     }
     up.split("f1", &nodes[..2], &nodes[2..]);
     up.write(&nodes[0], "x", 2).unwrap();
-    assert_eq!(up.read(&nodes[4], "x"), Ok(Some(1)), "stale");
+    assert_eq!(up.read(&nodes[4], "x"), Ok(Some(1)), "must be stale");
     assert_eq!(up.cas(&nodes[0], "x", 2, 3), Err(ClientError::Unsupported));
     up.heal("f1");
     for node in &nodes {
@@ -436,7 +436,7 @@ fn sloppy() {
         until("both sides accept writes", || up.write(node, key, 2).ok());
     }
     let found = until("both sides answer reads", || up.read(&many[0], "x").ok());
-    assert_ne!(found, Some(2), "the other side wrote it");
+    assert_ne!(found, Some(2), "a write crossed the partition");
     up.heal("f1");
     for node in &nodes {
         for key in ["x", "y"] {
@@ -474,11 +474,11 @@ fn one_way() {
     let nodes = up.nodes();
     let (deaf, mute) = (&nodes[0], &nodes[1]);
     run(&up.cluster.cut("f1", deaf, &[Peer::Node(mute.clone())]));
-    // A probe fails in both directions, because it needs an answer: either the question or the answer is dropped.
+    // A probe fails in both directions, because it needs an answer: either the request or the answer is dropped.
     assert!(!up.reaches(deaf, mute) && !up.reaches(mute, deaf));
     assert!(up.reaches(deaf, &nodes[2]) && up.reaches(&nodes[2], mute));
-    // Also cut off the other nodes, because they would pass on the writes that the first cut drops. Now writes between the two
-    // nodes arrive in one direction only.
+    // Also cut off the other nodes, because they would pass on the writes that the first cut drops. Now writes travel from
+    // `deaf` to `mute`, but not from `mute` to `deaf`.
     up.split("f2", &nodes[..2], &nodes[2..]);
     up.write(mute, "from-mute", 1).unwrap();
     up.write(deaf, "from-deaf", 1).unwrap();
@@ -506,7 +506,7 @@ fn slow_links() {
         let said = run(&measure.unwrap());
         said.strip_suffix(" ms").unwrap().parse().unwrap()
     };
-    // The duration of a write that waits for two other nodes. The test measures it itself, without the cluster's `measure`.
+    // Times a write that waits for two other nodes. This measurement is independent of the cluster's `measure`.
     let write = |value: i64| {
         let began = std::time::Instant::now();
         up.write(&nodes[0], "x", value).unwrap();
@@ -531,14 +531,14 @@ fn slow_links() {
     // Only messages to the first node are late: the answers to its requests, and the requests of the other nodes.
     assert!(quick() >= 130, "answers are late");
     assert!(milliseconds(0, 1) >= 130 && milliseconds(1, 0) >= 130);
-    soon("no others", &|| milliseconds(1, 2) < 100);
+    soon("other links stay quick", &|| milliseconds(1, 2) < 100);
     assert_eq!(run(&up.cluster.remaining(&nodes[0])), "f1");
     // The delay of a second fault is added to that of the first, and each fault can be healed alone.
     struck("f2", &others[..1]);
     assert!(milliseconds(0, 1) >= 260);
-    soon("only there", &|| milliseconds(0, 2) < 260);
+    soon("f2 slows only one link", &|| milliseconds(0, 2) < 260);
     up.heal("f1");
-    soon("one is left", &|| {
+    soon("only the delay of f2 is left", &|| {
         (130..260).contains(&milliseconds(0, 1)) && milliseconds(0, 2) < 100
     });
     up.heal("f2");
@@ -557,8 +557,8 @@ fn slow_links() {
     };
     assert_eq!(lost(0, 1), 0);
     struck("f3", &[(nodes[1].clone(), lossy)]);
-    assert!((15..50).contains(&lost(1, 0)), "questions are lost");
-    assert!((15..50).contains(&lost(0, 1)), "so are answers");
+    assert!((15..50).contains(&lost(1, 0)), "requests are lost");
+    assert!((15..50).contains(&lost(0, 1)), "answers are lost");
     assert_eq!(lost(0, 2), 0);
     up.heal("f3");
     assert_eq!((lost(0, 1), lost(1, 0)), (0, 0));

@@ -2,7 +2,7 @@
 
 use super::*;
 
-/// Returns the tests of this file that take some seconds.
+/// Returns the tests of this file that take several seconds.
 pub(crate) fn tests() -> Vec<(&'static str, fn())> {
     vec![
         ("a_careful_move_loses_no_write", careful),
@@ -39,7 +39,8 @@ fn moves(up: &Up) -> usize {
     logs.sum()
 }
 
-/// Writes increasing numbers to a key. Returns whether a read misses the latest write before the key has moved `within` times.
+/// Writes increasing numbers to a key. Returns true as soon as a read misses the latest write, or false once keys have moved
+/// `within` times.
 fn forgets(reshard: Reshard, within: usize) -> bool {
     let up = Up::new(sharded(Sharding::Hash, reshard));
     let node = &up.nodes()[0];

@@ -1,4 +1,4 @@
-//! Tests elections on a real etcd cluster.
+//! Tests the client of the election workload against a real etcd cluster.
 
 use std::time::Duration;
 
@@ -26,7 +26,7 @@ fn all_agree_on_a_leader_and_a_leader_that_is_silent_is_followed_by_another() {
             sleep(Duration::from_millis(50)).await;
         };
         assert!(next.term > leader.term && next.leader != leader.leader);
-        // The first client is a candidate again, with a new name.
+        // The first client's lease has expired. This call makes it a candidate again under a new name, so the new leader stays.
         assert_eq!(first.leader().await.unwrap(), next);
     });
 }

@@ -24,7 +24,7 @@ const WORKERS: u32 = 4;
 const TROUBLE: Duration = Duration::from_secs(4);
 const PEACE: Duration = Duration::from_secs(2);
 
-/// The position of a call among all calls of a workload: which worker makes it, and after how many calls of its own.
+/// The position of a call in a workload: the worker that makes the call, and how many calls that worker has already made.
 #[derive(Clone, Copy)]
 struct Turn {
     worker: i64,

@@ -55,7 +55,7 @@ pub(crate) fn on_etcd_alone(how_many: u8, test: impl AsyncFnOnce(&Members)) {
     }
 }
 
-/// Opens a client of the member with this index, or of the only member.
+/// Opens a client of the member with this index. The index wraps around, so any index works for a cluster of one.
 pub(crate) async fn client<W: Workload>(members: &Members, member: usize) -> EtcdClient {
     client_at::<W>(&members.nodes[member % members.nodes.len()]).await
 }
@@ -67,7 +67,7 @@ pub(crate) async fn client_at<W: Workload>(node: &Node) -> EtcdClient {
 }
 
 fn run(test: impl Future<Output = ()>) {
-    let within = async { timeout(LONG, test).await.expect("it ends in time") };
+    let within = async { timeout(LONG, test).await.expect("the test ends in time") };
     runtime().block_on(within);
 }
 
@@ -81,7 +81,7 @@ fn is_installed() -> bool {
     let there = look.is_ok_and(|out| out.status.success());
     assert!(
         there || std::env::var_os("SCHISM_REQUIRE_ETCD").is_none(),
-        "this test must run here, and cannot: there is no etcd"
+        "SCHISM_REQUIRE_ETCD is set, but etcd is not installed"
     );
     if !there {
         eprintln!("\n!!! NOT RUN: there is no etcd. Install etcd-server.\n");
@@ -117,11 +117,11 @@ impl Members {
         let mut argv = Etcd::new(self.nodes.clone()).daemon(node).argv;
         let mut set = |flag: &str, value: String| {
             let at = argv.iter().position(|word| word == flag);
-            argv[at.expect("it is said") + 1] = value;
+            argv[at.expect("the command has this flag") + 1] = value;
         };
         let data = self.directory.path().join(&node.name);
         set("--data-dir", data.display().to_string());
-        // On a machine that is busy with other tests, the leader must not be replaced only because it is slow.
+        // Use a long election timeout. Other tests may slow the machine down, and a slow leader should not be replaced.
         set("--election-timeout", "1000".to_owned());
         let log = File::options()
             .create(true)
@@ -173,7 +173,7 @@ impl Drop for Members {
 }
 
 fn end(process: &mut Child) {
-    // If the process has already ended, the kill fails.
+    // Ignore errors: the process may have ended already.
     let _ = process.kill();
     let _ = process.wait();
 }

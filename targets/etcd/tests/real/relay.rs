@@ -13,7 +13,7 @@ use tokio::{
 
 /// A relay between clients and a member.
 pub(crate) struct Relay {
-    /// The node at which clients find the relay, as if it were the member.
+    /// The node that clients connect to instead of the member. It has the member's name and the relay's address.
     pub(crate) node: Node,
     /// The open connections; `None` while connections are cut.
     connections: Arc<Mutex<Option<Vec<AbortHandle>>>>,
@@ -21,13 +21,13 @@ pub(crate) struct Relay {
 }
 
 impl Relay {
-    /// Starts a relay for a member, at the member's IP address with 100 added to its last number.
+    /// Starts a relay for a member, at the member's IP address with 100 added to its last octet.
     pub(crate) async fn to(member: &Node) -> Self {
-        let (network, last) = member.address.rsplit_once('.').expect("an address");
-        let last: u8 = last.parse().expect("an address");
+        let (network, last) = member.address.rsplit_once('.').expect("an IPv4 address");
+        let last: u8 = last.parse().expect("an IPv4 address");
         let address = format!("{network}.{}", last + 100);
         let listener = TcpListener::bind((address.as_str(), CLIENT_PORT)).await;
-        let listener = listener.expect("an address that nobody has");
+        let listener = listener.expect("the relay's address is free");
         let connections = Arc::new(Mutex::new(Some(Vec::new())));
         let (all, member_address) = (Arc::clone(&connections), member.address.clone());
         let silence = Arc::new(Notify::new());
@@ -35,10 +35,10 @@ impl Relay {
         tokio::spawn(async move {
             while let Ok((mut client, _)) = listener.accept().await {
                 let (address, silenced) = (member_address.clone(), Arc::clone(&silenced));
-                if let Some(all) = &mut *all.lock().expect("nobody panicked") {
+                if let Some(all) = &mut *all.lock().expect("an unpoisoned lock") {
                     let relay = tokio::spawn(async move {
                         let member = TcpStream::connect((address.as_str(), CLIENT_PORT)).await;
-                        let mut member = member.expect("the member is there");
+                        let mut member = member.expect("the member is reachable");
                         tokio::select! {
                             _ = copy_bidirectional(&mut client, &mut member) => {}
                             () = silenced.notified() => std::future::pending().await,
@@ -56,9 +56,9 @@ impl Relay {
         }
     }
 
-    /// Ends all connections, and ends each new one immediately.
+    /// Closes all connections. Until `heal` is called, each new connection is closed immediately.
     pub(crate) fn cut(&self) {
-        let all = self.connections.lock().expect("nobody panicked").take();
+        let all = self.connections.lock().expect("an unpoisoned lock").take();
         all.into_iter().flatten().for_each(|relay| relay.abort());
     }
 
@@ -69,6 +69,6 @@ impl Relay {
 
     /// Lets clients connect again.
     pub(crate) fn heal(&self) {
-        *self.connections.lock().expect("nobody panicked") = Some(Vec::new());
+        *self.connections.lock().expect("an unpoisoned lock") = Some(Vec::new());
     }
 }

@@ -32,7 +32,7 @@ fn transactions_read_and_change_lists_and_registers() {
         let expected = TxnReturn::new([Seen::List(&[8]), Seen::List(&[7, 9])]);
         assert_eq!(other.txn(&reads).await.unwrap(), expected);
 
-        // Registers have other keys than lists, so this client sees none of the lists.
+        // Registers and lists are stored under different etcd keys, so this client sees none of the lists.
         let mut registers = client::<RwRegister>(members, 2).await;
         let steps = [step(1, TxnOp::Read), step(1, TxnOp::Write(4))];
         let seen = registers.txn(&steps).await.unwrap();

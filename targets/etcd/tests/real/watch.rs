@@ -52,7 +52,7 @@ fn a_watcher_whose_connection_is_cut_or_falls_silent_goes_on_where_it_was() {
         relay.cut();
         sent.extend(send(10..20).await);
         for _ in 0..3 {
-            assert_eq!(watcher.poll().await.unwrap(), [], "nobody can tell it");
+            assert_eq!(watcher.poll().await.unwrap(), [], "the watcher is cut off");
         }
         relay.heal();
         got.extend(polled(&mut watcher, &log, 10).await);
@@ -64,7 +64,7 @@ fn a_watcher_whose_connection_is_cut_or_falls_silent_goes_on_where_it_was() {
         got.extend(polled(&mut watcher, &log, 10).await);
         assert_eq!(got, sent);
         assert!(sent.is_sorted_by_key(|record| record.offset));
-        assert_eq!(watcher.poll().await.unwrap(), [], "that was all");
+        assert_eq!(watcher.poll().await.unwrap(), [], "no messages are left");
 
         // If a log is assigned to the watcher again, the watcher resumes at its last position, unless it asks to start from the
         // beginning.

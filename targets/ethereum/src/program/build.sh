@@ -1,5 +1,5 @@
-# Builds version $2 of geth (the Ethereum client) with Go, and keeps it in $1/$2. Does nothing if it is already there. Go verifies
-# the source against its public checksum database.
+# Builds version $2 of geth (the Ethereum client) with Go, and installs it in $1/$2. Does nothing if geth is already there.
+# Go verifies the source code against the public Go checksum database.
 kept=$1 version=$2
 [ -x "$kept/$version/geth" ] && exit 0
 mkdir -p "$kept" && exec 9<"$kept" && timeout 1700 flock 9 || exit 1

@@ -1,7 +1,7 @@
-# Downloads the jars of the system $1 with Maven into $2/$3. Does nothing if they are already there. $4 is the Maven project that
-# lists the jars, and $5 has their checksums.
+# Uses Maven to download the jars of version $3 of the system $1 into the directory $2/$3. Does nothing if they are already there.
+# $4 is the text of the pom.xml that lists the jars, and $5 has their checksums.
 system=$1 kept=$2 version=$3 project=$4 checksums=$5
-# Succeeds if the jars are there, and were not downloaded for a different list.
+# Succeeds if the jars are there and up to date. They are out of date if the directory has a pom.xml that differs from $project.
 current() {
   [ -d "$kept/$version/libs" ] || return 1
   [ ! -e "$kept/$version/pom.xml" ] || [ "$(cat "$kept/$version/pom.xml")" = "$(printf %s "$project")" ]

@@ -1,7 +1,7 @@
 # Defines the function `quietly PACKAGE...`, which installs Debian packages but starts none of their services.
 #
 # The function `temporary` creates the file $1, unless it exists. The other arguments are the lines of the file. The file is removed
-# when `quietly` finishes.
+# when `quietly` finishes, if its path is in the list that `quietly` passes to the script `$clear`.
 temporary() {
   [ -e "$1" ] && return 0
   made=$1
@@ -10,8 +10,8 @@ temporary() {
 }
 # Prints the links that make services start at the next boot.
 services() { find /etc/systemd/system /etc/rc[S2-5].d -type l 2>/dev/null | LC_ALL=C sort; }
-# Installs packages, but prevents them from starting a service, now (Debian policy, invoke-rc.d(8)) or at the next boot. Preventing
-# this takes some temporary configuration files. A separate process removes these files once no installation is running, even if
+# Installs packages, but prevents them from starting a service, now (Debian policy, invoke-rc.d(8)) or at the next boot. To do
+# so, it creates temporary configuration files. A separate process removes these files once no installation is running, even if
 # this script was killed.
 quietly() {
   notes=/run/schism-install

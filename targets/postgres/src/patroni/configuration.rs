@@ -23,8 +23,7 @@ pub(super) fn text(
         .map(|n| format!("{}:{ETCD}", n.address))
         .collect();
     let standbys = replication.standbys(all.len());
-    // This is the smallest `ttl` that Patroni accepts. A primary that does not renew its leader lock for `ttl` seconds is
-    // replaced.
+    // A primary that does not renew its leader lock for `ttl` seconds is replaced. 20 is the smallest `ttl` that Patroni accepts.
     let mut common = json!({
         "ttl": 20,
         "loop_wait": 2,

@@ -1,5 +1,5 @@
-//! Tests PostgreSQL under Patroni, a cluster manager that elects the primary and fails over automatically. Each node runs a
-//! member of etcd, Patroni, and a PostgreSQL server.
+//! Tests PostgreSQL under Patroni, a cluster manager that elects the primary and fails over automatically. Each node runs
+//! Patroni, a PostgreSQL server, and a member of an etcd cluster.
 
 mod configuration;
 mod product;

@@ -1,4 +1,5 @@
-//! Runs Patroni on its nodes. The processes of a node are killed together, and start again together.
+//! Runs a PostgreSQL cluster that Patroni manages. Each node runs Patroni, PostgreSQL and a member of etcd. These processes are
+//! killed together, and start again together.
 
 use std::{sync::Arc, time::Duration};
 
@@ -22,8 +23,8 @@ const PREPARE: &str = r#"
 binaries "" && umask 077 && mkdir -p "$1/etcd" && cat >"$1/patroni.yaml" && chown -R "$user" "$1"
 "#;
 
-/// Runs a member of etcd, and Patroni. Patroni detaches the PostgreSQL server that it starts, so the server would not be found
-/// among its children. Therefore Patroni runs as the first process of a PID namespace: such a process becomes the parent of all
+/// Runs Patroni and a member of etcd. Patroni detaches the PostgreSQL server that it starts, so schism would not find the server
+/// among Patroni's children. Therefore Patroni runs as PID 1 of a new PID namespace, because PID 1 becomes the parent of all
 /// detached processes. Patroni is designed to run in this way.
 const RUN: &str = r#"
 home=$1
@@ -70,7 +71,7 @@ impl Patroni {
         })
     }
 
-    /// Checks that all nodes follow one primary, and that the primary has as many synchronous standbys as commits wait for.
+    /// Checks that all nodes follow one primary, and that the primary has enough synchronous standbys to acknowledge a commit.
     fn healthy(&self) -> Result<(), String> {
         let leader = system::whole(&self.access, &self.nodes)?;
         let waited = self.replication.standbys(self.nodes.len());
@@ -204,7 +205,7 @@ mod tests {
     fn no_command_has_the_password_in_it() {
         let node = |n| Node::new(format!("n{n}"), format!("10.77.0.{n}"));
         let nodes = (1..=3).map(node).collect();
-        let patroni = Patroni::new(nodes, Replication::Quorum).expect("no certificates");
+        let patroni = Patroni::new(nodes, Replication::Quorum).expect("TLS is off");
         let words = patroni.daemon(&patroni.nodes[1]).argv.join(" ");
         assert!(!words.contains(patroni.password.reveal()));
         assert!(words.contains("n3=http://10.77.0.3:2380"), "{words}");

@@ -46,14 +46,15 @@ impl Set for Gossip {
 }
 
 impl Broadcast for Gossip {
-    /// Makes the router tell every node its neighbours, in the request `topology`. Waits for the answers.
+    /// Makes the router send each node a `topology` request with the node's neighbours, and waits for the answers. The router is
+    /// the process that carries all messages to and from the nodes.
     async fn introduce(&mut self) -> Result<(), CallError> {
         self.0.command("topology").await?;
         let introduced = async {
             loop {
                 let health = self.0.command("health").await?;
                 let states = serde_json::from_value::<Vec<(String, String)>>(health);
-                let states = states.expect("the router is part of the same program");
+                let states = states.expect("schism's own router answers in this format");
                 if let Some((_, why)) = states.iter().find(|(state, _)| state == "broken") {
                     return Err(CallError::unsent("refused", why.clone()));
                 }

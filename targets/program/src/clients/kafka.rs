@@ -53,8 +53,8 @@ impl Log for Consumer {
         if from_start {
             self.next.retain(|log, _| !logs.contains(log));
         } else {
-            // Ask for the committed offsets, but do not check whether they are right: consumers share them, and overwrite each
-            // other's offsets.
+            // Ask for the committed offsets, but check only the form of the answer. The right values are unknown, because all
+            // consumers share the committed offsets and overwrite each other's commits.
             let keys: Vec<String> = logs.iter().map(ToString::to_string).collect();
             let list = json!({ "type": "list_committed_offsets", "keys": keys });
             let answer = self.client.ask(list).await?;

@@ -11,7 +11,7 @@ use serde_json::Value;
 
 pub(crate) use self::{broadcast::Gossip, kafka::Consumer};
 
-/// Returns a key as JSON: a number or a text.
+/// Returns a key as JSON: a number or a string.
 fn json_of(key: &Key) -> Value {
     match key {
         Key::Int(n) => (*n).into(),

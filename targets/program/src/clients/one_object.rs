@@ -1,5 +1,5 @@
-//! The client for the workloads `echo`, `unique-ids`, `g-set`, `g-counter` and `pn-counter`. For each of them, the cluster has a
-//! single object, so requests do not name it.
+//! The client for the workloads `echo`, `unique-ids`, `g-set`, `g-counter` and `pn-counter`. In each of these workloads, the
+//! cluster has a single object, so requests carry no key.
 
 use kit::{CallError, Counter, Echo, Key, Set, UniqueIds};
 use serde_json::{Value, json};

@@ -1,4 +1,4 @@
-//! The client for the workload `lin-kv`: `read`, `write` and `cas` of keys.
+//! The client for the workload `lin-kv`. It sends `read`, `write` and `cas` requests to a node of the user's program.
 
 use kit::{CallError, Key, Registers};
 use serde_json::json;

@@ -93,7 +93,7 @@ impl Router {
         }
     }
 
-    /// Tests a link with a message from one node to another. The message is delayed and lost like all other messages.
+    /// Tests a link with a message from one node to another. The message can be delayed or lost like any other.
     fn probe(&mut self, of: u64, back: bool, from: &str, to: &str) {
         if let Some(late) = self.network.fate(from, to).first() {
             self.post(*late, from, to, Load::Probe { of, back });
@@ -138,7 +138,7 @@ impl Router {
     }
 }
 
-/// Returns the neighbours of each node on a grid. This is Maelstrom's default.
+/// Returns the neighbours of each node on a grid, which is Maelstrom's default topology.
 fn grid(nodes: &[String]) -> Value {
     let side = (1..).find(|side| side * side >= nodes.len()).unwrap_or(1);
     let neighbours = |at: usize| {

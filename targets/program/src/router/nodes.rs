@@ -1,6 +1,6 @@
-//! Starts and ends the programs of the nodes. This is a part of the router, the process that passes on their messages. After the
-//! start of a program, the router sends it the request `init`. The node is ready once the program has answered. For some
-//! workloads, the router also tells the node its neighbours before it sends other requests.
+//! Starts and stops the program of each node. This module is part of the router, the process that forwards the nodes' messages.
+//! After starting a program, the router sends it the request `init`. The node is ready once the program has answered. For some
+//! workloads, the node must also answer the request `topology`, which lists its neighbours.
 
 use std::{fs, io, path::Path};
 
@@ -28,9 +28,9 @@ pub(super) struct Member {
 
 #[derive(Debug)]
 enum Stage {
-    /// The node has no process. The text says why, if the process ended by itself.
+    /// The node has no process. If its process ended by itself, the text says why.
     Off(Option<String>),
-    /// The node got this request from the router, and is ready once it has answered.
+    /// The router is waiting for the node to answer the named request: `init` or `topology`.
     Asked(Process, &'static str),
     /// The node refused a request of the router. The text says why.
     Refused(Process, String),
@@ -60,8 +60,7 @@ impl Member {
         matches!(self.stage, Stage::Ready(_))
     }
 
-    /// Returns the health of the node: `ready`, `waiting` with the request that it has not answered yet, or `broken` with the
-    /// reason.
+    /// Returns the health of the node (`ready`, `waiting` or `broken`) and an explanation, such as `has not answered init yet`.
     pub(super) fn health(&self) -> (&'static str, String) {
         match &self.stage {
             Stage::Ready(_) => ("ready", String::new()),
@@ -128,7 +127,7 @@ impl Router {
         if answer.kind() == expected {
             let process = member.take(None);
             let neighbours = self.topology.clone().filter(|_| what == "init");
-            let process = process.expect("it was asked");
+            let process = process.expect("a node in the stage `Asked` has a process");
             match neighbours {
                 None => self.members[node].stage = Stage::Ready(process),
                 Some(topology) => self.introduce(node, process, &topology),
@@ -155,7 +154,7 @@ impl Router {
         self.ask(node, asked);
     }
 
-    /// Tells every node which nodes are neighbours, now and after each later start of a node.
+    /// Tells every node which nodes are neighbours. A node that starts later is told after it has answered `init`.
     pub(super) fn tell_neighbours(&mut self, topology: serde_json::Value) {
         self.topology = Some(topology.clone());
         for node in 0..self.members.len() {
@@ -167,7 +166,7 @@ impl Router {
         }
     }
 
-    /// Handles the end of a program, and tells the clients that wait for its answers.
+    /// Handles the exit of a node's program. Sends an error to each client that is waiting for an answer from the node.
     pub(super) fn ended(&mut self, node: usize) {
         let Some(process) = self.members[node].take(None) else {
             return;

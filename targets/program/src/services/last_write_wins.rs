@@ -1,5 +1,5 @@
-//! The store `lww-kv`, a service for the programs of nodes. It has two replicas, which get each other's changes with a delay. Of
-//! two changes to a key, the later one wins.
+//! `lww-kv` is a key-value store that schism offers as a service to the node programs under test. It has two replicas, which get
+//! each other's changes with a delay. Of two changes to a key, the later one wins.
 //!
 //! Each request goes to one of the two replicas at random. So a read may miss a key that was just written, or return an older
 //! value than an earlier read.
@@ -37,7 +37,7 @@ impl LastWriteWins {
         }
         let mut request = request.clone();
         if let Action::Cas { create, .. } = &mut request.action {
-            // This store does not know the option `create_if_not_exists`.
+            // This store ignores the option `create_if_not_exists`.
             *create = false;
         }
         let replica = &mut self.replicas[asked];

@@ -1,8 +1,8 @@
 //! The built-in services that a user's node programs may call: `lin-kv`, `seq-kv` and `lww-kv` store values, and `lin-tso` gives
 //! out timestamps. A program addresses a service by its name, just as it addresses a node.
 //!
-//! The three stores make different promises, and each store does no more than it promises. So a program that relies on more than
-//! a store promises fails here, and not in production.
+//! The three stores give different consistency guarantees, and each store deliberately behaves no better than its guarantee. So a
+//! program that relies on a stronger guarantee fails in the test instead of in production.
 
 mod last_write_wins;
 mod linearizable;
@@ -41,7 +41,8 @@ impl Services {
         }
     }
 
-    /// Answers a request of a node. Returns `None` if the service does not know the request. The request then gets no answer.
+    /// Answers a request of a node. Returns `None` if the service does not know the type of the request; the node then gets no
+    /// answer.
     pub(crate) fn answer(&mut self, service: &str, from: &str, body: &Body) -> Option<Body> {
         if service == "lin-tso" {
             let asked = body.get("type").and_then(|kind| kind.as_str());

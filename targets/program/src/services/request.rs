@@ -34,8 +34,8 @@ pub(super) struct Done {
 }
 
 impl Request {
-    /// Reads the body of a request. Returns `None` if no store knows such a request. If the request lacks a field, returns an
-    /// answer that names the field.
+    /// Parses the body of a request. Returns `None` unless its type is `read`, `write` or `cas`. If the request lacks a field,
+    /// returns an error answer that names the field.
     pub(super) fn read(body: &Body) -> Option<Result<Self, Body>> {
         let get = |field: &str| {
             let missing = || error(12, &format!("{} lacks `{field}`", text_of(body, "type")));

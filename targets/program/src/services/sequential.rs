@@ -1,9 +1,9 @@
-//! The store `seq-kv`, a service for the programs of nodes. It is sequentially consistent: all nodes see the same changes in the
-//! same order, but not at the same time.
+//! The store `seq-kv`, a service that the programs under test can call. It is sequentially consistent: all nodes see the same
+//! changes in the same order, but not at the same time.
 //!
-//! A request that changes nothing may run on an older state, but never on a state that is older than one that its sender has
-//! already seen. A change always runs on the newest state. A `cas` from a value to the same value changes nothing, so it may run
-//! on an older state, too.
+//! A change always runs on the newest state. A request that changes nothing may run on an older state. However, a sender never
+//! goes back in time: once it has seen state 5, its requests run on state 5 or later. A `cas` from a value to the same value
+//! changes nothing, so it may run on an older state, too.
 
 use std::collections::BTreeMap;
 
@@ -21,7 +21,7 @@ pub(super) struct Sequential {
     asked: u64,
     /// The index of the newest state. State 0 is empty, and every change creates the next state.
     newest: u64,
-    /// The values of each key, oldest first, each with the index of the state in which the key got it.
+    /// The values of each key, oldest first. Each value is paired with the index of the state that its write created.
     values: BTreeMap<String, Vec<(u64, Value)>>,
     /// The index of the newest state that each sender saw.
     seen: BTreeMap<String, u64>,

@@ -1,4 +1,5 @@
-//! Tests that the services keep their promises, and that they also give the weak answers that these promises permit.
+//! Tests the built-in services that node programs may call, such as `lin-kv`. Each service must keep its guarantees. It must also
+//! show the anomalies that its guarantees permit, such as stale reads.
 
 use serde_json::{Value, json};
 

@@ -1,4 +1,4 @@
-//! A simulated counter with a bug: if an answer is late, the client library tries again. The amount may then be added twice.
+//! A simulated counter with a bug: if an answer is late, the client library retries, so an amount may be added twice.
 
 use rand::RngExt;
 

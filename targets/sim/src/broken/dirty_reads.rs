@@ -1,5 +1,5 @@
-//! A simulated store with a bug: it promises read committed, but also shows uncommitted values. These are values of transactions
-//! that fail later, and intermediate values.
+//! A simulated store with a bug: it promises read committed, but also shows uncommitted values. A read can return a value from a
+//! transaction that later fails, or an intermediate value of a transaction that is still running.
 
 use crate::txn::sharded::{Rules, ShardByShard};
 

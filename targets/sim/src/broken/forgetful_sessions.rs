@@ -6,7 +6,7 @@ use crate::{
     txn::snapshots::{Rules, StrongSession},
 };
 
-/// The rules of a store that treats every session as a new one.
+/// The rules of a store that treats every transaction as the first of its session.
 pub(crate) struct NewSessions;
 
 impl Rules for NewSessions {

@@ -1,5 +1,5 @@
-//! A simulated leader election with a bug: a node writes its term to the disk only now and then. After a crash, it goes back to
-//! an earlier term.
+//! A simulated leader election with a bug: a node writes its term to the disk only now and then. After a crash, the node can go
+//! back to an earlier term.
 
 use crate::services::election::Rules;
 

@@ -3,7 +3,7 @@
 
 use crate::services::lock::Rules;
 
-/// The rules of a lock service that starts to count tokens again.
+/// The rules of a lock service whose token counter restarts after a crash.
 pub(crate) struct StartsAgain;
 
 impl Rules for StartsAgain {

@@ -3,7 +3,7 @@
 
 use crate::{services::snapshot::Rules, system::Rng};
 
-/// The rules of nodes that only keep the order of each client.
+/// The rules of a store that preserves the order of writes only within each client.
 pub(crate) struct ClientByClient;
 
 impl Rules for ClientByClient {

@@ -1,12 +1,13 @@
 //! A simulated store with a bug: it orders transactions by timestamps, but does not remember the timestamps of the transactions
-//! that have read a key. So a write may get an earlier timestamp than a read that did not see it.
+//! that have read a key. So it accepts a write even if a transaction with a later timestamp has already read the key and missed
+//! that write.
 
 use crate::{
     system::Rng,
     txn::timestamps::{Rules, Stamp, WrongClocks},
 };
 
-/// The rules of a store for which no write is ever too late.
+/// The rules of a store that never rejects a write for arriving too late.
 pub(crate) struct NeverLate;
 
 impl Rules for NeverLate {

@@ -3,7 +3,7 @@
 
 use crate::txn::replicas::{Parallel, Past, Rules, Set};
 
-/// The rules of sites that order commits on their own.
+/// The rules of a store in which each site chooses its own order of commits.
 pub(crate) struct Sites;
 
 impl Rules for Sites {

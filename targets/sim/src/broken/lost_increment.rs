@@ -1,5 +1,5 @@
-//! A simulated counter with a bug: an addition reads, adds and writes in separate steps. If two additions run at the same time,
-//! one of them may be lost.
+//! A simulated counter with a bug: each addition reads the counter in one step, and writes the sum in a later step. If two
+//! additions run at the same time, one of them may be lost.
 
 use crate::services::counter::Rules;
 

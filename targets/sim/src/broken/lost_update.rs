@@ -7,7 +7,7 @@ use crate::{
     txn::snapshots::{Changed, Plain, Rules},
 };
 
-/// The rules of a store that commits every transaction, even if its keys have changed since its snapshot.
+/// The rules of a store that commits every transaction, even if the keys that it writes have changed since its snapshot.
 pub(crate) struct NobodyWins;
 
 impl Rules for NobodyWins {

@@ -1,6 +1,6 @@
 //! Simulated registers with a bug: each shard gives its writes timestamps from its own clock, and the clocks disagree. A read
-//! only sees writes with timestamps up to its own. So it may miss a write on a shard whose clock is ahead, and see a later write
-//! on another shard.
+//! has a timestamp too, and sees no write with a higher timestamp. So a read may miss a write on a shard whose clock is ahead,
+//! and yet see a later write on another shard.
 
 use rand::RngExt;
 

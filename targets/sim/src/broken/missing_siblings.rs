@@ -1,5 +1,5 @@
-//! A simulated store with a bug: it promises read atomic isolation, but leaves out the second round of reads. A reader that
-//! finds a version does not ask for the other values that were written with it.
+//! A simulated store with a bug: it promises read atomic isolation, but a reader may see only some of a transaction's writes. A
+//! reader that finds one of these writes should fetch the others in a second round of reads, and this store skips that round.
 
 use crate::txn::read_atomic::Rules;
 

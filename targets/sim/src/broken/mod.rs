@@ -1,5 +1,5 @@
-//! Simulated systems with one bug each. Each file contains one bug, and is named after what goes wrong. Everything that a file
-//! does not mention is the same as in the honest system, which has no bug.
+//! Simulated systems with one bug each. Each file contains one bug, and is named after what goes wrong. Apart from that bug,
+//! each system behaves like its correct ("honest") counterpart.
 
 pub(crate) mod added_twice;
 pub(crate) mod bit_rot;

@@ -3,7 +3,7 @@
 
 use crate::txn::locking::{Hold, Locking};
 
-/// Returns a store that keeps only write locks until the end.
+/// Returns a store that holds write locks until a transaction ends, but releases read locks at once.
 pub(crate) fn no_read_locks() -> Locking {
     Locking::new(Hold::Short, Hold::Long)
 }

@@ -1,5 +1,5 @@
 //! Simulated replicated registers with a bug: a read does not write back the value that it returns. While a write is in progress,
-//! one read may see it, and the next may miss it.
+//! one read may see the new value, and the next read may return the old one.
 
 use crate::services::quorum::Rules;
 

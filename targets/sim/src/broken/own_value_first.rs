@@ -1,5 +1,5 @@
-//! Simulated consensus with a bug: a proposer asks the nodes to accept its own value, even if they have accepted another one
-//! before. So a second decision may differ from the first.
+//! Simulated consensus with a bug: a proposer always proposes its own value, even if the nodes have already accepted a different
+//! value. So a second decision may differ from the first.
 
 use crate::services::consensus::Rules;
 

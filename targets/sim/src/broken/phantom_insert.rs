@@ -1,5 +1,5 @@
-//! A simulated store with a bug: it locks existing rows, but not the condition that a group has no rows. Two transactions may
-//! both find a group empty, and insert different rows.
+//! A simulated store with a bug: it locks existing rows, but takes no predicate locks. Two transactions may therefore both find a
+//! group of rows empty, and each insert a different row into it.
 
 use crate::services::guarded::Rules;
 

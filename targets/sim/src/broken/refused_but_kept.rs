@@ -1,5 +1,5 @@
-//! A simulated register with a bug: its leader refuses a write for lack of a quorum, but leaves the write in its log. From
-//! there, the write is replicated after all.
+//! A simulated register with a bug: its leader refuses a write for lack of a quorum, but leaves the write in its log. The
+//! refused write is later replicated from that log, and takes effect after all.
 
 use crate::services::register::Rules;
 

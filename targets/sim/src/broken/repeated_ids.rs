@@ -1,5 +1,5 @@
-//! A simulated generator of ids with a bug: it writes its counter to the disk only now and then, and reads it from there after a
-//! crash. So it may return an id twice.
+//! A simulated generator of ids with a bug: it saves its counter to disk only now and then. After a crash, the generator continues
+//! from the saved counter, so it may return an id twice.
 
 use crate::services::unique_ids::Rules;
 

@@ -11,7 +11,7 @@ use crate::{
     txn::engine::Engine,
 };
 
-/// The bit that marks the replay of a transaction that was rolled back.
+/// The bit that is set in the ticket (the ID) of a rolled-back transaction when that transaction is replayed.
 const BACK: Ticket = 1 << 63;
 
 /// An engine that also replays transactions that were rolled back.

@@ -1,9 +1,9 @@
-//! A simulated causal store with a bug: a client may ask any replica, even one that does not yet have what the client wrote or
-//! saw before.
+//! A simulated causal store with a bug: a client may use any replica, even a replica that still lacks data that the client has
+//! already written or read.
 
 use crate::txn::replicas::{Causal, Past, Rules, Set};
 
-/// The rules of replicas that answer every session.
+/// The rules for replicas that answer any client, whatever that client has already written or read.
 pub(crate) struct AnyReplica;
 
 impl Rules for AnyReplica {

@@ -2,7 +2,7 @@
 
 use crate::services::rows::Rules;
 
-/// The rules of a table that keeps what was rolled back.
+/// The rules of a table that keeps the writes of rolled-back transactions.
 pub(crate) struct LeavesIt;
 
 impl Rules for LeavesIt {

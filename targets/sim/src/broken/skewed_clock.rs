@@ -1,5 +1,5 @@
-//! A simulated store with a bug: it orders transactions by timestamps, and assumes that the clocks of its nodes agree. They do
-//! not. So the store is serializable, but the order of transactions may contradict real time.
+//! A simulated store with a bug: it orders transactions by timestamps, and wrongly assumes that the clocks of its nodes agree.
+//! The store is still serializable, but the order of transactions may contradict real time.
 
 use crate::{
     system::Rng,

@@ -1,12 +1,12 @@
-//! A simulated store with a bug: a follower that is behind answers read-only transactions. They are not validated, because
-//! everything that they read was committed. The store is still serializable, but no longer strict serializable.
+//! A simulated store with a bug: read-only transactions run on a lagging follower. The store does not check these transactions
+//! for conflicts, because they read only committed data. The store is still serializable, but no longer strict serializable.
 
 use crate::{
     system::Rng,
     txn::snapshots::{Changed, Rules, lagging},
 };
 
-/// The rules of a store that validates only transactions that write.
+/// The rules of a store that checks a transaction for conflicts only if the transaction writes.
 pub(crate) struct FromFollowers;
 
 impl Rules for FromFollowers {

@@ -4,7 +4,7 @@ use rand::RngExt;
 
 use crate::{services::set::Rules, system::Rng};
 
-/// The rules of a set whose reads any node may answer.
+/// The rules of a set that lets any node answer reads. A read misses up to two of the newest elements.
 pub(crate) struct ReadsAnywhere;
 
 impl Rules for ReadsAnywhere {

@@ -1,5 +1,5 @@
-//! A simulated store with a bug: it promises snapshot isolation, but takes a new snapshot for each statement. The check at the
-//! commit is unchanged, so no update is lost. But the values that a transaction reads do not belong to one snapshot.
+//! A simulated store with a bug: it promises snapshot isolation, but takes a new snapshot for each statement. The store still
+//! checks for write conflicts at commit, so no update is lost. But a transaction may read values from different snapshots.
 
 use crate::{
     system::Rng,

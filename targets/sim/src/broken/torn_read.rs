@@ -1,4 +1,5 @@
-//! A simulated bank with a bug: it reads one account after the other, while transfers are running.
+//! A simulated bank with a bug: it reads the accounts one at a time while transfers are running, so a read can see half of a
+//! transfer.
 
 use crate::services::bank::Rules;
 

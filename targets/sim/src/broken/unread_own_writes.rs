@@ -9,7 +9,7 @@ use crate::{
     txn::engine::Engine,
 };
 
-/// An engine whose reads leave out the transaction's own writes.
+/// An engine that hides a transaction's own writes from that transaction.
 pub(crate) struct PastTheBuffer<E> {
     engine: E,
     wrote: BTreeMap<Ticket, Vec<i64>>,

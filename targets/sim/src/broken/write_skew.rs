@@ -1,6 +1,6 @@
-//! A simulated store with a bug: at the commit, it only checks whether the keys that a transaction wrote have changed, and not
-//! the keys that it read. It promises strict serializability, but provides only snapshot isolation: two transactions may each
-//! read what the other one writes.
+//! A simulated store with a bug: at commit, it checks for conflicts on a transaction's write set, but not on its read set. The
+//! store promises strict serializability, but provides only snapshot isolation. So it allows write skew: two transactions both
+//! commit, although each overwrites a key that the other has read.
 
 use crate::{
     system::Rng,

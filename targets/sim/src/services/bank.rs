@@ -22,7 +22,7 @@ pub(crate) trait Rules {
     fn reads_at_once(&self) -> bool {
         true
     }
-    /// Returns whether a balance is checked in the step that changes it.
+    /// Returns whether a transfer checks the sender's balance and moves the money in a single step.
     fn checks_at_once(&self) -> bool {
         true
     }
@@ -56,7 +56,7 @@ impl<R> Accounts<R> {
 }
 
 impl<R: Rules> Service<Bank> for Accounts<R> {
-    /// The balances that have been read.
+    /// The balances that the call has read so far.
     type Stage = Vec<i64>;
 
     fn serve(

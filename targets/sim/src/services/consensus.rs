@@ -1,8 +1,8 @@
 //! Simulates nodes that make decisions by Paxos (Lamport 1998; "Paxos Made Simple", 2001). Each attempt to reach a decision has
-//! a number, the ballot. First, a proposer asks the nodes to promise that they accept nothing with a lower ballot. When a
+//! a number, the ballot. First, a proposer asks the nodes to promise that they will accept nothing with a lower ballot. When a
 //! majority has promised, the proposer asks the nodes to accept a value. If nodes of this majority have accepted values before,
 //! the proposer must choose the value with the highest ballot. Otherwise it chooses its own value. The value is decided when a
-//! majority has accepted it. Each message is a separate step.
+//! majority has accepted it. Each message is a separate step of the simulation.
 
 use std::collections::BTreeMap;
 
@@ -36,7 +36,7 @@ pub(crate) struct Honest;
 
 impl Rules for Honest {}
 
-/// The number of a round, and the process of the proposer, which makes the ballot unique.
+/// A round number and the proposer's process. The process distinguishes the ballots of different proposers in the same round.
 type Ballot = (i64, Process);
 
 #[derive(Default)]
@@ -121,7 +121,7 @@ impl<R: Rules> Service<Consensus> for Paxos<R> {
         Progress::Going
     }
 
-    /// Tells a node the decisions that another node knows.
+    /// Spreads the decisions: for each key, a random node learns the decision if a second random node knows it.
     fn background(&mut self, rng: &mut Rng) {
         for acceptors in self.acceptors.values_mut() {
             let known = acceptors[rng.random_range(0..NODES)].decided;

@@ -1,6 +1,6 @@
 //! Simulates leader elections by votes (Ongaro & Ousterhout 2014, section 5.2). A candidate begins a new term. Each node has one
-//! vote in a term, and a candidate with a majority becomes the leader. A node writes its term and its vote to the disk before
-//! another node hears of them.
+//! vote in a term, and a candidate with a majority becomes the leader. A node writes its term and its vote to disk before it
+//! sends either to another node.
 
 use history::{
     Key, Process,
@@ -14,7 +14,7 @@ use crate::{
     system::{Clients, Progress, Rng},
 };
 
-/// The data that a node still has after a crash. The default methods are those of honest nodes, which have no bug.
+/// The rules for which data a node keeps after a crash. The default methods describe honest nodes, which have no bug.
 pub(crate) trait Rules {
     /// Returns whether a vote survives a crash.
     fn remembers_votes(&self) -> bool {
@@ -84,7 +84,7 @@ impl<R: Rules> Group<R> {
         }
     }
 
-    /// Restarts a node from its disk. The leader is not stored there.
+    /// Restarts a node from its disk. The node forgets who the leader is, because that is not stored on disk.
     fn restart(&mut self, node: usize) {
         let node = &mut self.nodes[node];
         node.leader = None;

@@ -14,9 +14,9 @@ use crate::{
     system::{Clients, Progress, Rng},
 };
 
-/// The behaviour of the locks. The default method is that of honest locks, which have no bug.
+/// The behaviour of the locks. The default implementation describes honest locks, which are locks without a bug.
 pub(crate) trait Rules {
-    /// Returns whether no other transaction can insert a row between the check and the insert.
+    /// Returns whether the locks keep other transactions from inserting a row between the check and the insert.
     fn locks_predicates(&self) -> bool {
         true
     }
@@ -65,7 +65,7 @@ impl<R: Rules> Service<Guarded> for Groups<R> {
     }
 }
 
-/// Clients that insert one row with each call. Calls that follow each other often choose the same group, so they compete for it.
+/// Clients that insert one row with each call. Consecutive calls often choose the same group, so they compete for it.
 #[derive(Default)]
 pub(crate) struct Callers {
     row: i64,

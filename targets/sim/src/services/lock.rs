@@ -1,5 +1,5 @@
 //! Simulates a lock service. A lock belongs to the session of its owner. The owner keeps the lock until it releases the lock, or
-//! until its session ends. Every owner gets a token that is larger than all earlier ones.
+//! until its session ends. Every owner gets a fencing token that is larger than all earlier tokens.
 
 use std::collections::BTreeSet;
 

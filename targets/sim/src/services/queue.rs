@@ -1,6 +1,6 @@
-//! Simulates a queue that delivers each message once. With other rules, it behaves like a broker that waits for
-//! acknowledgements, and delivers each message at least once. If the consumer of a message is gone, or is slow to ask for the
-//! next message, such a broker delivers the message again.
+//! Simulates a message queue. With the rules `Once`, it delivers each message exactly once. With the rules `AtLeastOnce`, it
+//! waits for acknowledgements: a consumer acknowledges a message by making its next call. If the consumer disappears or is slow
+//! to make that call, the queue delivers the message again.
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -21,7 +21,7 @@ pub(crate) trait Rules {
     fn redelivers(&self) -> bool {
         false
     }
-    /// Returns how many of the `all` messages survive a crash.
+    /// Returns how many messages survive a crash. `all` is the number of messages in the queue.
     fn durable(&self, all: usize, _: &mut Rng) -> usize {
         all
     }

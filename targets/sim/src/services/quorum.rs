@@ -27,12 +27,12 @@ pub(crate) trait Rules {
     }
 }
 
-/// The rules of quorums that are majorities.
+/// The correct rules: a quorum is a majority, and reads write their value back.
 pub(crate) struct Majority;
 
 impl Rules for Majority {}
 
-/// A timestamp and a value. The timestamp contains the process that wrote the value, so it is unique.
+/// A timestamp and a value. Timestamps are unique, because each includes the process that wrote the value.
 type Version = ((i64, Process), Option<i64>);
 
 /// The state of a call.
@@ -42,7 +42,7 @@ pub(crate) struct Stage {
     highest: Option<Version>,
     /// The replicas that have answered in this round.
     answered: Vec<usize>,
-    /// Whether this is the second round.
+    /// Whether the call is in its second round, in which it writes to a quorum.
     writing: bool,
 }
 

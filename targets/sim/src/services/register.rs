@@ -1,7 +1,7 @@
 //! Simulates registers in two forms. In the first form, a leader keeps a log of all writes and answers all calls. These
-//! registers are linearizable. In the second form, followers answer the calls. Each follower has the log up to some write. These
-//! registers are sequentially consistent, because a client stays with one follower, and a write is only acknowledged when this
-//! follower has it.
+//! registers are linearizable. In the second form, followers answer the calls. Each follower has a prefix of the log. These
+//! registers are sequentially consistent, because a client always uses the same follower, and its writes are acknowledged only
+//! after that follower has them.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -37,7 +37,7 @@ pub(crate) trait Rules {
     fn atomic(&self) -> bool {
         true
     }
-    /// Returns whether a write that is refused for lack of a quorum is removed from the log again.
+    /// Returns whether the leader leaves a write out of the log when it refuses that write for lack of a quorum.
     fn withdraws(&self) -> bool {
         true
     }
@@ -80,7 +80,7 @@ impl<R: Rules> Leader<R> {
 }
 
 impl<R: Rules> Service<Register> for Leader<R> {
-    /// Whether the comparison has been made.
+    /// Whether a compare-and-set has already made its comparison.
     type Stage = bool;
 
     fn serve(
@@ -127,8 +127,8 @@ pub(crate) struct Followers {
 }
 
 impl Service<Register> for Followers {
-    /// If the call has written to the log, the position of its write. The call then waits until the client's follower has this
-    /// write.
+    /// The position of the call's write in the log, or `None` if the call has not written yet. After writing, the call waits until
+    /// the client's follower has the write.
     type Stage = Option<usize>;
 
     fn serve(
@@ -169,12 +169,12 @@ impl Service<Register> for Followers {
     }
 }
 
-/// Clients of registers. Half of their calls are reads.
+/// Clients of registers. At least half of their calls are reads, on average.
 pub(crate) struct Callers {
     /// Whether the clients also compare and set.
     cas: bool,
     value: i64,
-    /// The last value of each key that was read or written. A compare-and-set expects this value.
+    /// For each key, the value that was last read or written. A compare-and-set expects this value.
     known: BTreeMap<Key, i64>,
     unread: BTreeSet<Key>,
 }

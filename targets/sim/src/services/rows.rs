@@ -12,7 +12,7 @@ use crate::{
 };
 
 const ROWS: usize = 3;
-/// The number of writes that are rolled back, out of a hundred.
+/// The percentage of writes that are rolled back.
 const ROLLED_BACK: u32 = 10;
 
 /// The behaviour of a table. The default methods are those of the honest table, which has no bug.
@@ -48,7 +48,7 @@ impl<R> Table<R> {
 }
 
 impl<R: Rules> Service<Rows> for Table<R> {
-    /// The number of rows that have been written.
+    /// The number of rows that the call has written so far.
     type Stage = usize;
 
     fn serve(

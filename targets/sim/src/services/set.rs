@@ -1,5 +1,5 @@
-//! Simulates sets that only grow. A set without replicas is linearizable. If a set has several replicas, an add reaches only one
-//! of them. The replicas are merged later, so it takes some time until the element appears everywhere.
+//! Simulates grow-only sets. A set without replicas is linearizable, unless its `Rules` add a bug. In a replicated set, an add
+//! reaches only one replica. The replicas are merged later, so the element takes some time to appear everywhere.
 
 use std::collections::BTreeSet;
 
@@ -14,7 +14,7 @@ use crate::{
     system::{Clients, Progress, Rng},
 };
 
-/// The behaviour of a set without replicas. The default methods are those of the honest set, which has no bug.
+/// The behaviour of a set without replicas. The default methods describe a correct set; an override introduces a bug.
 pub(crate) trait Rules {
     /// Returns how many of the `all` elements a read sees.
     fn visible(&self, all: usize, _: &mut Rng) -> usize {
@@ -24,13 +24,13 @@ pub(crate) trait Rules {
     fn durable(&self, all: usize, _: &mut Rng) -> usize {
         all
     }
-    /// Returns how often an element is added.
+    /// Returns how many copies of the element one add stores.
     fn times(&self, _: &mut Rng) -> usize {
         1
     }
 }
 
-/// The rules of the honest set.
+/// The rules of a set without bugs.
 pub(crate) struct Honest;
 
 impl Rules for Honest {}

@@ -1,5 +1,5 @@
-//! Simulates registers that are written once each. A read returns several registers at a time. The honest store reads from a
-//! single log, so it is strict serializable.
+//! Simulates registers that are written once each. A read returns several registers at a time. The "honest" store, which has
+//! no bug, reads from a single log, so it is strict serializable.
 
 use history::{
     Key, Process,
@@ -22,13 +22,13 @@ pub(crate) struct Write {
 
 /// The behaviour of a store of registers. The default methods are those of the honest store, which has no bug.
 pub(crate) trait Rules {
-    /// Returns whether a read misses a write. `_later` is the number of writes after this one, and `_arrived` says whether this
+    /// Returns whether a read misses a write. `_later` is the number of newer writes in the log, and `_arrived` says whether the
     /// write has arrived at the reader's node.
     fn misses(&self, _later: usize, _arrived: bool, _: &mut Rng) -> bool {
         false
     }
-    /// Returns whether a write may arrive at a node. `_waiting` says whether an earlier write of the same client has not arrived
-    /// there yet.
+    /// Returns whether a write may arrive at a node. `_waiting` says whether an earlier write of the same client is still on
+    /// its way to that node.
     fn arrives(&self, _waiting: bool) -> bool {
         true
     }

@@ -12,7 +12,7 @@ use crate::{
 
 /// The behaviour of the service. The default methods are those of the honest service, which has no bug.
 pub(crate) trait Rules {
-    /// Returns the id with which the service continues after a crash.
+    /// Returns the value of the counter after a crash. `next` is the value before the crash.
     fn remembers(&self, next: i64) -> i64 {
         next
     }

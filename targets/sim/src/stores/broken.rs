@@ -187,8 +187,8 @@ pub(super) fn stores(objects: Objects) -> Vec<Simulated<Txn>> {
                 duplicate_append::SendsAgain::new(Snapshots::new(Optimistic))
             ),
         ]),
-        // The following bugs are visible only with registers. For example, an append to a list does not show whether its replica
-        // had waited for the earlier elements.
+        // The following bugs are visible only with registers. With lists, for example, the history does not show whether a replica
+        // waited for the earlier elements before it applied an append.
         Objects::Registers => all.extend([
             store!(
                 "effect-first",

@@ -1,4 +1,5 @@
-//! Lists the honest simulated stores for transactions, which keep their promises, from strong to weak.
+//! Lists the honest simulated stores for transactions, from the strongest isolation level to the weakest. A store is *honest* if it
+//! really provides the level that it promises.
 
 use history::Txn;
 

@@ -36,8 +36,8 @@ pub(crate) fn simulated<E: Engine + 'static>(
     })
 }
 
-/// Describes the bug of a store: the level that the store promises, the code of the anomaly that it shows, and the levels that
-/// it still keeps.
+/// Describes the bug of a store. `promised` is the isolation level that the store claims, and `code` names the anomaly that the
+/// bug causes. `keeps` lists the levels that the store satisfies despite the bug.
 pub(crate) fn bug(
     promised: &'static str,
     code: &'static str,

@@ -1,4 +1,4 @@
-//! Lists the broken simulated services, grouped by their operations. Each has one bug.
+//! Lists the broken simulated services, grouped by type (registers, sets, queues and so on). Each service has one deliberate bug.
 
 use history::{
     Register,
@@ -260,7 +260,7 @@ pub(super) fn unique_ids() -> Vec<Simulated<UniqueIds>> {
     )]
 }
 
-/// Returns the broken groups that elect a leader.
+/// Returns the broken leader-election services.
 pub(super) fn elections() -> Vec<Simulated<Election>> {
     vec![
         served(
@@ -288,7 +288,7 @@ pub(super) fn elections() -> Vec<Simulated<Election>> {
     ]
 }
 
-/// Returns the broken groups that make decisions.
+/// Returns the broken consensus services.
 pub(super) fn decisions() -> Vec<Simulated<Consensus>> {
     vec![
         served(
@@ -316,7 +316,7 @@ pub(super) fn decisions() -> Vec<Simulated<Consensus>> {
     ]
 }
 
-/// Returns the broken stores of registers whose reads return several registers at a time.
+/// Returns the broken stores in which one read returns several registers.
 pub(super) fn snapshots() -> Vec<Simulated<Snapshot>> {
     vec![
         served(

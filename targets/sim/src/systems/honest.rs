@@ -1,4 +1,5 @@
-//! Lists the honest simulated services, which keep their promises, grouped by their operations.
+//! Lists the *honest* simulated services: those that have no bug and keep their consistency guarantee. The services are grouped
+//! by the type of their operations.
 
 use history::{
     Register,
@@ -139,7 +140,7 @@ pub(super) fn elections() -> Vec<Simulated<Election>> {
     )]
 }
 
-/// Returns the honest groups that make decisions.
+/// Returns the honest groups that decide on values by consensus.
 pub(super) fn decisions() -> Vec<Simulated<Consensus>> {
     vec![served(
         "paxos",
@@ -154,7 +155,7 @@ pub(super) fn decisions() -> Vec<Simulated<Consensus>> {
     )]
 }
 
-/// Returns the honest stores of registers in which each register is written once, and one read returns several registers.
+/// Returns the honest snapshot stores. Each register is written once, and one read returns several registers.
 pub(super) fn snapshots() -> Vec<Simulated<Snapshot>> {
     vec![served(
         "snapshot",

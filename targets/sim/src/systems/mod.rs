@@ -1,5 +1,5 @@
-//! Lists the simulated services, grouped by their operations. In each list, the honest services, which keep their promises, come
-//! first.
+//! Lists the simulated services, grouped by their operations. Each list has the honest services first, and then the broken ones.
+//! A service is honest if it keeps its promises.
 
 mod broken;
 mod honest;
@@ -48,7 +48,7 @@ pub fn registers() -> Vec<Simulated<Register>> {
     both(honest::registers(), broken::registers())
 }
 
-/// Returns all simulated sets, which only grow.
+/// Returns all simulated grow-only sets.
 pub fn sets() -> Vec<Simulated<Set>> {
     both(honest::sets(), broken::sets())
 }
@@ -83,12 +83,12 @@ pub fn elections() -> Vec<Simulated<Election>> {
     both(honest::elections(), broken::elections())
 }
 
-/// Returns all simulated groups that make decisions.
+/// Returns all simulated groups that agree on decisions by consensus.
 pub fn decisions() -> Vec<Simulated<Consensus>> {
     both(honest::decisions(), broken::decisions())
 }
 
-/// Returns all simulated stores of registers that are written once each, and whose reads return several registers at a time.
+/// Returns all simulated stores of write-once registers. A read of such a store returns several registers at a time.
 pub fn snapshots() -> Vec<Simulated<Snapshot>> {
     both(honest::snapshots(), broken::snapshots())
 }

@@ -1,8 +1,8 @@
-//! Defines the engines of the simulated stores for transactions, and the system that runs transactions on an engine.
+//! Defines the storage engine interface of the simulated transactional stores, and the system that runs transactions on an engine.
 //!
 //! An engine stores a log for each key: the sequence of all values that were written to the key. A read returns the part of the
 //! log that the reader may see. A client that reads a list gets this whole part, and a client that reads a register gets only
-//! its last value. So every engine supports both.
+//! its last value. So every engine supports both lists and registers.
 
 use std::collections::BTreeMap;
 
@@ -16,7 +16,7 @@ pub(crate) trait Engine {
     /// Begins a transaction.
     fn begin(&mut self, txn: Ticket, session: Process, rng: &mut Rng);
 
-    /// Returns all values that were written to a key, as far as the transaction may see them. Its own writes come last.
+    /// Returns the part of a key's log that the transaction may see. The transaction's own writes come last.
     fn read(&mut self, txn: Ticket, key: usize, rng: &mut Rng) -> Progress<Vec<i64>>;
 
     /// Appends a value to the log of a key.
@@ -50,8 +50,8 @@ pub(crate) const KEYS: usize = 24;
 /// The number of keys that are in use at the same time. It is small, so that transactions often use the same keys.
 const WINDOW: u64 = 4;
 
-/// The number of calls after which a new key comes into use and an old one is no longer used. Registers need new keys, because
-/// only one fact about the order of a register's versions is always certain: the register had no value at first.
+/// The number of calls after which a new key replaces an old one. Registers need a supply of new keys. A checker is certain of
+/// only one fact about the order of a register's versions: the empty version came first. Only reads of a new key see that version.
 const TURN: u64 = 6;
 
 /// How many of every thousand transactions are rolled back by their clients, although they could commit.
@@ -112,7 +112,7 @@ impl System<Txn> for Transactions {
     }
 
     fn step(&mut self, ticket: Ticket, rng: &mut Rng) -> Progress<TxnReturn> {
-        let txn = self.running.get_mut(&ticket).expect("it was taken up");
+        let txn = self.running.get_mut(&ticket).expect("the call is open");
         if !txn.begun {
             txn.begun = true;
             self.engine.begin(ticket, txn.session, rng);
@@ -151,7 +151,7 @@ impl System<Txn> for Transactions {
                 Progress::Going
             }
             Progress::Done(()) => {
-                let txn = self.running.remove(&ticket).expect("it was taken up");
+                let txn = self.running.remove(&ticket).expect("the call is open");
                 Progress::Done(self.answer(&txn.seen))
             }
             Progress::Failed(why) => {

@@ -2,11 +2,11 @@
 //!
 //! Registers behave as in Cassandra. A transaction is a batch of writes with one timestamp from a clock that may be wrong, and
 //! the highest timestamp wins. Lists need another rule, because a late write with a low timestamp would insert its element
-//! before elements that were already read. The writes to a list therefore have one order from the beginning, and arrive
-//! everywhere in this order.
+//! before elements that were already read. The writes to a list are therefore ordered by commit, and arrive at
+//! every replica in that order.
 //!
-//! In the order of all writes, the writes of each transaction directly follow each other. So the store provides read uncommitted
-//! (PL-1), and nothing more.
+//! In the order of all writes, the writes of one transaction are never interleaved with those of another. This rules out write
+//! cycles (G0), so the store provides read uncommitted (PL-1). It guarantees nothing more.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -26,7 +26,7 @@ struct Write {
 }
 
 const REPLICAS: usize = 3;
-/// The largest amount by which a clock can be behind.
+/// The limit on clock skew: a clock is always behind by less than this.
 const SKEW: u64 = 8;
 
 /// A store whose replicas converge.
@@ -74,7 +74,7 @@ impl Engine for Eventual {
     }
 
     fn write(&mut self, txn: Ticket, key: usize, value: i64) -> Progress<()> {
-        let own = self.running.get_mut(&txn).expect("it is running");
+        let own = self.running.get_mut(&txn).expect("a running transaction");
         own.push((key, value));
         Progress::Done(())
     }
@@ -86,7 +86,7 @@ impl Engine for Eventual {
             Objects::Registers => self.now - rng.random_range(0..SKEW),
         };
         let near = rng.random_range(0..REPLICAS);
-        let own = self.running.remove(&txn).expect("it is running");
+        let own = self.running.remove(&txn).expect("a running transaction");
         for (place, (key, value)) in own.into_iter().enumerate() {
             let (at, stamp) = (self.writes.len(), (clock, txn, place));
             self.writes.push(Write { stamp, key, value });

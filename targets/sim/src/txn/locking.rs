@@ -8,8 +8,10 @@
 //! | short | long | read committed (and monotonic atomic view, since a transaction releases all its locks at once) |
 //! | none | long | read uncommitted |
 //!
-//! The histories here contain only reads and writes of single keys, and no predicates. So the first line of the table allows
-//! nothing that serializability excludes. A transaction aborts if it has waited too long for a lock, which resolves deadlocks.
+//! The histories here contain only reads and writes of single keys, and no predicates. Repeatable read differs from
+//! serializability only for predicates, so the store in the first row of the table is serializable here.
+//!
+//! A transaction aborts if it has waited too long for a lock, which resolves deadlocks.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -60,7 +62,7 @@ impl Locking {
     }
 
     fn wait<T>(&mut self, txn: Ticket) -> Progress<T> {
-        let waited = self.waited.get_mut(&txn).expect("it is running");
+        let waited = self.waited.get_mut(&txn).expect("the transaction is open");
         *waited += 1;
         if *waited < PATIENCE {
             return Progress::Going;

@@ -1,6 +1,6 @@
-//! Simulated stores for transactions, with one file for each kind of concurrency control. A few rules decide which isolation
-//! level a store provides. A broken store is the same store with one wrong rule, or with an additional layer that contains the
-//! bug.
+//! Simulated stores for transactions, with one file for each kind of concurrency control. Each store has a few rules that
+//! decide which isolation level it provides. To make a deliberately broken store, take a correct store and either change one rule
+//! or wrap the store in a layer that contains the bug.
 
 pub(crate) mod engine;
 pub(crate) mod eventual;

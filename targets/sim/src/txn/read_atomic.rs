@@ -1,6 +1,6 @@
 //! Simulates a store with read atomic isolation, in the manner of RAMP (Bailis et al. 2014). A transaction may read an old
-//! version of any key. But if it has seen one write of a transaction T, it also sees the other writes of T, or newer versions of
-//! their keys. No transaction waits, and none aborts.
+//! version of any key. But a reader that has seen one write of a transaction T also sees the other writes of T, or newer
+//! versions of the same keys. No transaction waits, and none aborts.
 
 use std::collections::BTreeMap;
 
@@ -12,14 +12,14 @@ use crate::system::{Progress, Rng, Ticket};
 
 /// Decides which versions a reader may choose from.
 pub(crate) trait Rules {
-    /// Returns whether a reader refuses a version that does not fit what its transaction has read. The reader can tell, because
-    /// each version lists the keys that were written with it.
+    /// Returns whether a reader refuses versions that, together with its earlier reads, would show only part of a transaction. The
+    /// reader can recognize these versions, because each version lists the other keys that its transaction wrote.
     fn repairs(&self) -> bool {
         true
     }
 }
 
-/// The rules of atomic reads: each version lists the keys that were written with it.
+/// The rules of atomic reads: each version lists the other keys that its transaction wrote.
 pub(crate) struct Ramp;
 
 impl Rules for Ramp {}
@@ -30,10 +30,9 @@ const KEPT: usize = 3;
 #[derive(Default)]
 struct Running {
     wrote: Vec<(usize, i64)>,
-    /// For each key that was read: the number of commits that the read took into account.
+    /// The version that was read, by key. Version `n` is the state of the key after the first `n` commits.
     seen: BTreeMap<usize, usize>,
-    /// For each key: the smallest number of commits that a read must take into account, because of what the transaction has read
-    /// from other keys.
+    /// The oldest version that may still be read, by key. It follows from what the transaction has read from other keys.
     least: BTreeMap<usize, usize>,
 }
 
@@ -54,7 +53,7 @@ impl<R: Rules> ReadAtomic<R> {
         }
     }
 
-    /// Returns the versions of a key that a transaction may read. Each version is given as the number of commits up to it.
+    /// Returns the versions of a key that a transaction may read. Version `n` is the state after the first `n` commits.
     fn choices(&self, txn: &Running, key: usize) -> Vec<usize> {
         let least = txn.least.get(&key).copied().unwrap_or(0);
         let wrote = |at: &usize| self.commits[at - 1].iter().any(|(k, _)| *k == key);
@@ -86,7 +85,7 @@ impl<R: Rules> Engine for ReadAtomic<R> {
                 choices[rng.random_range(0..choices.len())]
             }
         };
-        let running = self.running.get_mut(&txn).expect("it is running");
+        let running = self.running.get_mut(&txn).expect("txn is running");
         running.seen.insert(key, at);
         if at > 0 {
             for (sibling, _) in &self.commits[at - 1] {
@@ -100,13 +99,13 @@ impl<R: Rules> Engine for ReadAtomic<R> {
     }
 
     fn write(&mut self, txn: Ticket, key: usize, value: i64) -> Progress<()> {
-        let running = self.running.get_mut(&txn).expect("it is running");
+        let running = self.running.get_mut(&txn).expect("txn is running");
         running.wrote.push((key, value));
         Progress::Done(())
     }
 
     fn commit(&mut self, txn: Ticket, _: &mut Rng) -> Progress<()> {
-        let running = self.running.remove(&txn).expect("it is running");
+        let running = self.running.remove(&txn).expect("txn is running");
         if !running.wrote.is_empty() {
             self.commits.push(running.wrote);
         }

@@ -1,11 +1,13 @@
 //! Simulates a store with replicas that commit on their own, and send each other whole transactions later. A transaction reads
-//! from the replica of its session, or now and then from another one. It sees the state that the replica had when the
+//! from the replica of its session, or occasionally from another replica. It sees the state that the replica had when the
 //! transaction began.
 //!
-//! Every key has one order of writes. A write gets its place when its transaction commits: the replica first fetches the earlier
-//! writes to the same key. Otherwise, each replica could have the elements of a list in another order, and the order of a
-//! register's versions would be unknown. Two rules decide the isolation level. The first is what a replica must have before a
-//! transaction is delivered to it. The second is whether two concurrent writers of a key may both commit:
+//! All replicas agree on the order of the writes to a key: before a replica commits a write, it fetches the earlier writes to the
+//! same key. Otherwise, replicas could order the elements of a list differently, and the order of a register's versions would be
+//! unknown.
+//!
+//! Two rules decide the isolation level. The first says which transactions a replica must already have before another one is
+//! delivered to it. The second says whether two concurrent writers of a key may both commit:
 //!
 //! | what the replica must have | both may commit | level |
 //! |---|---|---|
@@ -29,21 +31,22 @@ pub(crate) type Set = BTreeSet<usize>;
 
 /// The rules that decide the isolation level.
 pub(crate) trait Rules {
-    /// Returns whether a replica must have what a session did and saw before it answers the session.
+    /// Returns whether a replica must fetch everything that a session wrote or saw before answering that session.
     fn sessions(&self) -> bool;
 
-    /// Returns whether a transaction aborts if a key that it wrote has a version that it did not see.
+    /// Returns whether a transaction aborts on a write conflict, that is, if its snapshot lacks the latest version of a key that
+    /// it writes.
     fn first_committer_wins(&self) -> bool {
         false
     }
 
-    /// Returns the transactions that must be delivered before this one.
+    /// Returns the transactions that must be delivered before a given transaction. `of` is the past of that transaction.
     fn needs(&self, of: Past<'_>) -> Set;
 }
 
 /// The transactions that came before a transaction.
 pub(crate) struct Past<'a> {
-    /// The transactions that its replica had when it committed.
+    /// The transactions that its replica had at the time of the commit.
     pub(crate) replica: &'a Set,
     /// The earlier writes of its session.
     pub(crate) session: &'a Set,
@@ -51,7 +54,8 @@ pub(crate) struct Past<'a> {
     pub(crate) replaced: &'a Set,
 }
 
-/// The rules of replicas that may each have transactions that the others lack. Concurrent writers of a key do not both commit.
+/// The rules for parallel snapshot isolation. Each replica may have transactions that the others lack, but concurrent writers of
+/// a key do not both commit.
 pub(crate) struct Parallel;
 
 impl Rules for Parallel {
@@ -66,7 +70,7 @@ impl Rules for Parallel {
     }
 }
 
-/// The rules of replicas that deliver a transaction only after everything that it depends on.
+/// The rules for causal consistency. A transaction is delivered only after everything that it depends on.
 pub(crate) struct Causal;
 
 impl Rules for Causal {
@@ -78,7 +82,7 @@ impl Rules for Causal {
     }
 }
 
-/// The rules of replicas that keep the order of each session's writes.
+/// The rules for PRAM. The writes of each session are delivered in order.
 pub(crate) struct Pram;
 
 impl Rules for Pram {
@@ -185,13 +189,13 @@ impl<R: Rules> Engine for Replicas<R> {
     }
 
     fn write(&mut self, txn: Ticket, key: usize, value: i64) -> Progress<()> {
-        let txn = self.running.get_mut(&txn).expect("it is running");
+        let txn = self.running.get_mut(&txn).expect("a running transaction");
         txn.wrote.push((key, value));
         Progress::Done(())
     }
 
     fn commit(&mut self, txn: Ticket, _: &mut Rng) -> Progress<()> {
-        let txn = self.running.remove(&txn).expect("it is running");
+        let txn = self.running.remove(&txn).expect("a running transaction");
         let replaced = self.last_writers(&txn.wrote);
         if self.rules.first_committer_wins() && !replaced.is_subset(&txn.snapshot) {
             return Progress::Failed("conflict");

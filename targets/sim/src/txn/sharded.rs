@@ -1,7 +1,7 @@
-//! Simulates a sharded store for transactions. Its shards lock written keys until the commit, and let every transaction read the
-//! last committed value. If a commit becomes visible on all shards at once, the store provides monotonic atomic view (Bailis et
-//! al. 2013, 5.1.2). If it becomes visible shard by shard, the store provides read committed. A transaction that has waited too
-//! long for locks gives up.
+//! Simulates a sharded transactional store. A write locks its key until the transaction commits, but other transactions can still
+//! read the last committed value. If a commit becomes visible on all shards at once, the store provides monotonic atomic view
+//! (Bailis et al. 2013, 5.1.2). If a commit becomes visible shard by shard, the store provides read committed. A transaction that
+//! has waited too long for locks gives up.
 
 use std::collections::BTreeMap;
 
@@ -10,7 +10,7 @@ use history::Process;
 use super::engine::{Engine, KEYS};
 use crate::system::{Progress, Rng, Ticket};
 
-/// The visibility of a transaction's writes.
+/// The rules that decide when a transaction's writes become visible.
 pub(crate) trait Rules {
     /// Returns whether all writes of a transaction become visible at once.
     fn at_once(&self) -> bool;
@@ -74,7 +74,7 @@ impl<R: Rules> Sharded<R> {
 
     /// Makes a transaction's writes visible on the next shard. Returns `false` if they are already visible on all shards.
     fn install(&mut self, txn: Ticket) -> bool {
-        let running = self.running.get_mut(&txn).expect("it is running");
+        let running = self.running.get_mut(&txn).expect("the txn is running");
         let Some((shard, _)) = running.wrote.first().copied() else {
             return false;
         };
@@ -111,7 +111,7 @@ impl<R: Rules> Engine for Sharded<R> {
     }
 
     fn write(&mut self, txn: Ticket, key: usize, value: i64) -> Progress<()> {
-        let running = self.running.get_mut(&txn).expect("it is running");
+        let running = self.running.get_mut(&txn).expect("the txn is running");
         let writer = &mut self.shards[key].writer;
         if *writer.get_or_insert(txn) == txn {
             running.wrote.push((key, value));
@@ -126,7 +126,7 @@ impl<R: Rules> Engine for Sharded<R> {
     }
 
     fn commit(&mut self, txn: Ticket, _: &mut Rng) -> Progress<()> {
-        let running = self.running.get_mut(&txn).expect("it is running");
+        let running = self.running.get_mut(&txn).expect("the txn is running");
         running.committing = true;
         let mut more = self.install(txn);
         while more && self.rules.at_once() {

@@ -20,8 +20,8 @@ use crate::system::{Progress, Rng, Ticket};
 
 /// The rules that decide the isolation level.
 pub(crate) trait Rules {
-    /// Returns how many of the `all` commits the snapshot of a transaction contains. The transaction's session has already seen
-    /// `session` of them.
+    /// Returns the number of commits in a new transaction's snapshot. `all` is the number of commits so far, and `session` is the
+    /// number that the transaction's session has already seen.
     fn snapshot(&self, all: usize, session: usize, rng: &mut Rng) -> usize;
 
     /// Returns whether a transaction must not commit, given what has changed since its snapshot.
@@ -77,7 +77,7 @@ impl Rules for Strong {
     }
 }
 
-/// The rules of a store whose snapshots may lag behind, but not behind the session.
+/// The rules of a store whose snapshots may lag behind, but always include what the session has written or seen.
 pub(crate) struct StrongSession;
 
 impl Rules for StrongSession {
@@ -95,7 +95,7 @@ impl Rules for Plain {
     }
 }
 
-/// The rules of a store whose snapshots may lag behind, but not behind the session, and in which every transaction may commit.
+/// The rules of a store that chooses snapshots like `StrongSession`, but lets every transaction commit.
 pub(crate) struct Prefix;
 
 impl Rules for Prefix {
@@ -149,7 +149,7 @@ impl<R: Rules> Engine for Snapshots<R> {
 
     fn read(&mut self, txn: Ticket, key: usize, _: &mut Rng) -> Progress<Vec<i64>> {
         debug_assert!(key < KEYS);
-        let txn = self.running.get_mut(&txn).expect("it is running");
+        let txn = self.running.get_mut(&txn).expect("the txn has begun");
         txn.read.push(key);
         let visible = self.rules.visible(txn.snapshot, self.commits.len());
         let others = self.commits[..visible].iter().flatten();
@@ -158,13 +158,13 @@ impl<R: Rules> Engine for Snapshots<R> {
     }
 
     fn write(&mut self, txn: Ticket, key: usize, value: i64) -> Progress<()> {
-        let txn = self.running.get_mut(&txn).expect("it is running");
+        let txn = self.running.get_mut(&txn).expect("the txn has begun");
         txn.wrote.push((key, value));
         Progress::Done(())
     }
 
     fn commit(&mut self, txn: Ticket, _: &mut Rng) -> Progress<()> {
-        let txn = self.running.remove(&txn).expect("it is running");
+        let txn = self.running.remove(&txn).expect("the txn has begun");
         let since = &self.commits[txn.snapshot..];
         let changed = |key: &usize| since.iter().flatten().any(|(k, _)| k == key);
         let changed = Changed {

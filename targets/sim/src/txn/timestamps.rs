@@ -1,12 +1,12 @@
 //! Simulates a store with multiversion timestamp ordering (Reed 1978; Bernstein, Hadzilacos & Goodman 1987, 5.2). Each
-//! transaction gets a timestamp when it begins. It reads versions with lower timestamps. If the transaction that wrote such a
-//! version is still running, the reader waits for its end. A transaction may not write to a key that a transaction with a higher
-//! timestamp has already read. The order of timestamps is a serial order. Whether it also follows real time depends on the clock
-//! that gives the timestamps:
+//! transaction gets a timestamp when it begins. It reads versions with lower timestamps. If the writer of such a version is still
+//! running, the reader waits for the writer to finish. A write is refused if a transaction with a higher timestamp has already
+//! read the key. The order of timestamps is a serial order. Whether this order also follows real time depends on the clock that
+//! gives the timestamps:
 //!
 //! | clock | level |
 //! |---|---|
-//! | one for all | strict serializable |
+//! | one shared by all nodes | strict serializable |
 //! | one per node, wrong, but never going back within a session | strong session serializable |
 //! | one per node, wrong | serializable |
 
@@ -30,7 +30,7 @@ pub(crate) trait Rules {
     }
 }
 
-/// A timestamp: a time, and the number of a transaction, which makes the timestamp unique.
+/// A timestamp: a time and a transaction number. The number makes the timestamp unique.
 pub(crate) type Stamp = (u64, Ticket);
 
 /// The largest amount by which a wrong clock can be behind.
@@ -45,7 +45,7 @@ impl Rules for OneClock {
     }
 }
 
-/// The rules of a store with wrong clocks, whose sessions remember their last timestamp.
+/// The rules of a store with wrong clocks, in which the timestamps of each session still always increase.
 pub(crate) struct SessionClocks;
 
 impl Rules for SessionClocks {
@@ -122,7 +122,7 @@ impl<R: Rules> Engine for Timestamps<R> {
     }
 
     fn commit(&mut self, txn: Ticket, _: &mut Rng) -> Progress<()> {
-        let stamp = self.stamps.remove(&txn).expect("it is running");
+        let stamp = self.stamps.remove(&txn).expect("`txn` is running");
         for item in &mut self.items {
             if let Some((_, committed)) = item.versions.get_mut(&stamp) {
                 *committed = true;

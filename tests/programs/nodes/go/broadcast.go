@@ -1,4 +1,5 @@
-// A broadcast that reaches every node: each node tells its neighbours what they have not confirmed yet, until they confirm it.
+// A node for the workload `broadcast`. It resends each message to each of its neighbours until that neighbour confirms the
+// message. In this way, every message reaches every node.
 package main
 
 import (
@@ -9,9 +10,9 @@ import (
 // Set is a set of messages.
 type Set map[int]bool
 
-// Without returns the messages that the other set does not have.
+// Without returns the messages that are in s but not in other.
 func (s Set) Without(other Set) []int {
-	rest := []int{} // JSON has no list for nil.
+	rest := []int{} // A nil slice would be encoded as JSON null instead of [].
 	for message := range s {
 		if !other[message] {
 			rest = append(rest, message)
@@ -28,7 +29,7 @@ func (s Set) Add(messages ...int) {
 
 func main() {
 	node := NewNode()
-	var mu sync.Mutex // It guards the two maps.
+	var mu sync.Mutex // Guards messages and neighbours.
 	messages := Set{}
 	neighbours := map[string]Set{} // The name of each neighbour, and the messages that it has confirmed.
 

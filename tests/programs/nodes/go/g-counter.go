@@ -1,4 +1,5 @@
-// A counter that only grows: every node has a sum of its own, and the larger of two copies of a sum is the newer one.
+// A node of a grow-only counter (G-Counter). Each node adds only to its own sum, and keeps copies of the other nodes' sums.
+// Sums only grow, so the larger of two copies is the newer one.
 package main
 
 import (
@@ -8,7 +9,7 @@ import (
 
 func main() {
 	node := NewNode()
-	var mu sync.Mutex        // It guards the sums.
+	var mu sync.Mutex        // Guards sums.
 	sums := map[string]int{} // What each node has added.
 
 	On(node, "add", func(request struct{ Delta int }) (Body, error) {

@@ -1,4 +1,5 @@
-// A set that becomes the same on all nodes: every node has a copy, and merges the copies of the others into its own.
+// A node of a grow-only set (G-Set). Each node has a copy of the set, and merges the other nodes' copies into its own. So all
+// copies eventually become equal.
 package main
 
 import (
@@ -8,7 +9,7 @@ import (
 
 func main() {
 	node := NewNode()
-	var mu sync.Mutex // It guards the set.
+	var mu sync.Mutex // Guards the set.
 	set := map[int]bool{}
 
 	add := func(elements ...int) {
@@ -22,7 +23,7 @@ func main() {
 	list := func() []int {
 		mu.Lock()
 		defer mu.Unlock()
-		elements := []int{} // JSON has no list for nil.
+		elements := []int{} // A nil slice would be encoded in JSON as null, not as [].
 		for element := range set {
 			elements = append(elements, element)
 		}

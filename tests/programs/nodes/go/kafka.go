@@ -1,4 +1,5 @@
-// Logs that lose no message and have one order: each log is a value of the service lin-kv, which changes only from one known state.
+// An example node for Kafka-style logs. Each log is one value in the key-value service lin-kv, and is changed only by
+// compare-and-set. So no message is lost, and all nodes see the same order.
 package main
 
 import "errors"
@@ -25,7 +26,7 @@ func read[Value any](node *Node, key string) (Value, error) {
 	return answer.Value, err
 }
 
-// change replaces a value. If another node was faster, this one reads the value again and repeats the change.
+// change replaces a value. If another request changed the value first, change reads it again and retries.
 func change[Value any](node *Node, key string, update func(Value) Value) (Value, error) {
 	for {
 		from, err := read[Value](node, key)
@@ -61,7 +62,7 @@ func main() {
 			if err != nil {
 				return nil, err
 			}
-			messages[key] = [][2]any{} // JSON has no list for nil.
+			messages[key] = [][2]any{} // A nil slice would be encoded as null instead of [].
 			for offset := first; offset < min(first+100, len(log)); offset++ {
 				messages[key] = append(messages[key], [2]any{offset, log[offset]})
 			}

@@ -1,4 +1,5 @@
-// Speaks Maelstrom's protocol: every answer carries the number of its request, so that a program only says what the answer is.
+// A small library for Go nodes that speak Maelstrom's protocol. It adds the ID of the request to every answer, so a handler only
+// has to return the content of the answer.
 package main
 
 import (
@@ -13,7 +14,7 @@ import (
 	"time"
 )
 
-// Body is what a message says.
+// Body is the content of a message.
 type Body map[string]any
 
 // with returns a copy that has one more field.
@@ -24,7 +25,7 @@ func (b Body) with(field string, value any) Body {
 	return more
 }
 
-// Refusal is an answer that says no. The code says whether the request may have had its effect: 0 and 13 mean that it may.
+// Refusal is an error answer. The codes 0 (timeout) and 13 (crash) mean that the request may still have taken effect.
 type Refusal struct {
 	Code int
 	Text string
@@ -32,15 +33,16 @@ type Refusal struct {
 
 func (r Refusal) Error() string { return r.Text }
 
-// Node is this node. Its name and those of all nodes are known before the first request comes.
+// Node is the node that this process runs. Its name (ID) and the names of all nodes (All) are set by the init message, which
+// arrives before any other request.
 type Node struct {
 	ID  string
 	All []string
 
 	handlers map[string]func(json.RawMessage) (Body, error)
-	ready    chan struct{} // It is closed when the node knows its name.
+	ready    chan struct{} // Closed once the node knows its name.
 
-	mu         sync.Mutex // It guards standard output and the fields below.
+	mu         sync.Mutex // Guards standard output and the fields below.
 	lastNumber int
 	waiting    map[int]chan json.RawMessage
 }
@@ -75,7 +77,7 @@ func NewNode() *Node {
 	return node
 }
 
-// On registers the function for requests of a type. What it returns is the answer.
+// On registers the handler for one type of request. The handler's result is sent as the answer.
 func On[Request any](node *Node, kind string, handler func(Request) (Body, error)) {
 	node.handlers[kind] = func(body json.RawMessage) (Body, error) {
 		var request Request
@@ -103,7 +105,7 @@ func (n *Node) write(dest string, body Body) {
 	}
 }
 
-// Ask sends a request and waits for its answer, at most one second. It stores the answer where answer points to, unless that is nil.
+// Ask sends a request and waits up to one second for the reply. If answer is not nil, Ask decodes the reply into it.
 func (n *Node) Ask(dest string, body Body, answer any) error {
 	arrived := make(chan json.RawMessage, 1)
 	n.mu.Lock()
@@ -137,7 +139,7 @@ func (n *Node) Ask(dest string, body Body, answer any) error {
 	}
 }
 
-// Every calls a function again and again, once the node knows its name.
+// Every calls action periodically, at intervals of pause. The calls begin once the node knows its name.
 func (n *Node) Every(pause time.Duration, action func()) {
 	go func() {
 		<-n.ready

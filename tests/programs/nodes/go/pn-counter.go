@@ -1,4 +1,5 @@
-// A counter that goes up and down: every node has one sum for each direction. Both only grow, so the larger copy is the newer one.
+// A replicated counter that goes up and down. Every node sums its increments and its decrements separately, and sends all the sums
+// that it knows to the other nodes. A sum only grows, so the larger of two copies of a sum is the newer one.
 package main
 
 import (
@@ -11,7 +12,7 @@ type Sums struct{ Up, Down int }
 
 func main() {
 	node := NewNode()
-	var mu sync.Mutex // It guards the sums.
+	var mu sync.Mutex // mu guards sums.
 	sums := map[string]Sums{}
 
 	On(node, "add", func(request struct{ Delta int }) (Body, error) {

@@ -1,14 +1,15 @@
-// Transactions on lists: the first node runs all of them, one after the other. The others pass theirs on to it.
+// A node for the workload `txn-list-append`, which tests transactions on lists. The first node runs all transactions, one at a
+// time. The other nodes forward their transactions to the first node.
 package main
 
 import "sync"
 
-// Transaction is a list of operations. Each is a function, "r" or "append", with a key and a value.
+// Transaction is a list of operations. Each operation is `[function, key, value]`, where the function is "r" or "append".
 type Transaction struct{ Txn [][3]any }
 
 func main() {
 	node := NewNode()
-	var mu sync.Mutex // It guards the lists, and a transaction holds it until its end.
+	var mu sync.Mutex // Guards the lists. Each transaction holds the mutex from start to end.
 	lists := map[any][]any{}
 
 	On(node, "run", func(request Transaction) (Body, error) {

@@ -1,14 +1,15 @@
-// Transactions on registers: the first node runs all of them, one after the other. The others pass theirs on to it.
+// A node for the workload `txn-rw-register`, which tests transactions on registers. The first node runs all transactions, one
+// at a time. The other nodes forward their transactions to the first node.
 package main
 
 import "sync"
 
-// Transaction is a list of operations. Each is a function, "r" or "w", with a key and a value.
+// Transaction is a list of operations. Each operation consists of a function ("r" or "w"), a key and a value.
 type Transaction struct{ Txn [][3]any }
 
 func main() {
 	node := NewNode()
-	var mu sync.Mutex // It guards the registers, and a transaction holds it until its end.
+	var mu sync.Mutex // Guards the registers. Each transaction holds this lock from start to end.
 	registers := map[any]any{}
 
 	On(node, "run", func(request Transaction) (Body, error) {

@@ -1,4 +1,4 @@
-// Ids that are given once: the name of the node, the time of its start and a number are unique together.
+// A node that generates unique IDs. Each ID combines the node's name, the time at which the node started, and a counter.
 package main
 
 import (
@@ -9,7 +9,7 @@ import (
 
 func main() {
 	node := NewNode()
-	start := time.Now().UnixNano() // It tells a restarted node from its earlier self.
+	start := time.Now().UnixNano() // Keeps IDs unique when a restart resets the counter.
 	var last atomic.Int64
 
 	On(node, "generate", func(struct{}) (Body, error) {

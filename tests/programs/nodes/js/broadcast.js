@@ -1,4 +1,5 @@
-// A broadcast that reaches every node: each node resends every message to its neighbours until they confirm it.
+// A node for the workload `broadcast`. It resends every message to its neighbours until they confirm it, so that the message
+// eventually reaches every node.
 "use strict";
 
 const { Node } = require("./node.js");

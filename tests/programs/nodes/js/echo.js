@@ -1,4 +1,4 @@
-// A node that echoes: it answers every request with the text of that request.
+// A Maelstrom node for the echo workload: it answers every request with the text of that request.
 "use strict";
 
 const { Node } = require("./node.js");

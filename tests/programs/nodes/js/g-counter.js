@@ -1,5 +1,5 @@
-// A node for the workload `g-counter`, a counter that only grows. Every node keeps the sum of its own increments. The larger of
-// two copies of a sum is the newer one.
+// A node for the workload `g-counter`, a counter that only grows. Every node keeps the sum of its own increments, and copies of
+// the other nodes' sums. Sums never decrease, so the larger of two copies is the newer one.
 "use strict";
 
 const { Node } = require("./node.js");

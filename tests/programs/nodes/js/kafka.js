@@ -19,7 +19,7 @@ async function read(key) {
   }
 }
 
-/** Replaces a value. If another node was faster, this one reads the value again and repeats the change. */
+/** Replaces the value of a key with `update(value)`. If another node changed the value first, reads it again and retries. */
 async function change(key, update) {
   for (;;) {
     const from = await read(key);

@@ -1,4 +1,5 @@
-// A store that behaves like a single copy: it keeps all values in the service lin-kv, which is linearizable.
+// A test node that speaks Maelstrom's protocol and implements a linearizable key-value store. It forwards every request to the
+// service lin-kv, which is itself linearizable.
 "use strict";
 
 const { Node } = require("./node.js");

@@ -1,5 +1,5 @@
-// A small library for nodes that speak Maelstrom's protocol. It reads requests and matches answers to them by message ID, so a
-// program only has to provide a handler for each type of request.
+// A small library for nodes that speak Maelstrom's protocol. It reads incoming messages, and pairs each answer with its request
+// by message ID. A program only has to provide a handler for each type of request.
 "use strict";
 
 const readline = require("node:readline");
@@ -56,7 +56,7 @@ class Node {
   /** Calls a function at regular intervals, once the node knows its name. */
   every(milliseconds, action) {
     const timer = setInterval(() => this.id && action(), milliseconds);
-    timer.unref(); // The program ends with its input, and does not wait for this timer.
+    timer.unref(); // This timer must not keep the program alive after standard input closes.
   }
 
   others() {
@@ -82,7 +82,7 @@ class Node {
     try {
       return { ...(await handler(body)), type: `${body.type}_ok` };
     } catch (error) {
-      if (!(error instanceof Refusal)) throw error; // A mistake in the program ends it, and standard error says where.
+      if (!(error instanceof Refusal)) throw error; // Any other error is a bug: crash with a stack trace.
       return { type: "error", code: error.code, text: error.message };
     }
   }

@@ -1,5 +1,5 @@
-// A node for the workload `pn-counter`, a counter that goes up and down. Every node keeps one sum of its increments and one of
-// its decrements. Both sums only grow, so the larger of two copies of a sum is the newer one.
+// A node for the workload `pn-counter`, a counter that goes up and down. Every node sums its increments and its decrements
+// separately. Both sums only grow, so the larger of two copies of a sum is the newer one.
 "use strict";
 
 const { Node } = require("./node.js");

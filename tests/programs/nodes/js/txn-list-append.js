@@ -14,7 +14,7 @@ function execute([operation, key, value]) {
   return [operation, key, value];
 }
 
-// Nothing in this function waits, so no other transaction comes in between.
+// This handler is synchronous, so transactions cannot interleave.
 node.on("run", ({ txn }) => ({ txn: txn.map(execute) }));
 
 node.on("txn", async ({ txn }) => {

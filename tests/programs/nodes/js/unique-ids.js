@@ -4,7 +4,7 @@
 const { Node } = require("./node.js");
 
 const node = new Node();
-const start = Date.now(); // It tells a restarted node from its earlier self.
+const start = Date.now(); // Keeps ids unique after a restart, which resets the counter.
 let last = 0;
 
 node.on("generate", () => ({ id: `${node.id}-${start}-${++last}` }));

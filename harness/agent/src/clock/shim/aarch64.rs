@@ -1,8 +1,8 @@
-//! The shim for aarch64, and the jump to it. The shim is the code that replaces the clock functions in another process, so that
-//! they return a wrong time. It is written in assembly (`aarch64.s`), and stored in the read-only data of this program.
+//! The clock shim for aarch64, and the jump to it. The shim is the code that replaces the clock functions in another process, so
+//! that they return a wrong time. The shim is written in assembly (`aarch64.s`), and stored in the read-only data of this program.
 //!
-//! One test compares the bytes of the jump, on any machine. Another test runs the shim in an emulator if there is one. The shim
-//! was never run in a process on a real aarch64 machine.
+//! One test checks the machine code of the jump, and runs on any machine. Another test runs the shim in an emulator, if one is
+//! installed. The shim has never been run in a process on a real aarch64 machine.
 
 /// The value of `e_machine` in the ELF header of a vDSO for this architecture.
 #[cfg(target_arch = "aarch64")]
@@ -102,7 +102,8 @@ mod tests {
         assert_eq!(detour(0, 1 << 28), None);
     }
 
-    /// A program that prints the shim's `clock_gettime` for CLOCK_REALTIME and CLOCK_MONOTONIC, and its `gettimeofday`.
+    /// A program that prints three results of the shim: `clock_gettime` for CLOCK_REALTIME and for CLOCK_MONOTONIC, and
+    /// `gettimeofday`.
     const PROGRAM: &str = r"
         .globl _start
 _start: sub     sp, sp, #48
@@ -182,7 +183,10 @@ _start: sub     sp, sp, #48
                 let range = before + skew.at(before) - 1_000..=after + skew.at(after);
                 assert!(range.contains(&shown), "{shown} is not in {range:?}");
             }
-            assert!(monotonic < before / 2, "the monotonic clock passes through");
+            assert!(
+                monotonic < before / 2,
+                "the shim must not alter CLOCK_MONOTONIC"
+            );
         }
     }
 }

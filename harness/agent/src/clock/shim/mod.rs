@@ -2,18 +2,19 @@
 //! in the vDSO, a small library that the kernel maps into the memory of each process.
 //!
 //! The shim has its own versions of `clock_gettime`, `gettimeofday` and `time`. They get the time from the kernel, with a system
-//! call. If this is the time `t` of `CLOCK_REALTIME` or `CLOCK_REALTIME_COARSE`, they add `offset + (t - base) * rate` to it.
-//! Other clocks do not change. Schism overwrites only the first bytes of each old function, with a jump into the shim. A thread
-//! that is already past these bytes completes the old function normally.
+//! call. For `CLOCK_REALTIME` and `CLOCK_REALTIME_COARSE`, they add `offset + (t - base) * rate` to the kernel's time `t`.
+//! Other clocks do not change. Schism overwrites only the first bytes of each original function, with a jump into the shim. A
+//! thread that is already past these bytes completes the original function normally.
 //!
 //! # Changing the parameters of a running process
-//! The parameters are `offset`, `base` and `rate`. There are two slots for them, and a byte that is called the *turn*. The
+//! The parameters are `offset`, `base` and `rate`. There are two slots for them, and a one-byte counter called the *turn*. The
 //! lowest bit of the turn selects the slot in use. To change the parameters, a writer fills the other slot, and then adds one to
 //! the turn in a second write. A reader reads the turn, the slot, and the turn again. If the turn has changed, the reader starts
 //! over.
 //!
-//! This has three advantages. A change does not need to stop the process. No reader sees a mixture of two slots. If a writer dies
-//! halfway, the old parameters stay in force. (The idea is from Lamport, "Concurrent reading and writing", CACM 20(11), 1977.)
+//! This protocol has three advantages. The process keeps running during a change. No reader sees a mixture of two slots. If a
+//! writer dies halfway, the old parameters stay in force. (The idea is from Lamport, "Concurrent reading and writing", CACM
+//! 20(11), 1977.)
 //!
 //! # Layout of the state
 //! The *state* is the data at the end of the shim:
@@ -23,7 +24,7 @@
 //! | 0 | [`MARK`] |
 //! | 8 | the turn |
 //! | 16 | the name of the fault that has changed this clock, 47 bytes at most, then zeros |
-//! | 64, 88 | the slots: offset, base (both in nanoseconds), rate (in 2⁻³²) |
+//! | 64, 88 | the slots: offset, base (both in nanoseconds), rate (in units of 2⁻³²) |
 
 mod aarch64;
 mod x86_64;
@@ -74,7 +75,7 @@ pub(super) struct State {
 }
 
 impl State {
-    /// Decodes a state. Returns `None` if these bytes are not a state of schism.
+    /// Decodes a state. Returns `None` if these bytes are not a state that schism wrote.
     pub(super) fn decode(bytes: &[u8]) -> Option<Self> {
         if bytes.len() < STATE || !bytes.starts_with(&MARK) {
             return None;

@@ -1,5 +1,6 @@
-//! The shim for x86-64, and the jump to it. The shim is the code that replaces the clock functions in another process, so that
-//! they return a wrong time. It is written in assembly (`x86_64.s`), and stored in the read-only data of this program.
+//! The x86-64 code (the *shim*) that replaces the clock functions in another process, so that they return a wrong time. The shim
+//! is written in assembly (`x86_64.s`), and stored in the read-only data of this program. This file also encodes the jump from
+//! each original function to the shim.
 
 /// The value of `e_machine` in the ELF header of a vDSO for this architecture.
 #[cfg(target_arch = "x86_64")]

@@ -1,4 +1,4 @@
-//! Parses the numbers of EDN, except short integers, which the scanner parses itself.
+//! Parses the less common numbers of EDN. The scanner itself parses plain integers of up to 18 digits.
 
 use crate::Datum;
 
