@@ -9,7 +9,7 @@ outputs:
     description: pass, fail or unknown
     value: ${{ steps.schism.outputs.verdict }}
   report:
-    description: The page with the findings
+    description: Path of the report page that lists the findings
     value: ${{ steps.schism.outputs.report }}
 runs:
   using: composite

@@ -186,7 +186,7 @@ at: "http://me:pa55word@db1:7000/kv"
     }
 
     #[test]
-    fn a_secret_that_cannot_be_found_again_keeps_the_whole_text_out() {
+    fn a_file_is_not_copied_if_a_secret_cannot_be_redacted() {
         let hidden = "adapter: x\npassword: \"hunt\\x65r22\"\n";
         let secrets = secrets(hidden);
         assert!(secrets.contains("hunter22"), "{secrets:?}");

@@ -106,7 +106,7 @@ pub(crate) enum Command {
     Lab(LabArgs),
     /// Create a folder for testing your own database: adapter, schism.yaml and nightly workflow.
     New(NewArgs),
-    /// Try the adapter of your own database: make one call, or test whether it tells the truth.
+    /// Try the adapter of your own database: make one call, or test whether it reports outcomes correctly.
     Adapter {
         /// The subcommand.
         #[command(subcommand)]

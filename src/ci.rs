@@ -304,7 +304,7 @@ mod tests {
     }
 
     #[test]
-    fn every_command_in_the_examples_is_one_of_ours() {
+    fn every_schism_command_in_the_ci_examples_parses() {
         for (name, text) in EXAMPLES {
             let yaml: Value = serde_yaml::from_str(text).unwrap_or_else(|e| panic!("{name}: {e}"));
             let mut all = Vec::new();

@@ -107,7 +107,7 @@ fn no_module_needs_itself_through_others() {
 }
 
 #[test]
-fn a_circle_is_found_and_a_layer_above_it_is_told_with_it() {
+fn a_cycle_is_reported_with_the_modules_that_depend_on_it() {
     let needs = |text| names_after_crate(text);
     assert_eq!(
         needs("use crate::{a::{b, c}, d, e::F}; crate::g::h()"),

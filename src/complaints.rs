@@ -121,7 +121,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn lines_are_told_once_each_when_they_are_whole() {
+    fn each_line_is_shown_once_when_it_is_complete() {
         let dir = tempfile::tempdir().unwrap();
         let mut read = BTreeMap::new();
         assert_eq!(news(&dir.path().join("nowhere"), &mut read), [""; 0]);

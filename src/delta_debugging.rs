@@ -50,7 +50,7 @@ mod tests {
     }
 
     #[test]
-    fn the_one_that_matters_is_found_wherever_it_is_in_few_tests() {
+    fn a_single_needed_element_is_found_in_few_tests_at_any_position() {
         for one in 0..20 {
             let (least, tests) = find(20, &[one]);
             assert_eq!(least, [one]);

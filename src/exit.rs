@@ -135,7 +135,7 @@ With several results, the order of precedence is 1, 70, 4, 3, 6, 0.
 
 A stopped run exits with 130 or 143 even if it found a violation; its verdict is then `fail`. But if a fault could not be \
     undone, it exits with 4, or with 1 if it found a violation. After the first Ctrl-C or SIGTERM, schism heals the cluster and \
-    checks the record. A second one skips the check, and a third one also skips the healing.";
+    checks the record. A second signal skips the check, and a third also skips the healing.";
 
 /// An error that kept a command from doing its work.
 #[derive(Debug, thiserror::Error)]

@@ -70,7 +70,7 @@ mod tests {
     }
 
     #[test]
-    fn it_is_told_with_its_uncertainty() {
+    fn a_rate_is_printed_with_its_confidence_interval() {
         assert_eq!(
             rate(3, 20).to_string(),
             "3 of 20 tries (15 %; 95 % confidence: 5–36 %)"

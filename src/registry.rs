@@ -418,7 +418,7 @@ mod tests {
     /// Tests that an option has the same default in all targets that have it. The section `target:` has one set of defaults for
     /// all targets, because the target may be chosen after the defaults have been filled in.
     #[test]
-    fn options_of_the_same_name_are_the_same_where_nobody_says_otherwise() {
+    fn options_with_the_same_name_have_the_same_default() {
         let all: Vec<_> = described().collect();
         for (target, name, usual, _) in &all {
             let other = all.iter().find(|(_, other, ..)| other == name);

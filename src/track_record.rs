@@ -138,7 +138,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_row_replaces_only_that_of_its_case_and_runs_without_a_verdict_do_not_count() {
+    fn put_replaces_the_matching_row_and_ignores_runs_without_a_verdict() {
         let mut record = TrackRecord::default();
         for (heading, case, run, rate) in [
             ("db Server 1.2-rc", "a", "queue, kill+pause", "1/9 (11%)"),

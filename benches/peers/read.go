@@ -81,7 +81,7 @@ func (p *pairing) add(o op) error {
 	}
 	id, open := p.open[o.process]
 	if !open {
-		return errors.New("an end without a call")
+		return errors.New("a completion without an invocation")
 	}
 	switch o.kind {
 	case "ok":
@@ -161,7 +161,7 @@ func two(text string) ([2]string, error) {
 	inside := strings.TrimSuffix(strings.TrimPrefix(text, "["), "]")
 	first, second, found := strings.Cut(inside, " ")
 	if !found || inside == text {
-		return [2]string{}, fmt.Errorf("%q is no pair", text)
+		return [2]string{}, fmt.Errorf("%q is not a pair", text)
 	}
 	return [2]string{first, strings.TrimSpace(second)}, nil
 }

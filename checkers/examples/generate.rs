@@ -88,11 +88,13 @@ fn main() -> Result<(), Box<dyn Error>> {
         Some("register") => Kind::Register,
         Some("append") => Kind::Append,
         Some("wr") => Kind::Wr,
-        _ => return Err("say what: register, append or wr".into()),
+        _ => return Err("the first argument must be register, append or wr".into()),
     };
     let mut options = Options(BTreeMap::new());
     for arg in args {
-        let (name, value) = arg.split_once('=').ok_or("options are name=number")?;
+        let (name, value) = arg
+            .split_once('=')
+            .ok_or("each option must have the form name=number")?;
         options.0.insert(name.to_owned(), value.parse()?);
     }
     let mut record = play(kind, &options);

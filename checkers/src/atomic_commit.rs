@@ -222,7 +222,7 @@ mod tests {
     }
 
     #[test]
-    fn values_that_should_not_be_there() {
+    fn aborted_phantom_and_future_values_are_caught() {
         let reads = "p1:                |-read _ -> [1,1]-|";
         for (write, code) in [
             ("p0: |-write _ 1-|", "pass"),

@@ -238,7 +238,7 @@ mod tests {
     }
 
     #[test]
-    fn each_wrong_thing_about_a_read_is_said() {
+    fn every_problem_of_a_read_is_reported() {
         for (read, expected) in [
             (r#"{"0":3,"1":7}"#, vec!["pass"]),
             (r#"{"0":10}"#, vec!["missing-account"]),
@@ -279,7 +279,7 @@ mod tests {
     }
 
     #[test]
-    fn reads_that_differ_are_told_together() {
+    fn a_finding_shows_both_reads_that_differ() {
         let drawing = r#"
             p0@n1: |-read -> {"0":3,"1":7}-|                              |-read -> {"0":3,"1":8}-|
             p1@n2:                            |-read -> {"0":4,"1":6}-|"#;
@@ -337,7 +337,7 @@ mod tests {
     }
 
     #[test]
-    fn an_honest_bank_passes_and_one_that_forgets_the_second_half_is_caught() {
+    fn a_correct_bank_passes_and_one_that_debits_without_crediting_fails() {
         for seed in 0..cases(100) {
             for broken in [false, true] {
                 let key = |n| Key::Int(n);

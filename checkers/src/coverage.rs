@@ -309,7 +309,7 @@ impl<O: Codec> Coverage<O> {
         match hits {
             0 => Err((
                 "idle-during-faults",
-                "no fault hit a running job that later succeeded".to_owned(),
+                "none of the successful jobs was running during a fault".to_owned(),
             )),
             _ => Ok(()),
         }

@@ -83,7 +83,7 @@ impl Checker<Documents> for CommittedReads {
     }
 
     fn limits(&self) -> &'static str {
-        "sound if strong reads are linearizable; complete for these pairs of calls"
+        "sound if strong reads are linearizable; complete for violations that one strong read and one earlier call prove"
     }
 
     fn check(&self, history: &History<Documents>, _: Budget) -> Verdict {
@@ -301,7 +301,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_missing_is_named_by_what_was_known_of_it() {
+    fn the_code_of_a_finding_depends_on_the_evidence_for_the_row() {
         let strong = "|-strong-read _ -> []-|";
         for (drawing, expected) in [
             (format!("p0: |-write _ 3-| {strong}"), "lost-row"),

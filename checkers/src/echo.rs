@@ -28,7 +28,7 @@ impl Checker<Echo> for Repeats {
     }
 
     fn limits(&self) -> &'static str {
-        "sound and complete for what was answered"
+        "sound and complete for the calls that were answered"
     }
 
     fn check(&self, history: &History<Echo>, _: Budget) -> Verdict {

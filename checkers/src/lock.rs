@@ -355,7 +355,7 @@ mod tests {
     }
 
     #[test]
-    fn who_could_not_release_a_lock_has_it() {
+    fn a_client_whose_release_failed_still_holds_the_lock() {
         let code = |why: &str| {
             let drawing = "
                 p0: |-acquire 1-| |-release 1 fail-|

@@ -134,7 +134,7 @@ fn judge_adds(
         findings.add("timestamp-backwards", &[first, *at], || Told {
             title: format!("a later row with {flaw}{}", on_key(key)),
             explanation: format!(
-                "{} inserted a row with the {what} {was}. {} later {} began to insert another, which got {is}.",
+                "{} inserted a row with the {what} {was}. {} later {} began to insert another row, which got the {what} {is}.",
                 capital(&words.place(first)),
                 words.later(first, *at),
                 words.place(*at)

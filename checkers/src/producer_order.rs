@@ -302,7 +302,7 @@ mod tests {
     }
 
     #[test]
-    fn a_message_that_may_have_come_out_before_is_told_apart() {
+    fn a_possible_redelivery_lowers_the_confidence() {
         let found = verdict(
             "
             p0: |-enqueue 1 7-| |-enqueue 1 8-|
@@ -313,7 +313,7 @@ mod tests {
     }
 
     #[test]
-    fn of_different_producers_or_at_the_same_time_or_redelivered_there_is_no_order() {
+    fn different_producers_concurrent_dequeues_and_redeliveries_pass() {
         for drawing in [
             "
              p0: |-enqueue 1 7-|                  |-enqueue 1 9-|

@@ -297,7 +297,7 @@ mod tests {
     }
 
     #[test]
-    fn calls_of_unknown_outcome_excuse_what_they_may_have_taken() {
+    fn a_message_is_not_lost_if_a_call_of_unknown_outcome_may_have_taken_it() {
         for (taker, expected) in [
             ("|-dequeue 1 info-|", "pass"),
             ("|-drain 1 info-|", "queue/not-drained"),
@@ -319,7 +319,7 @@ mod tests {
     }
 
     #[test]
-    fn messages_that_cannot_be_there() {
+    fn impossible_deliveries_are_reported() {
         for (out, expected) in [
             ("[7,8]", "phantom-value"),
             ("[7,9]", "aborted-read"),

@@ -163,7 +163,7 @@ mod tests {
     }
 
     #[test]
-    fn an_insert_that_failed_or_may_have_is_none() {
+    fn failed_and_unknown_inserts_do_not_count_as_successes() {
         for end in ["fail", "info"] {
             let found = verdict(&format!("p0: |-insert 3 1-|\np1:   |-insert 3 2 {end}-|"));
             assert_eq!(found.word(), "pass");

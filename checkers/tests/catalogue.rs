@@ -2,7 +2,7 @@
 //! tests that the reference page matches the catalogue.
 #![expect(
     clippy::disallowed_methods,
-    reason = "a test that is asked to update what it compares with writes it"
+    reason = "with UPDATE_DOCS, the test rewrites its expected output"
 )]
 
 use std::{collections::BTreeSet, fs, path::Path};
@@ -123,7 +123,7 @@ fn every_code_of_a_checker_is_in_the_catalogue_and_the_other_way_round() {
 }
 
 #[test]
-fn every_row_says_everything() {
+fn every_row_is_complete_and_unique() {
     for row in catalogue::rows() {
         let texts = [
             row.code,
@@ -148,7 +148,7 @@ fn every_row_says_everything() {
 }
 
 #[test]
-fn a_code_is_explained_whatever_its_capitals() {
+fn explain_ignores_the_case_of_a_code() {
     assert_eq!(
         catalogue::explain("g1A").expect("it is known"),
         "G1a: aborted read\na committed transaction read a value written by one that failed.\n  for example  T1: \

@@ -96,7 +96,7 @@ fn a_run_without_reads_saw_nothing() {
 }
 
 #[test]
-fn faults_that_were_asked_for_must_be_injected_and_seen_to_bite() {
+fn requested_faults_must_be_injected_and_take_effect() {
     unknown(&coverage().faults(Vec::new()), CALLS, "no-faults");
     unknown(
         &coverage().faults(vec![fault(None, 0, false)]),
@@ -117,7 +117,7 @@ fn reads_must_go_on_while_a_fault_is_in_force() {
 }
 
 #[test]
-fn a_partition_of_which_nobody_asked_one_side_is_no_evidence() {
+fn a_partition_counts_only_if_both_sides_got_calls() {
     let partition = |from, until| FaultSpan {
         kind: "partition".to_owned(),
         what: "{n1} | {n2 n3}".to_owned(),

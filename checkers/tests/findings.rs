@@ -329,7 +329,7 @@ fn the_witness_of_a_long_chain_is_short() {
 }
 
 #[test]
-fn a_write_may_hide_behind_a_write_of_what_is_there() {
+fn an_unread_write_may_be_overwritten_by_a_rewrite_of_the_old_value() {
     // The order is: write 2, the second write of 1, the compare-and-set, and the read of 3.
     legal(
         "

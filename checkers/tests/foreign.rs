@@ -3,7 +3,7 @@
 #![expect(
     clippy::print_stderr,
     clippy::unwrap_used,
-    reason = "all of this file is a test, and the absence of the corpora is said aloud"
+    reason = "all of this file is a test, and the test prints a warning if the corpora are missing"
 )]
 
 use std::{fs, path::PathBuf};
@@ -228,7 +228,7 @@ fn found(start: Start, level: Level) -> Vec<Finding> {
 }
 
 #[test]
-fn a_value_that_nobody_wrote_may_have_been_there_first_but_not_after_it_was_replaced() {
+fn an_unwritten_value_may_be_initial_but_must_not_be_read_after_an_overwrite() {
     // Serializable if 3 is the initial value: read 3, write 2, read 2.
     assert_eq!(found(Start::Unknown, Level::Serializable), []);
     // The only process wrote 2, then read 3, and then read 2. Each value was written at most once, so 3 would have to be both

@@ -6,7 +6,7 @@
 //! findings with the checker's current output. Review the changes before you commit them.
 #![expect(
     clippy::disallowed_methods,
-    reason = "a test that is asked to update what it compares with writes it"
+    reason = "with UPDATE_DOCS, the test rewrites its expected output"
 )]
 
 use std::{collections::BTreeSet, fmt::Write, fs, path::Path, sync::OnceLock};
@@ -123,7 +123,7 @@ fn every_anomaly_has_a_drawing_in_which_it_is_found() {
 }
 
 #[test]
-fn each_witness_proves_its_anomaly_alone_and_is_needed_whole() {
+fn each_witness_is_sufficient_and_minimal() {
     for (name, drawing, _) in all() {
         let history = dsl::parse::<Txn>(drawing).expect("a drawing");
         for found in judge(&history).found {

@@ -1,7 +1,7 @@
 # A nightly run on GitHub Actions: four jobs share the cases of schism.yaml, and one page shows the runs of all nights.
 # The runner needs `schism`: install it in a step of your own, or use an image that has it.
 # Copy this file to .github/workflows/nightly.yml.
-# On GitHub, `schism run` also writes the summary of the step, annotations, and the outputs verdict, findings and report.
+# On GitHub, `schism run` also writes a step summary, annotations, and the step outputs `verdict`, `findings` and `report`.
 name: schism nightly
 on:
   schedule: [{ cron: "17 2 * * *" }]
@@ -21,7 +21,7 @@ jobs:
       - name: run
         id: schism
         run: schism run schism.yaml --time 10m --shard ${{ matrix.shard }}/4 --seed ${{ github.run_id }}
-      - name: what a run that was cut off has left
+      - name: undo the faults of a cancelled run
         if: cancelled()
         run: schism heal
       - uses: actions/upload-artifact@v4
@@ -36,7 +36,7 @@ jobs:
     runs-on: ubuntu-latest
     steps:
       - uses: actions/checkout@v4
-      - name: the runs of earlier nights
+      - name: restore the runs of earlier nights
         uses: actions/cache@v4
         with:
           path: runs
@@ -44,7 +44,7 @@ jobs:
           restore-keys: schism-runs-
       - uses: actions/download-artifact@v4
         with: { pattern: "runs-*", path: shards }
-      - name: one index
+      - name: merge all runs into one index
         run: |
           schism merge shards/*
           schism gc --keep 200 --keep-failing 365d --yes

@@ -1,8 +1,8 @@
-"""A model for schism: in which order could the calls of a history have happened, one after the other?
+"""A model for schism: the rules of an object. schism uses them to check whether a history is linearizable.
 
     schism check history.edn --model ./register.py
 
-This one is a register with read, write and cas. Change INITIAL, OBSERVES and step() into what your system promises.
+This model is a register with read, write and cas. Edit INITIAL, OBSERVES and step() to describe what your system promises.
 """
 import json
 import sys
@@ -17,7 +17,7 @@ OBSERVES = ["read"]
 def step(state, f, value, known, returned):
     """Yields each state in which the call may leave the system; nothing if the call is impossible in this state.
 
-    `value` is what was asked, `returned` what came back. Where nobody knows what came back, `known` is False.
+    `value` is the argument of the call, and `returned` is its result. If the result is unknown, `known` is False.
     """
     if f == "read":
         if not known or returned == state:

@@ -1,6 +1,6 @@
 // A node of a distributed system. Every node runs this program, and the nodes communicate only by messages.
 //
-// A message is one line of JSON: who sent it, who shall get it, and what it says.
+// A message is one line of JSON: its sender, its recipient, and its body.
 //
 //	{"src": "c1", "dest": "n1", "body": {"type": "echo", "msg_id": 1, "echo": "Hello"}}
 //
@@ -34,7 +34,7 @@ func send(dest string, body Body) {
 }
 
 func reply(message Message, body Body) {
-	// The sender recognizes the answer by the `msg_id` of its own message.
+	// Copy the request's `msg_id`, so that the sender can match the answer to its request.
 	body["in_reply_to"] = message.Body["msg_id"]
 	send(message.Src, body)
 }
@@ -55,20 +55,20 @@ func main() {
 		case "init":
 			// The first message tells a node its own name and the names of all nodes.
 			myName, allNames = body["node_id"].(string), body["node_ids"].([]any)
-			// Standard output is for messages only. What is printed here is in runs/latest/nodes/NAME/stderr.log.
+			// Standard output is for messages only. Standard error is saved in runs/latest/nodes/NAME/stderr.log.
 			fmt.Fprintln(os.Stderr, "I am", myName, "of", allNames)
 			reply(message, Body{"type": "init_ok"})
 
 		case "echo":
 			reply(message, Body{"type": "echo_ok", "echo": body["echo"]})
 
-		// The next exercise: every answer to "generate" needs an id that no node has ever given to anybody.
+		// The next exercise: every answer to "generate" needs an id that no node has returned before.
 		//     schism run --program ./THIS --workload unique-ids
 		// case "generate":
 		//     reply(message, Body{"type": "generate_ok", "id": ...})
 
 		default:
-			// The error code 10 means that this node does not know the request, and has done nothing.
+			// The error code 10 means that this node does not support the request, and has done nothing.
 			reply(message, Body{"type": "error", "code": 10, "text": fmt.Sprint("unknown type ", body["type"])})
 		}
 	}

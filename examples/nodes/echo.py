@@ -20,12 +20,12 @@ def send(dest, body):
 
 
 def reply(message, body):
-    # The sender recognizes the answer by the `msg_id` of its own message.
+    # `in_reply_to` tells the sender which of its messages this one answers.
     send(message["src"], {**body, "in_reply_to": message["body"]["msg_id"]})
 
 
 def log(text):
-    # Standard output is for messages only. What is printed here is in runs/latest/nodes/NAME/stderr.log.
+    # Standard output is for messages only. Standard error is saved in runs/latest/nodes/NAME/stderr.log.
     print(text, file=sys.stderr, flush=True)
 
 
@@ -42,11 +42,11 @@ for line in sys.stdin:
     elif body["type"] == "echo":
         reply(message, {"type": "echo_ok", "echo": body["echo"]})
 
-    # The next exercise: every answer to "generate" needs an id that no node has ever given to anybody.
+    # The next exercise: every answer to "generate" needs an id that no node has returned before.
     #     schism run --program ./THIS --workload unique-ids
     # elif body["type"] == "generate":
     #     reply(message, {"type": "generate_ok", "id": ...})
 
     else:
-        # The error code 10 means that this node does not know the request, and has done nothing.
+        # The error code 10 means that this node does not support the request, and has done nothing.
         reply(message, {"type": "error", "code": 10, "text": f"unknown type {body['type']}"})

@@ -296,7 +296,10 @@ impl Case<'_> {
                 Ok(output) => output.complaint(),
                 Err(error) => error.to_string(),
             };
-            self.refuse(format!("{node}: {why}"), "install it there");
+            self.refuse(
+                format!("{node}: {why}"),
+                "install the missing program on that node",
+            );
         }
     }
 
@@ -429,7 +432,7 @@ impl Case<'_> {
         }
         if self.system.net().is_some() {
             self.refuse(
-                "its nodes share the network of this machine, which schism does not modify",
+                "the nodes share the network of this machine, which schism does not modify",
                 "use nodes with networks of their own: a lab, or machines",
             );
             return;

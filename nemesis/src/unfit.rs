@@ -59,7 +59,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_complaints_of_loaders_lead_to_the_static_program() {
+    fn the_static_build_is_advised_only_after_loader_errors() {
         let is_static = |said| Unfit::of_start(said).instead().contains("static");
         assert!(is_static(
             "timeout: can't execute '/var/tmp/s': No such file or directory"

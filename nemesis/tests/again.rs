@@ -45,7 +45,7 @@ fn met(outcome: Outcome<Carried>) -> String {
 /// Pauses a node, and then another one while the first pause is still in force. Then repeats the second pause alone: it must
 /// affect the same node as before.
 #[test]
-fn a_fault_meets_the_same_node_although_the_others_are_not_there() {
+fn a_repeated_fault_hits_the_same_node_without_the_other_faults() {
     let order = |fault: u32, seed: u64| Order::Inject {
         fault: FaultId(fault),
         spec: spec("pause@one"),
@@ -84,7 +84,7 @@ fn a_fault_meets_the_same_node_although_the_others_are_not_there() {
 }
 
 #[test]
-fn a_look_says_who_leads_besides_and_how_many_calls_there_were() {
+fn a_watch_reports_a_new_leader_and_the_number_of_calls() {
     let bench = bench();
     let calls = Arc::new(AtomicU64::new(7));
     let counted = Arc::clone(&calls);

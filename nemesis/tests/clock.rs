@@ -148,7 +148,7 @@ fn number(action: &Action, option: &str) -> Option<i64> {
 }
 
 #[test]
-fn processes_are_struck_by_this_program_and_mended_by_the_same_name() {
+fn the_helper_applies_and_undoes_a_clock_fault_under_the_same_name() {
     let fault = WrongClock {
         at: vec![Aim::Nodes(vec!["n2".into()])],
         how: vec![Wrong::Back],
@@ -175,7 +175,7 @@ fn processes_are_struck_by_this_program_and_mended_by_the_same_name() {
 }
 
 #[test]
-fn a_system_with_clocks_of_its_own_is_told() {
+fn a_system_that_can_set_its_own_clocks_is_asked_to_do_so() {
     let fault = WrongClock {
         at: vec![Aim::Nodes(vec!["n2".into()])],
         by: Some(TimeRange::exactly(Duration::from_secs(5))),
@@ -275,7 +275,7 @@ proptest! {
 }
 
 #[test]
-fn all_ways_are_drawn_and_both_directions() {
+fn every_kind_of_clock_error_is_chosen_in_both_directions() {
     let mut seen = BTreeSet::new();
     for seed in 0..40 {
         for action in plan(&at_all(&[]), &STRUCK, seed).unwrap().actions {
@@ -455,7 +455,7 @@ fn a_library_is_used_where_live_processes_cannot_be_reached_and_where_it_is_aske
 }
 
 #[test]
-fn what_is_laid_is_owed_first_and_does_not_go_with_a_loss_of_power() {
+fn libfaketime_setup_records_its_cleanup_first_and_is_refused_with_power_faults() {
     let machine = |node| {
         Arc::new(Machine {
             node,

@@ -91,7 +91,7 @@ fn words(plan: &Plan) -> String {
 }
 
 #[test]
-fn a_power_loss_kills_and_loses_in_every_directory_and_starts_what_is_left() {
+fn a_power_loss_kills_drops_unsynced_data_in_every_directory_and_restarts() {
     for (survive, word) in [(vec![], "none"), (vec![Survive::Torn], "torn")] {
         let spec = FaultSpec::LoseUnsynced(LoseUnsynced {
             survive,
@@ -123,7 +123,7 @@ fn a_power_loss_kills_and_loses_in_every_directory_and_starts_what_is_left() {
 }
 
 #[test]
-fn a_disk_fails_as_was_said_and_a_file_of_ours_fails_with_it() {
+fn a_disk_fault_uses_its_options_and_probes_each_directory() {
     let disk = Disk {
         how: vec![Trouble::EioSync],
         path: vec!["wal/*".into()],
@@ -157,7 +157,7 @@ fn a_disk_fails_as_was_said_and_a_file_of_ours_fails_with_it() {
 }
 
 #[test]
-fn where_nothing_is_said_every_trouble_but_a_read_only_disk_is_drawn() {
+fn by_default_every_disk_fault_except_read_only_is_chosen() {
     let spec = FaultSpec::Disk(Disk::default());
     let drawn: BTreeSet<String> = (0..100)
         .map(|seed| plan(&spec, seed).what)
@@ -174,7 +174,7 @@ fn where_nothing_is_said_every_trouble_but_a_read_only_disk_is_drawn() {
 }
 
 #[test]
-fn a_system_that_does_not_say_where_its_data_is_cannot_take_them() {
+fn disk_faults_are_refused_without_data_directories() {
     let cluster = Cluster::new(Vec::new(), Vec::new());
     for fault in ["disk", "lose-unsynced"] {
         let faults: Faults = fault.parse().unwrap();

@@ -90,7 +90,7 @@ fn possible(faults: &Faults, busy: &Busy) -> bool {
 }
 
 #[test]
-fn a_frozen_process_uses_no_time_nor_do_its_children_and_thaws_where_it_was() {
+fn a_frozen_process_tree_uses_no_cpu_and_returns_to_its_cgroup_when_thawed() {
     let dir = tempfile::tempdir().unwrap();
     let busy = Arc::new(Busy(dir.path().to_owned()));
     let faults: Faults = "freeze@n1".parse().unwrap();

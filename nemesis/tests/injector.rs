@@ -105,7 +105,7 @@ fn a_kill_goes_through_all_steps() {
 }
 
 #[test]
-fn a_partition_is_seen_to_bite_and_to_heal() {
+fn a_partition_is_verified_after_injection_and_after_healing() {
     let b = bench();
     let outcome = b.injector.carry_out(&inject(3, "partition@n1+n2"));
     assert!(verified(&outcome), "{:#?}", b.steps.all());
@@ -131,7 +131,7 @@ fn a_one_way_cut_is_proved_by_what_was_dropped() {
 }
 
 #[test]
-fn faults_that_overlap_are_judged_and_healed_apart() {
+fn overlapping_faults_are_verified_and_healed_independently() {
     let b = bench();
     // In this mock system, the probe of a link succeeds only if both nodes are running. So a failed probe to or from a killed
     // node does not prove that the link is cut.
@@ -164,7 +164,7 @@ fn faults_that_overlap_are_judged_and_healed_apart() {
 }
 
 #[test]
-fn what_another_fault_hides_is_verified_when_that_one_is_healed() {
+fn a_cut_hidden_by_a_kill_is_verified_once_the_kill_is_healed() {
     let b = bench();
     assert!(verified(&b.injector.carry_out(&inject(0, "kill@n1"))));
     let order = inject(1, "partition@n1");
@@ -257,7 +257,7 @@ fn what_cannot_be_applied_everywhere_is_undone_everywhere() {
 }
 
 #[test]
-fn what_cannot_be_undone_stays_owed_until_it_can() {
+fn a_failed_undo_stays_pending_until_it_succeeds() {
     let b = bench();
     assert!(verified(&b.injector.carry_out(&inject(0, "pause@n1+n2"))));
     b.toy.breaks("n2", true);
@@ -373,7 +373,7 @@ fn run_name(test: &str) -> String {
 }
 
 #[test]
-fn when_we_die_the_node_undoes_newest_first_and_once() {
+fn if_schism_dies_each_node_undoes_its_faults_once_newest_first() {
     let run = run_name("dies");
     let b = bench_with(DeadMan::new(cluster(5), &run, Duration::from_secs(2)));
     assert!(verified(&b.injector.carry_out(&inject(0, "kill@n1"))));

@@ -53,7 +53,7 @@ fn owed(ledger: &Ledger) -> Vec<(u32, String)> {
 }
 
 #[test]
-fn what_is_owed_is_known_after_a_restart_newest_first() {
+fn outstanding_undos_survive_a_restart_newest_first() {
     let dir = tempfile::tempdir().unwrap();
     let path = dir.path().join("ledger.jsonl");
     let ledger = Ledger::open(&path).unwrap();

@@ -20,7 +20,7 @@ use support::{
 /// get. Everything else uses the kernel's real traffic control.
 #[test]
 #[ignore = "long"]
-fn the_qdiscs_of_netem_catch_what_goes_to_the_peers_and_are_put_back() {
+fn netem_affects_only_packets_to_the_chosen_peers_and_undo_restores_the_qdiscs() {
     let Some(world) = World::new(4, four) else {
         return;
     };

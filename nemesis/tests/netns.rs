@@ -25,7 +25,7 @@ const FILTERS: [Filter; 2] = [Filter::Nftables, Filter::Iptables];
 
 #[test]
 #[ignore = "long"]
-fn cuts_bite_and_heal_in_any_order() {
+fn cuts_take_effect_and_heal_in_any_order() {
     for filter in FILTERS {
         for address in [four as fn(usize) -> String, six] {
             let Some(world) = World::new(3, address) else {
@@ -61,7 +61,7 @@ fn cuts_bite_and_heal_in_any_order() {
 }
 
 #[test]
-fn a_cut_that_tells_is_answered_and_one_of_a_port_is_of_that_port() {
+fn a_rejecting_cut_refuses_connections_and_a_port_cut_blocks_only_that_port() {
     let tries = |world: &World, from: usize, port: u16| {
         let text = "import socket, sys
 try: socket.create_connection((sys.argv[1], int(sys.argv[2])), 1)
@@ -323,7 +323,7 @@ fn rules_of_others_stay_as_they_were() {
 }
 
 #[test]
-fn what_a_node_has_is_found_out() {
+fn the_packet_filter_and_unreachable_nodes_are_detected() {
     let Some(world) = World::new(3, four) else {
         return;
     };

@@ -582,7 +582,7 @@ fn cases() -> u32 {
 
 #[test]
 #[ignore = "long"]
-fn two_faults_of_any_sorts_on_one_node_heal_alone_in_either_order_or_never_meet() {
+fn two_faults_on_one_node_heal_independently_or_the_second_is_refused() {
     let mut config = ProptestConfig::with_cases(cases());
     config.failure_persistence = None;
     config.max_shrink_iters = 10;

@@ -65,7 +65,7 @@ fn refusals(faults: &str) -> Vec<String> {
 }
 
 #[test]
-fn what_makes_no_sense_is_refused_with_what_to_write_instead() {
+fn invalid_faults_are_refused_with_a_remedy() {
     for (fault, word) in [
         ("packets: { loss: 120 }", "loss must be a percentage"),
         ("packets: { delay: 3s }", "delayed by at most one second"),
@@ -99,7 +99,7 @@ fn what_makes_no_sense_is_refused_with_what_to_write_instead() {
 }
 
 #[test]
-fn what_was_asked_of_packets_is_read_and_written_again() {
+fn packet_faults_survive_a_yaml_round_trip() {
     let text = "packets: { at: leader, delay: 50ms, jitter: 10ms, distribution: normal, loss: 2.5, rate: 1mbit, one-way: true }
 wan: { preset: fibre, regions: [a, b], round-trips: { a: { b: 80ms } } }
 partition: { how: reject, ports: [2380], flap: 500ms }";

@@ -210,7 +210,7 @@ const MANY: &str = "-c100 -i0.005 -W1 -s200";
 
 #[test]
 #[ignore = "long"]
-fn every_effect_bites_where_it_was_aimed_and_heals() {
+fn every_effect_hits_only_its_target_links_and_heals() {
     type Bites = fn(&Ping) -> bool;
     let average = |ping: &Ping| ping.average.unwrap_or(f64::MAX);
     let effects: [(&str, Bites); 7] = [
@@ -444,7 +444,7 @@ except OSError: print("silence")
 }
 
 #[test]
-fn a_partition_that_tells_resets_and_one_of_ports_spares_the_others() {
+fn a_rejecting_partition_refuses_and_a_port_partition_spares_other_ports() {
     for address in [four as fn(usize) -> String, six] {
         let faults = "partition: { at: [[n1]], how: reject }";
         let Some(scene) = Scene::new(3, address, faults) else {

@@ -109,7 +109,7 @@ fn names(list: &[&str]) -> Vec<String> {
 }
 
 #[test]
-fn a_kill_is_a_plan_before_it_is_a_deed() {
+fn a_kill_plan_lists_its_command_undo_and_probe() {
     let plan = setting(3)
         .plan(
             &FaultSpec::Kill(Kill {
@@ -207,7 +207,7 @@ fn a_partition_says_what_each_node_drops() {
 }
 
 #[test]
-fn clients_whose_connections_are_refused_prove_nothing_alone() {
+fn a_rejecting_cut_is_verified_by_packet_counts_not_refused_connections() {
     let plan = |how| {
         let FaultSpec::Partition(cut) = partition(Shape::One, true) else {
             unreachable!("`partition` returns a partition")
@@ -479,7 +479,7 @@ proptest! {
     }
 
     #[test]
-    fn as_many_processes_are_taken_as_the_word_says(
+    fn a_kill_targets_as_many_nodes_as_its_aim_names(
         size in 3usize..10,
         seed: u64,
         taken in prop::collection::btree_set(1usize..10, 0..3),

@@ -143,7 +143,7 @@ fn what_is_possible_is_let_through() {
 }
 
 #[test]
-fn everything_impossible_is_told_at_once() {
+fn all_refusals_are_reported_at_once() {
     let said = refused(
         "partition: { at: [ring, leadr] }\nkill: { at: [leader, n9] }",
         3,

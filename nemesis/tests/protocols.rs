@@ -197,7 +197,7 @@ fn cuts_are_of_their_protocol(filter: Filter, address: fn(usize) -> String) {
             steps.all()
         );
         for (from, to) in [(1, 2), (2, 1), (3, 1), (2, 3)] {
-            eventually("it is whole", || reached(from, to) == ALL);
+            eventually("the link is healed", || reached(from, to) == ALL);
         }
         for node in 1..=3 {
             assert_eq!(world.run(node, &net.remaining(&world.node(node))), "");

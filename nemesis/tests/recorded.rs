@@ -33,7 +33,7 @@ fn step(fault: u32, step: FaultStep, millis: u64) -> FaultEvent {
 }
 
 #[test]
-fn what_was_planned_is_repeated_at_the_same_times_and_says_what_it_was() {
+fn a_script_repeats_recorded_faults_with_their_times_and_descriptions() {
     let dir = tempfile::tempdir().unwrap();
     let path = dir.path().join("ledger.jsonl");
     let ledger = Ledger::open(&path).unwrap();

@@ -71,7 +71,7 @@ fn told(dealt: &[(Nanos, Order)]) -> Vec<String> {
 }
 
 #[test]
-fn one_track_strikes_every_so_often_for_so_long() {
+fn a_single_track_keeps_its_period_and_duration() {
     let faults = faults("kill: { every: 10s, for: 4s, at: one }");
     let schedule = Schedule::new(&faults, Nanos::from_secs(40), 1).unwrap();
     let dealt = simulate(&schedule, |_| Nanos::from_millis(500), fine);
@@ -190,7 +190,7 @@ fn what_was_skipped_is_not_healed_and_what_is_unclear_is_healed_at_once() {
 }
 
 #[test]
-fn a_fault_that_others_leave_no_room_for_comes_when_they_are_gone() {
+fn a_fault_blocked_by_other_faults_is_injected_after_they_heal() {
     let each = "{ every: 12s, for: 5s }";
     let faults = faults(&format!("partition: {each}\nkill: {each}\npause: {each}"));
     for seed in 0..100 {
@@ -329,7 +329,7 @@ fn a_sequence_goes_on_to_the_next_step_and_rests_where_it_says_so() {
 }
 
 #[test]
-fn a_sequence_whose_faults_are_all_skipped_is_no_race() {
+fn a_sequence_whose_faults_are_all_skipped_does_not_busy_loop() {
     let again = "{ sequence: [{ inject: kill, for: 2s }], repeat: true }";
     let skipped = |_: &Order| Outcome::Fail(Reason::new("skipped"));
     let dealt = deal("kill:", again, 20, |_| Nanos(0), skipped);
@@ -360,7 +360,7 @@ fn a_script_keeps_its_times() {
 }
 
 #[test]
-fn a_fault_waits_for_what_it_is_to_follow() {
+fn a_fault_waits_for_its_trigger_event() {
     // The first three `Watch` orders see n1 as the leader, and all later ones see n2.
     let looks = std::cell::Cell::new(0);
     let ends = |order: &Order| match order {
@@ -423,7 +423,7 @@ fn quiet_times_are_quiet() {
 }
 
 #[test]
-fn what_cannot_be_arranged_is_refused_with_what_to_write() {
+fn invalid_schedules_are_refused_with_advice() {
     let refused = |defined: &str, spec: &str| match serde_yaml::from_str::<ScheduleSpec>(spec) {
         Err(e) => e.to_string(),
         Ok(spec) => match spec.check(&faults(defined), std::time::Duration::from_secs(60)) {

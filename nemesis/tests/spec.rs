@@ -55,7 +55,7 @@ fn what_was_read_is_written_and_read_again() {
 }
 
 #[test]
-fn words_are_read_alike_in_both_places() {
+fn command_line_and_yaml_lists_parse_alike() {
     let words: Faults = "partition,kill@leader,pause@n1+n2".parse().unwrap();
     assert_eq!(
         yaml("[partition, kill@leader, pause@n1+n2]").unwrap(),
@@ -73,14 +73,14 @@ fn words_are_read_alike_in_both_places() {
 }
 
 #[test]
-fn a_place_in_the_word_and_one_in_the_map() {
+fn the_at_option_overrides_a_target_in_the_name() {
     let at = |text: &str| yaml(text).unwrap().0[0].fault.to_string();
     assert_eq!(at("kill@leader: { every: 9s }"), "kill@leader");
     assert_eq!(at("kill@leader: { at: one }"), "kill@one");
 }
 
 #[test]
-fn all_is_every_fault_there_is_where_it_is_possible() {
+fn all_selects_every_fault_as_optional() {
     let all: Faults = "all".parse().unwrap();
     assert_eq!(all.name(), "all");
     let kinds: Vec<_> = all.0.iter().map(|t| t.fault.kind()).collect();
@@ -130,7 +130,7 @@ fn each_mistake_says_what_to_write() {
 }
 
 #[test]
-fn what_is_not_said_follows_from_what_is() {
+fn omitted_times_are_derived_from_the_given_ones() {
     let run = Duration::from_secs(60);
     let timing = |text: &str| {
         let faults = yaml(text).unwrap();

@@ -6,7 +6,7 @@
 #![expect(
     clippy::disallowed_methods,
     clippy::print_stdout,
-    reason = "a benchmark measures and says so"
+    reason = "a benchmark reads the clock and prints its results"
 )]
 
 use std::time::{Duration, Instant};

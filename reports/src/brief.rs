@@ -111,11 +111,11 @@ pub(crate) fn next(r: &Report) -> Vec<(String, String)> {
             if known {
                 next.push(does(
                     format!("schism repro {} --tries 20", meta.run),
-                    "repeats the run, and reports how often it happens again",
+                    "repeats the run, and reports how often the finding recurs",
                 ));
                 next.push(does(
                     format!("schism shrink {}/1", meta.run),
-                    "finds the fewest faults and calls that still show it",
+                    "finds the fewest faults and calls that still produce the finding",
                 ));
             }
             next

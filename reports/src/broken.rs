@@ -85,7 +85,7 @@ static ADVICE: [Advice; 8] = [
         look: "Free some space, or choose another directory with --runs.",
     },
     Advice {
-        signs: &["no end after"],
+        signs: &["did not finish within"],
         means: "A command on a node did not end in time.",
         look: "The node may be overloaded, or a program there may be waiting for input.",
     },
@@ -250,7 +250,7 @@ fn next(meta: &RunMeta, broken: &Aftermath) -> Vec<(String, String)> {
         add(command, "reports what is missing, and how to get it");
     }
     if let Some((command, _)) = rerun(meta) {
-        add(command, "runs it again with the same decisions");
+        add(command, "repeats the run with the same random choices");
     }
     next
 }

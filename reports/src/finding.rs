@@ -236,7 +236,8 @@ pub(crate) fn rerun(meta: &RunMeta) -> Option<(String, String)> {
     // from its record instead.
     let tried = |arg: &String| arg == "repro" || arg == "shrink";
     if meta.argv.iter().skip(1).any(tried) {
-        let does = "repeats the run with the recorded faults, and reports how often this appears";
+        let does =
+            "repeats the run with the recorded faults, and reports how often the violation appears";
         return Some((format!("schism repro {}", meta.run), does.to_owned()));
     }
     let mut argv: Vec<&str> = vec!["schism"];
@@ -250,7 +251,8 @@ pub(crate) fn rerun(meta: &RunMeta) -> Option<(String, String)> {
     let line = shlex::try_join(argv).ok()?;
     Some((
         line,
-        "runs it again with the same decisions; the system's own timing may differ".to_owned(),
+        "repeats the run with the same random choices; the system's own timing may differ"
+            .to_owned(),
     ))
 }
 

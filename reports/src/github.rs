@@ -182,7 +182,7 @@ mod tests {
     }
 
     #[test]
-    fn a_fingerprint_is_told_once_and_what_is_left_out_is_counted() {
+    fn each_fingerprint_is_annotated_once_and_omitted_annotations_are_counted() {
         let many: Vec<Mark> = (0..30)
             .map(|n| mark(Kind::Error, &format!("{}", n / 2), &format!("t{n}")))
             .collect();
@@ -209,7 +209,7 @@ mod tests {
     }
 
     #[test]
-    fn what_a_value_says_stays_within_its_annotation() {
+    fn a_value_cannot_inject_workflow_commands() {
         for attack in ["::stop-commands::t", "x\n::error::y", "a\r\n::add-mask::b"] {
             let said = annotations(&[Mark {
                 title: attack.to_owned(),

@@ -48,7 +48,7 @@ pub(crate) const WORDS: [Entry; 15] = [
     ),
     (
         "probe",
-        "A measurement, independent of the fault itself, that confirms that the fault is active or healed.",
+        "An independent measurement that confirms whether a fault is active or healed.",
     ),
     (
         "process",

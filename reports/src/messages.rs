@@ -129,7 +129,7 @@ mod tests {
     }
 
     #[test]
-    fn each_message_is_an_arrow_and_its_text_stays_text() {
+    fn each_message_is_an_arrow_and_its_text_is_escaped() {
         let messages = [
             passage("n1", "n2", 10, None),
             passage("n2", "n10", 20, Some("cut")),

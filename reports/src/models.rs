@@ -200,7 +200,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_read_twice_breaks_everything_above_it() {
+    fn a_read_your_writes_violation_rules_out_all_stronger_models() {
         let ryw = finding("x", "read-your-writes");
         let (broken, implied) = Family::Registers.broken(&ryw);
         assert_eq!(broken, ["read-your-writes"]);

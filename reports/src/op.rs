@@ -323,7 +323,7 @@ mod tests {
     }
 
     #[test]
-    fn a_number_that_is_none_is_told_with_those_that_are() {
+    fn an_unknown_event_number_is_reported_with_the_valid_range() {
         assert_eq!(
             view(u64::MAX).unwrap_err().to_string(),
             "the record has no event 18,446,744,073,709,551,615; of its 2 calls, the first begins at event 0 and the last at event 1"

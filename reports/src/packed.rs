@@ -348,7 +348,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_too_much_is_thinned_out_and_counted() {
+    fn a_history_over_the_budget_is_thinned_out_and_counted() {
         let history = calls(20_000);
         let beside = Beside {
             meta: &RunMeta::default(),

@@ -175,7 +175,7 @@ mod tests {
     }
 
     #[test]
-    fn a_cell_says_by_a_sign_and_in_words_that_it_is_unknown_and_whether_it_should_be() {
+    fn an_unexpected_unknown_result_is_marked_with_a_symbol_and_in_words() {
         let text = table("unknown", false).text(Style::PLAIN);
         assert!(text.contains("consensus  ? unknown (!)\n"), "{text}");
         assert!(

@@ -136,7 +136,7 @@ mod tests {
     }
 
     #[test]
-    fn no_script_makes_markup_or_code_of_text() {
+    fn no_script_turns_text_into_markup_or_code() {
         for script in [LIVE, HISTORY] {
             for bad in [
                 "innerHTML",

@@ -150,7 +150,7 @@ fn a_trend_is_told_only_where_it_is_more_than_chance() {
 }
 
 #[test]
-fn the_grid_rings_a_finding_only_the_first_time() {
+fn the_grid_marks_a_finding_as_new_only_the_first_time() {
     let grid = Grid::new(&Index::new([pass(0), fail(1, "x"), fail(2, "x")]));
     let new: Vec<bool> = grid.rows[0].cells.iter().map(|c| c.new).collect();
     assert_eq!(new, [false, true, false]);
@@ -158,7 +158,7 @@ fn the_grid_rings_a_finding_only_the_first_time() {
 }
 
 #[test]
-fn what_broke_on_our_side_is_counted_apart_and_by_class() {
+fn harness_errors_are_counted_separately_and_grouped() {
     let broken = |n, port| {
         run(
             n,
@@ -173,7 +173,7 @@ fn what_broke_on_our_side_is_counted_apart_and_by_class() {
 }
 
 #[test]
-fn the_index_comes_back_from_its_text_and_counts_what_is_torn() {
+fn the_index_survives_a_round_trip_and_counts_torn_lines() {
     let index = Index::new([fail(1, "x"), pass(0)]);
     assert_eq!(index.entries[0].verdict, Ending::Pass, "the oldest first");
     let text = index.to_jsonl();
@@ -312,7 +312,7 @@ fn runs_that_were_made_together_are_one_row_that_links_to_each() {
 }
 
 #[test]
-fn no_runs_are_a_page_too() {
+fn an_empty_index_has_a_page() {
     let page = index_page(&Index::default(), &|_: &Row| None);
     assert!(page.contains("No runs yet"), "{page}");
 }

@@ -7,8 +7,8 @@ use clap::{Args, Subcommand};
 /// The arguments of `schism adapter`.
 #[derive(Debug, Subcommand)]
 pub(crate) enum AdapterCommand {
-    /// Test whether results from this adapter can be trusted: twelve checks for a register, fewer for other workloads. They
-    /// include calls whose answer is lost.
+    /// Test whether results from this adapter can be trusted: twelve checks for a register, fewer for other workloads. Some
+    /// checks make calls whose answer is lost.
     #[command(after_help = "\
 Examples:
     schism adapter test ./mydb.http.yaml                    starts a node with the file's `launch`,
@@ -18,7 +18,7 @@ Examples:
 
 Exits with 0 if results can be trusted, with 1 if not, and with 4 if no node is available.")]
     Test(AdapterTestArgs),
-    /// Make one call, and show the request, the answer, the outcome, and the rule that decided it.
+    /// Make one call, and show the request, the answer, the outcome, and the rule that decided the outcome.
     #[command(after_help = "\
 Examples:
     schism adapter try ./mydb.http.yaml read key=1
@@ -61,7 +61,7 @@ pub(crate) struct AdapterTryArgs {
     /// Arguments: key=1, value=93 (in JSON), or the members of a value, such as from=0 to=1 amount=5.
     #[arg(value_name = "NAME=VALUE")]
     pub(crate) with: Vec<String>,
-    /// Workload of the function. Default: the first that has it.
+    /// Workload of the function. Default: the first workload that has this function.
     #[arg(long, value_name = "NAME")]
     pub(crate) workload: Option<String>,
     /// Address of a running node. Default: localhost and the file's port.

@@ -16,7 +16,7 @@ pub(crate) struct CampaignArgs {
     /// Run nothing; print the selected cases and their seeds.
     #[arg(long, visible_alias = "list-cases")]
     pub(crate) dry_run: bool,
-    /// Run only part I of N; the same cases are always in the same part. `auto` reads both from the environment variables of the
+    /// Run only part I of N; the same cases are always in the same part. `auto` reads I and N from the environment variables of the
     /// service that runs this job: GitLab, Buildkite, CircleCI, Slurm or a Kubernetes Indexed Job.
     #[arg(long, value_name = "I/N")]
     pub(crate) shard: Option<String>,
@@ -30,13 +30,13 @@ pub(crate) struct CampaignArgs {
     /// violation run first, then cases that were never run, then those not run for the longest time.
     #[arg(long, value_name = "TIME")]
     pub(crate) budget: Option<String>,
-    /// Retry a case up to N times if it failed because of access to the cluster, not because of the target.
+    /// Retry a case up to N times if it failed because schism could not access the cluster. Failures of the target are not retried.
     #[arg(long, value_name = "N")]
     pub(crate) retry_errors: Option<u32>,
-    /// Run up to N cases at once; each needs its own cluster: embedded, or --lab N.
+    /// Run up to N cases at once. Each case needs its own cluster, so use the embedded target or --lab.
     #[arg(long, short, value_name = "N")]
     pub(crate) jobs: Option<u32>,
-    /// Continue a campaign: its id, a prefix of its id, or latest. Cases with a verdict are not repeated.
+    /// Continue an earlier campaign; give its id, a prefix of its id, or `latest`. Cases with a verdict are not repeated.
     #[arg(
         long,
         value_name = "SUITE",

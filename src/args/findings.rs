@@ -14,7 +14,7 @@ Each try is a new run on a fresh cluster, with the same configuration and seed. 
 
 Examples:
     schism repro latest-fail
-    schism repro latest-fail/1 --first             only finding 1; stops at the first success
+    schism repro latest-fail/1 --first             only finding 1; stops once it reappears
     schism repro shrunk.yaml --class stale-read    a file that `schism shrink` wrote
     schism repro latest-fail --write again.yaml    only writes the configuration of the tries")]
 pub(crate) struct ReproArgs {
@@ -82,13 +82,13 @@ pub(crate) struct AcceptArgs {
     /// RUN/1 for one finding, RUN for all findings of a run, or a fingerprint.
     #[arg(default_value = "latest-fail", allow_hyphen_values = true)]
     pub(crate) what: String,
-    /// URL of the issue that tracks it.
+    /// URL of the issue that tracks the finding.
     #[arg(long, value_name = "URL")]
     pub(crate) issue: Option<String>,
-    /// Person responsible for it.
+    /// Person responsible for the finding.
     #[arg(long, value_name = "NAME")]
     pub(crate) owner: Option<String>,
-    /// Date from which it counts as a violation again, such as 2027-01-31.
+    /// Date from which the finding counts as a violation again, such as 2027-01-31.
     #[arg(long, value_name = "DATE")]
     pub(crate) expires: Option<chrono::NaiveDate>,
     /// Highest share of runs that may show the finding, from 0 to 1. If clearly more runs show it, it counts as a

@@ -12,7 +12,7 @@ use super::OnUnknown;
 #[command(after_help = "\
 Examples:
     schism check latest                      a run, checked with its own settings
-    schism check history.edn                 detects the kind of history, and says how
+    schism check history.edn                 detects the kind of history, and explains the choice
     schism check a.edn b.edn --workload list-append --expect snapshot-isolation
     schism check etcd.log --model cas-register --initial nil --nil value")]
 pub(crate) struct CheckArgs {
@@ -45,7 +45,7 @@ pub(crate) struct CheckArgs {
         help_heading = "Output"
     )]
     pub(crate) finding: Option<usize>,
-    /// Write only the calls of that finding to a file, and check that they still show it.
+    /// Write only the calls of the finding chosen with --finding to a file, and check that they still show the violation.
     #[arg(
         long,
         value_name = "FILE",

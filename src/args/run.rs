@@ -58,7 +58,7 @@ pub(crate) struct RunArgs {
     /// Kubernetes pods to use as nodes, as NAMESPACE/SELECTOR, such as shop/app=etcd. They are reached with kubectl.
     #[arg(long, value_name = "NAMESPACE/SELECTOR", help_heading = "Cluster", conflicts_with_all = ["lab", "node", "docker", "podman", "compose"])]
     pub(crate) pods: Option<String>,
-    /// Image with nft, bash and the usual shell tools for a container that is added to each pod, if faults need these programs there.
+    /// Image with nft, bash and the usual shell tools. If faults need these programs, schism adds a container with this image to each pod.
     #[arg(long, value_name = "IMAGE", help_heading = "Cluster")]
     pub(crate) debug_image: Option<String>,
     /// User to log in as.
@@ -118,7 +118,7 @@ pub(crate) struct RunArgs {
     /// while it copies the keys, and loses those writes (embedded store in sharded mode).
     #[arg(long, value_name = "never|careless|careful", help_heading = "Target")]
     pub(crate) reshard: Option<String>,
-    /// Let each etcd member answer reads from its own state, which is documented to be stale.
+    /// Let each etcd member answer reads from its own state. etcd documents that such reads may be stale.
     #[arg(long, help_heading = "Target")]
     pub(crate) serializable: bool,
     /// Number of nodes of the embedded store or of your program.

@@ -61,11 +61,11 @@ pub(crate) enum Listed {
     Faults,
     /// The cases of a configuration, which `schism run` chooses from.
     Cases,
-    /// Workloads: what can be checked, and what can also be run.
+    /// Workloads: which ones schism can check, and which of these it can also run.
     Workloads,
     /// Checkers: what each one decides, and the limits of its verdicts.
     Checkers,
-    /// Targets that need no file, and what an adapter's file looks like.
+    /// Targets that work without an adapter file, and the format of an adapter file.
     Adapters,
     /// Targets: their workloads, promises and settings, and the targets that this build lacks.
     Targets,

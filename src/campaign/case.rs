@@ -287,7 +287,7 @@ profiles:
     }
 
     #[test]
-    fn what_cannot_be_run_is_refused_before_anything_is() {
+    fn invalid_cases_are_refused_before_any_case_runs() {
         let complaint = |yaml: &str| cases(yaml).unwrap_err().message;
         let twice = "cases: [{ faults: kill }, { faults: [none, kill], workloads: { register: { keys: 3 } } }]\n";
         assert_eq!(
@@ -311,7 +311,7 @@ profiles:
     }
 
     #[test]
-    fn a_seed_depends_on_the_campaigns_and_on_the_case_alone() {
+    fn a_seed_depends_only_on_the_campaign_seed_and_the_case() {
         let seed = |name, draw: Draw, repeat| draw.seed(Seed(5), name, repeat).0;
         let all = [
             seed("a/kill", Draw::Nth(0), 0),

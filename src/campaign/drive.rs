@@ -341,7 +341,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn whatever_becomes_of_a_process_is_one_of_the_ends() {
+    fn every_exit_status_maps_to_an_exit_code_and_an_error() {
         let said = |verdict: Option<&str>| Said {
             verdict: verdict.map(|word| json!({ "verdict": word, "run": "r", "findings": 2 })),
             error: None,

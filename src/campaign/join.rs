@@ -84,7 +84,7 @@ mod tests {
     }
 
     #[test]
-    fn all_shards_are_the_whole_and_fewer_stay_what_they_are() {
+    fn shards_are_joined_only_if_all_are_present() {
         let shards: Vec<Suite> = ["1/3", "2/3", "3/3"].map(|s| suite(3, Some(s))).into();
         let (joined, others) = join(shards.clone());
         assert_eq!((joined.len(), others.len()), (1, 0));
@@ -102,7 +102,7 @@ mod tests {
     }
 
     #[test]
-    fn of_a_shard_that_was_made_twice_the_last_counts() {
+    fn the_later_run_of_a_repeated_shard_counts() {
         let (one, two) = (suite(1, Some("1/2")), suite(1, Some("2/2")));
         let mut again = one.clone();
         again.started += chrono::Duration::seconds(9);

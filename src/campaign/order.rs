@@ -27,7 +27,7 @@ mod tests {
     use crate::campaign::case::tests::cases;
 
     #[test]
-    fn open_findings_come_first_and_then_what_was_run_longest_ago() {
+    fn failing_cases_come_first_and_then_the_least_recently_run() {
         let mut cases = cases(
             "faults: none\ncases: [{ name: new }, { name: old }, { name: lately }, { name: open }, { name: gone }]\n",
         )

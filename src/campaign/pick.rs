@@ -255,7 +255,7 @@ mod tests {
     }
 
     #[test]
-    fn a_hunt_ends_where_everything_breaks_where_time_is_up_and_where_it_was_bounded() {
+    fn until_fail_stops_when_all_runs_break_or_time_or_rounds_run_out() {
         let rounds = |repeat: u32, budget: Option<u64>, end: fn() -> Ended| {
             let mut suite = hunt();
             (suite.options.repeat, suite.options.budget) = (repeat, budget);

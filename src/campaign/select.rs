@@ -331,7 +331,7 @@ mod tests {
     }
 
     #[test]
-    fn nothing_chosen_ends_with_5_and_what_there_is() {
+    fn an_empty_selection_exits_with_5_and_lists_the_cases() {
         let none = named(nightly(), &["lose".to_owned()], None).unwrap_err();
         assert_eq!(none.exit.code(), 5);
         assert!(

@@ -162,7 +162,7 @@ mod tests {
     }
 
     #[test]
-    fn a_service_that_does_not_say_enough_is_refused_with_what_it_lacks() {
+    fn missing_or_invalid_job_variables_are_named_in_the_error() {
         assert!(auto(&[]).unwrap_err().contains("SHARD_TOTAL"));
         let alone = auto(&[("JOB_COMPLETION_INDEX", "0")]).unwrap_err();
         assert!(alone.contains("SHARD_TOTAL is not"), "{alone}");
@@ -217,7 +217,7 @@ mod tests {
     const DEALT: [bool; 8] = [false, true, false, true, true, true, false, false];
 
     #[test]
-    fn a_shard_is_read_as_it_is_written() {
+    fn a_shard_round_trips_and_malformed_text_is_refused() {
         let read = |text| Shard::read(text, |_| None);
         assert_eq!(read("2/4").unwrap().to_string(), "2/4");
         for bad in ["", "2", "0/4", "5/4", "1/0", "a/b", "1/4/5", "-1/4"] {

@@ -457,7 +457,7 @@ pub(crate) mod tests {
     }
 
     #[test]
-    fn the_worst_case_is_how_a_suite_ends() {
+    fn a_suite_exits_with_the_most_serious_code_of_its_runs() {
         use State::{Ended, Interrupted, LeftOut, Planned};
         type Ends = &'static [(State, Option<u8>)];
         let table: [(Ends, u8); 12] = [

@@ -245,7 +245,7 @@ mod tests {
     }
 
     #[test]
-    fn what_passes_does_not_push_what_fails_out_of_sight() {
+    fn passed_runs_do_not_push_failures_off_the_screen() {
         let mut suite = suite(20, None);
         for (i, case) in suite.cases.iter_mut().enumerate() {
             let (verdict, exit) = if i == 3 { ("fail", 1) } else { ("pass", 0) };

@@ -115,7 +115,7 @@ mod tests {
     }
 
     #[test]
-    fn the_newest_the_failing_the_proofs_and_the_running_stay() {
+    fn keeps_newest_recently_failed_shortest_proof_and_running_runs() {
         let done = RunState::Complete;
         let runs = [
             run(99, Some("pass"), done),

@@ -296,7 +296,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_expectation_has_a_checker_that_says_what_it_decides_and_how_far() {
+    fn every_level_has_a_checker_that_states_what_it_decides_and_its_limits() {
         let all = all_checkers().unwrap();
         for subject in subject::all() {
             for expect in (subject.expects)() {

@@ -111,7 +111,7 @@ fn faults(system: &dyn System) -> Vec<&'static str> {
         (system.primaries().is_some(), "its leader"),
         (system.data_files().is_some(), "its files"),
         (system.membership().is_some(), "its members"),
-        (system.administration().is_some(), "its upkeep"),
+        (system.administration().is_some(), "its maintenance tasks"),
     ];
     let can = has.into_iter().filter(|(can, _)| *can);
     can.map(|(_, what)| what).collect()

@@ -163,7 +163,7 @@ mod tests {
     }
 
     #[test]
-    fn a_set_is_made_of_what_the_configuration_says_of_its_faults() {
+    fn a_fault_set_takes_its_settings_from_the_configuration() {
         assert_eq!(faults("none"), r#""none""#);
         assert_eq!(faults("storm"), r#"["pause","kill"]"#);
         assert_eq!(
@@ -177,7 +177,7 @@ mod tests {
     }
 
     #[test]
-    fn nodes_of_a_place_are_no_faults() {
+    fn node_names_joined_by_plus_are_not_parsed_as_faults() {
         assert_eq!(
             faults("pause@n1+n2+partition"),
             r#"{"pause@n1+n2":null,"partition":{"every":"9s"}}"#

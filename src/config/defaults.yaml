@@ -8,7 +8,7 @@ target:
   read_quorum: 1         # answers that a read waits for (embedded store in quorum mode)
   write_quorum: 1        # acknowledgements that a write waits for (embedded store in quorum mode)
   conflicts: last-write-wins  # how concurrent writes are resolved: last-write-wins, or keep (both stay until a client merges them) (embedded store in quorum mode)
-  quorums: strict        # strict (all nodes are replicas), or sloppy (three are, and others may stand in for them) (embedded store in quorum mode)
+  quorums: strict        # strict (all nodes are replicas), or sloppy (three nodes are replicas, and other nodes may stand in for them) (embedded store in quorum mode)
   delivery: exactly-once # the delivery guarantee of queues: exactly-once, at-least-once or at-most-once (embedded store in consensus mode)
   reads: log             # how a leader confirms that a read is current: log, lease, or local (no check) (embedded store in consensus mode)
   commits: asynchronous  # when a write is committed: asynchronous (immediately), or synchronous (once other nodes have agreed) (embedded store in primary and sharded mode)
@@ -33,7 +33,7 @@ run:
   seed: random
   fail_fast: false       # stop the clients at the first violation seen during the run
 
-cases: []                # [{ workload: register, faults: [none, partition+kill], seeds: 3 }]: these cases are run instead of the single one above
+cases: []                # [{ workload: register, faults: [none, partition+kill], seeds: 3 }]: if any cases are listed, they run instead of the single workload and faults above
 repeat: 1                # how many times to run each case, each time with a different seed
 retry_errors: 0          # how many times to retry a case after an infrastructure error
 jobs: 1                  # how many cases to run at the same time, if each has its own cluster

@@ -345,7 +345,7 @@ impl Config {
         if !self.target.at.is_empty() && !self.is_attached() {
             return bad(
                 "target.at",
-                "applies only to nodes that are already running, not to those of a cluster"
+                "applies only to nodes that are already running, so it cannot be combined with the nodes in `cluster`"
                     .to_owned(),
             );
         }
@@ -477,7 +477,7 @@ mod tests {
     }
 
     #[test]
-    fn a_script_names_its_faults_and_a_line_that_cannot_be_is_told() {
+    fn a_script_selects_its_faults_and_a_line_after_the_end_of_the_run_is_an_error() {
         let mut layers = Layers::defaults();
         let script = "schedule: { script: [{ at: 1s, inject: kill, for: 1s }, { at: 2s, inject: kill@n2, for: 1s }] }\n\
                       faults: { kill: { at: n1 } }\n";
@@ -511,14 +511,14 @@ mod tests {
     }
 
     #[test]
-    fn a_secret_is_never_written_into_the_file() {
+    fn a_literal_secret_in_the_file_is_refused_and_not_quoted() {
         let said = complaint("cluster: { ssh: { password: hunter2 } }\n");
         assert!(said.contains("${env:NAME}"), "{said}");
         assert!(!said.contains("hunter2"), "{said}");
     }
 
     #[test]
-    fn an_unknown_variable_is_an_error_and_other_tools_variables_are_not_ours() {
+    fn an_unknown_variable_is_an_error_and_unrelated_variables_are_ignored() {
         let mut layers = Layers::defaults();
         let set = |n: &str| [(n.to_owned(), "1".to_owned())];
         let said = layers

@@ -193,7 +193,7 @@ mod tests {
     }
 
     #[test]
-    fn a_run_of_many_is_recorded_as_one_and_read_back_as_it_was() {
+    fn one_run_of_a_campaign_is_recorded_and_read_back_unchanged() {
         let mut layers = layers(
             "cases: [{ faults: [kill] }]\nfaults: { kill: { every: 9s } }\nrepeat: 3\nrun: { time: 30s }\n",
         );

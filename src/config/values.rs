@@ -84,13 +84,13 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_is_written_is_what_is_meant() {
+    fn seeds_parse_as_hex_or_decimal() {
         assert_eq!("0xff".parse(), Ok(SeedChoice::Fixed(Seed(255))));
         assert_eq!("255".parse(), Ok(SeedChoice::Fixed(Seed(255))));
     }
 
     #[test]
-    fn nonsense_is_refused_with_what_to_write() {
+    fn invalid_seeds_and_plain_secrets_are_rejected() {
         assert!("0xzz".parse::<SeedChoice>().unwrap_err().contains("0x"));
         assert!("plain".parse::<Secret>().is_err());
     }

@@ -45,8 +45,9 @@ pub(super) fn judge(
                 ));
             }
             Err(RecvTimeoutError::Timeout) if signals.heal_only().is_stopped() => {
-                let what =
-                    format!("healed but not checked; to check the record: schism check {id}");
+                let what = format!(
+                    "the faults were healed, but the history was not checked; to check it, run: schism check {id}"
+                );
                 return Err(signals.failure(&what).expect("a signal skipped the check"));
             }
             Err(RecvTimeoutError::Timeout) => {}

@@ -17,7 +17,7 @@ fn index(shell: &Shell) -> Vec<Value> {
 }
 
 #[test]
-fn a_finding_is_known_once_accepted_until_it_expires_and_no_mixture_masks_another() {
+fn an_accepted_finding_is_known_until_it_expires_and_hides_no_other_result() {
     let shell = Shell::new();
     shell
         .schism(&[&STALE[..], &["--time", "4s"]].concat())
@@ -222,7 +222,7 @@ fn conforms(shell: &Shell) {
 }
 
 #[test]
-fn the_surface_explains_itself() {
+fn config_origins_man_pages_schemas_and_completions_work() {
     let shell = Shell::new();
     shell.write("s.yaml", "target: embedded\nrun: { time: 3s }\n");
     let shown = shell
@@ -341,7 +341,7 @@ fn runs_of_several_machines_merge_into_the_index_that_one_would_have_made() {
 }
 
 #[test]
-fn a_pass_with_an_entry_that_has_expired_ends_with_6_where_that_is_asked_for() {
+fn an_expired_baseline_entry_makes_a_pass_exit_with_6_under_strict_baseline() {
     let shell = Shell::new();
     shell.write(
         "baseline.yaml",

@@ -17,7 +17,7 @@ pub(crate) fn violations(schema: &Value, value: &Value, at: &str) -> Vec<String>
                 let one = [rule.clone()];
                 let types = rule.as_array().map_or(&one[..], Vec::as_slice);
                 if !types.iter().any(|t| is(value, t.as_str().expect("a word"))) {
-                    found.push(format!("{at}: {value} is no {rule}"));
+                    found.push(format!("{at}: {value} is not of type {rule}"));
                 }
             }
             "items" => {
@@ -56,7 +56,10 @@ pub(crate) fn violations(schema: &Value, value: &Value, at: &str) -> Vec<String>
                 let tries: Vec<_> = tries.map(|s| violations(s, value, at)).collect();
                 if tries.iter().filter(|t| t.is_empty()).count() != 1 {
                     let nearest = tries.into_iter().min_by_key(Vec::len).unwrap_or_default();
-                    found.push(format!("{at}: not one of several: {}", nearest.join("; ")));
+                    found.push(format!(
+                        "{at}: does not match exactly one alternative of oneOf: {}",
+                        nearest.join("; ")
+                    ));
                 }
             }
             other => panic!("this test does not support the keyword {other:?}"),

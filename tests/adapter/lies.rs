@@ -188,7 +188,7 @@ fn is_caught((what, changes, check): &Mistake) {
 }
 
 #[test]
-fn rules_of_a_file_that_lie_are_caught() {
+fn wrong_outcome_rules_are_caught() {
     if !have(&["etcd"]) {
         return;
     }

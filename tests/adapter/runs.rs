@@ -113,7 +113,7 @@ impl Drop for Toy {
 }
 
 #[test]
-fn what_new_makes_runs_as_it_is() {
+fn a_project_from_schism_new_runs_unchanged() {
     let shell = Shell::new();
     let (_toy, at) = Toy::start(&shell);
     let url = format!("http://{at}");
@@ -152,7 +152,7 @@ fn what_new_makes_runs_as_it_is() {
 
 #[test]
 #[ignore = "long"]
-fn nodes_that_others_run_are_asked_and_nothing_else() {
+fn running_servers_get_calls_but_no_faults() {
     if !have(&["redis-server", "python3", "setpriv"]) {
         return;
     }

@@ -255,7 +255,7 @@ launch: { command: "python3 bank.py {port}" }
 "#;
 
 #[test]
-fn a_file_has_the_functions_of_any_workload() {
+fn an_adapter_file_can_serve_the_bank_workload_over_http() {
     if !have(&["python3"]) {
         return;
     }
@@ -281,7 +281,7 @@ fn a_file_has_the_functions_of_any_workload() {
 }
 
 #[test]
-fn what_new_makes_for_a_workload_runs_as_it_is() {
+fn an_adapter_generated_for_a_workload_runs_unchanged() {
     if !have(&["python3"]) {
         return;
     }

@@ -106,7 +106,7 @@ fn a_campaign_that_was_killed_goes_on_where_it_was() {
 
 #[test]
 #[ignore = "long"]
-fn an_interrupt_ends_the_case_in_good_order_begins_no_other_and_says_how_to_go_on() {
+fn an_interrupt_ends_the_case_cleanly_skips_the_rest_and_suggests_resume() {
     let shell = shell(THREE);
     let child = in_the_second(&shell, &[]);
     kill_process(pid(&child), Signal::INT).expect("interrupted");

@@ -17,7 +17,7 @@ const AT_ONCE: usize = 10;
 
 #[test]
 #[ignore = "long"]
-fn of_pairs_of_identical_runs_at_most_one_in_twenty_is_told_to_differ() {
+fn at_most_one_in_twenty_pairs_of_identical_runs_is_reported_to_differ() {
     let shell = Shell::new();
     let start = |_| -> Child {
         // The seed is the same, so the calls are the same, and so are the faults and their times.

@@ -328,7 +328,7 @@ fn a_suite_ends_with_the_worst_of_its_cases() {
 
 #[test]
 #[ignore = "long"]
-fn a_suite_goes_with_the_last_of_its_runs() {
+fn gc_deletes_a_suite_when_it_deletes_its_last_run() {
     let shell = shell(MIXED);
     run(&shell, &["calm", "gone"]).code(4);
     run(&shell, &["calm", "silent"]).code(3);
@@ -346,7 +346,7 @@ fn a_suite_goes_with_the_last_of_its_runs() {
 }
 
 #[test]
-fn what_would_not_end_within_the_budget_is_not_begun_and_named() {
+fn a_case_that_would_exceed_the_budget_is_skipped_and_reported() {
     let shell = shell(MIXED);
     let ended = run(&shell, &["calm", "long", "--budget", "2m"]).code(3);
     assert!(
@@ -375,7 +375,7 @@ fn what_would_not_end_within_the_budget_is_not_begun_and_named() {
 
 #[test]
 #[ignore = "long"]
-fn a_hunt_ends_with_the_first_violation_or_where_it_was_bounded() {
+fn until_fail_stops_at_the_first_violation_or_at_the_repeat_limit() {
     let shell = shell(MIXED);
     let ended = run(&shell, &["loose", "calm", "--until-fail"]).code(1);
     assert!(ended.err.contains("1 fail"), "{}", ended.err);

@@ -131,7 +131,7 @@ fn a_run_killed_in_any_phase_is_healed_readable_and_sealed_when_it_is_judged() {
 }
 
 #[test]
-fn a_run_killed_before_it_has_a_directory_leaves_nothing_that_heal_does_not_remove() {
+fn heal_cleans_up_a_run_killed_before_it_had_a_directory() {
     let shell = Shell::new();
     let runs = shell.path().join("runs");
     let place = || {
@@ -164,7 +164,7 @@ fn a_run_killed_before_it_has_a_directory_leaves_nothing_that_heal_does_not_remo
 }
 
 #[test]
-fn what_others_have_among_the_temporary_files_stays() {
+fn heal_keeps_temporary_files_of_others() {
     let shell = Shell::new();
     let ours = std::process::id();
     for name in [

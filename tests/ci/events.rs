@@ -28,7 +28,7 @@ fn conforms(shell: &Shell, said: &Ended) -> Value {
 }
 
 #[test]
-fn the_stream_of_every_way_to_end_is_as_its_schema_says() {
+fn events_match_the_schema_however_the_run_ends() {
     let shell = Shell::new();
     let json = |args: &[&str]| shell.schism(&[args, &["--json"]].concat());
     let table: [(&[&str], &str, i32); 5] = [

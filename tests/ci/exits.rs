@@ -28,7 +28,7 @@ fn history(read: &str) -> String {
 
 #[test]
 #[ignore = "long"]
-fn every_mixture_of_histories_ends_with_its_worst() {
+fn checking_several_histories_exits_with_the_most_serious_code() {
     let shell = Shell::new();
     shell.write("pass", &history("2"));
     shell.write("fail", &history("1"));
@@ -60,7 +60,7 @@ fn every_mixture_of_histories_ends_with_its_worst() {
 }
 
 #[test]
-fn a_run_that_concludes_nothing_ends_as_was_asked_for() {
+fn on_unknown_sets_the_exit_code_of_an_inconclusive_run() {
     let shell = Shell::new();
     let table = [
         ("fail", 3, "<error type=\"inconclusive\""),
@@ -216,7 +216,7 @@ fn a_third_interrupt_leaves_at_once_and_says_how_to_heal() {
 
 #[test]
 #[ignore = "long"]
-fn repeating_a_run_ends_as_running_does() {
+fn repro_uses_the_same_exit_codes_as_run() {
     let shell = Shell::new();
     stale(&shell).code(1);
     shell

@@ -97,7 +97,7 @@ fn a_failing_step_is_annotated_summed_up_and_has_outputs() {
 }
 
 #[test]
-fn what_concludes_nothing_or_breaks_is_annotated_too() {
+fn unknown_verdicts_and_errors_are_annotated_too() {
     let shell = Shell::new();
     let table = [
         ("fail", "::error title=no verdict%3A coverage/"),
@@ -128,7 +128,7 @@ fn what_concludes_nothing_or_breaks_is_annotated_too() {
 }
 
 #[test]
-fn only_who_asks_is_spoken_to() {
+fn the_ci_flag_turns_annotations_off_or_forces_them_on() {
     let shell = Shell::new();
     let quiet = [&NOTHING[..], &["--ci", "none"]].concat();
     let said = support::ended(step(&shell, &quiet).output().expect("it starts"));
@@ -190,7 +190,7 @@ fn a_run_on_github_says_nothing_on_standard_output_but_json() {
 
 /// Runs the last step of `action.yml` as GitHub would.
 #[test]
-fn the_action_runs_schism_with_the_words_of_its_user() {
+fn the_action_passes_the_users_arguments_to_schism() {
     let text = concat!(env!("CARGO_MANIFEST_DIR"), "/action.yml");
     let text = std::fs::read_to_string(text).expect("the action");
     let action: serde_yaml::Value = serde_yaml::from_str(&text).expect("YAML");

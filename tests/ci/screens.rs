@@ -70,7 +70,7 @@ fn as_kept(name: &str, screen: &str) {
 }
 
 #[test]
-fn screens_are_as_they_were_looked_at() {
+fn output_matches_the_checked_in_snapshots() {
     let shell = Shell::new();
     shell.write("h.jsonl", &history("x", "n1"));
     as_kept("pipe", &check(&shell, &[UTF8], &[]).out);
@@ -169,7 +169,7 @@ fn attacks() -> Vec<String> {
 }
 
 #[test]
-fn hostile_text_is_inert_in_everything_that_the_program_says_of_it() {
+fn hostile_text_is_escaped_in_all_output() {
     let shell = Shell::new();
     for attack in attacks() {
         shell.write("h.jsonl", &history(&attack, &attack));

@@ -27,7 +27,7 @@ fn read(path: &Path) -> String {
 }
 
 #[test]
-fn what_the_adapter_was_is_kept_without_its_secrets_and_what_it_says_can_be_heard() {
+fn a_run_keeps_the_adapter_files_without_secrets_and_prints_adapter_messages_if_verbose() {
     let shell = Shell::new();
     shell.write("adapter.sh", SCRIPT);
     shell.write("shell.yaml", FILE);

@@ -218,7 +218,7 @@ fn what_is_written_leaves_links_modes_and_pipes_as_they_were() {
 }
 
 #[test]
-fn names_that_are_no_text_break_nothing() {
+fn names_that_are_not_utf8_break_nothing() {
     let shell = Shell::new();
     let odd = std::ffi::OsStr::from_bytes(b"bad\xff");
     let folder = shell.path().join(odd);
@@ -345,7 +345,7 @@ for line in map(json.loads, sys.stdin):
 "#;
 
 #[test]
-fn a_program_of_ones_own_says_what_is_right() {
+fn a_users_program_can_serve_as_the_model() {
     if !have(&["python3"]) {
         return;
     }

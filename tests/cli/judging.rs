@@ -287,7 +287,7 @@ fn each_kind_of_history_is_recognized_and_judged() {
 }
 
 #[test]
-fn what_cannot_be_told_apart_is_asked_for() {
+fn an_ambiguous_history_needs_an_explicit_option() {
     let shell = Shell::new();
     shell.write("adds.edn", &edn(&[("add", "1", "1"), ("add", "1", "1")]));
     shell
@@ -328,7 +328,7 @@ fn what_cannot_be_told_apart_is_asked_for() {
 }
 
 #[test]
-fn what_is_expected_decides() {
+fn the_verdict_depends_on_expect_and_initial() {
     let shell = Shell::new();
     // Write skew: each transaction reads what the other one overwrites.
     let skew = "{:type :invoke, :f :txn, :value [[:r 1 nil] [:append 2 1]], :process 0}\n\
@@ -381,7 +381,7 @@ fn what_is_expected_decides() {
 }
 
 #[test]
-fn unknown_names_are_refused_with_what_there_is() {
+fn unknown_names_are_refused_with_a_suggestion() {
     let shell = Shell::new();
     shell.write("h.edn", &edn(&[("write", "1", "1"), ("read", "nil", "1")]));
     for (options, says) in [
@@ -402,7 +402,7 @@ fn unknown_names_are_refused_with_what_there_is() {
 }
 
 #[test]
-fn of_several_each_has_a_line_and_the_worst_decides() {
+fn each_history_gets_a_line_and_the_worst_verdict_sets_the_exit_code() {
     let shell = Shell::new();
     shell.write(
         "good.edn",

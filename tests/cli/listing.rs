@@ -17,7 +17,7 @@ fn of<'a>(all: &'a [Value], key: &str, name: &str) -> &'a Value {
 }
 
 #[test]
-fn workloads_say_what_can_be_run_and_what_only_be_judged() {
+fn workloads_are_listed_as_runnable_or_check_only() {
     let shell = Shell::new();
     let all = listed(&shell, &["list", "workloads", "--json"]);
     assert_eq!(of(&all, "workload", "register")["runs"], true);
@@ -31,7 +31,7 @@ fn workloads_say_what_can_be_run_and_what_only_be_judged() {
 }
 
 #[test]
-fn checkers_say_what_they_decide_of_what_and_how_far_to_trust_them() {
+fn checkers_are_listed_with_their_workloads_and_limits() {
     let shell = Shell::new();
     let all = listed(&shell, &["list", "checkers", "--json"]);
     let lock = of(&all, "checker", "lock");
@@ -194,7 +194,7 @@ fn cases_are_those_of_the_file_that_is_named_or_found() {
 }
 
 #[test]
-fn what_is_not_about_what_is_listed_is_refused() {
+fn invalid_arguments_for_a_listing_are_refused() {
     let shell = Shell::new();
     for (args, why) in [
         (&["list", "checkers", "etcd"][..], "faults"),

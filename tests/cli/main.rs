@@ -170,7 +170,7 @@ fn a_bad_duration_says_what_to_write() {
 }
 
 #[test]
-fn an_unknown_target_lists_those_there_are() {
+fn an_unknown_target_is_refused_with_the_known_targets() {
     Shell::new()
         .schism(&["run", "etdc"])
         .code(2)
@@ -179,7 +179,7 @@ fn an_unknown_target_lists_those_there_are() {
 }
 
 #[test]
-fn an_unknown_fault_lists_those_there_are() {
+fn an_unknown_fault_is_refused_with_a_suggestion() {
     Shell::new()
         .schism(&["run", "--faults", "partitoin"])
         .code(2)

@@ -155,7 +155,7 @@ fn keys_and_values_are_written_as_jepsens_independent_has_them() {
 }
 
 #[test]
-fn what_was_assumed_is_told_to_whoever_judges_the_copy() {
+fn import_and_export_print_the_options_needed_to_check_the_copy() {
     let shell = Shell::new();
     let edn = "{:type :invoke, :f :read, :value nil, :process 0}\n{:type :ok, :f :read, :value 0, :process 0}\n";
     shell.write("h.edn", edn);
@@ -219,7 +219,7 @@ fn a_history_is_never_written_over_itself() {
 }
 
 #[test]
-fn sessions_without_real_time_are_not_given_one() {
+fn import_refuses_a_history_without_real_time_order() {
     let shell = Shell::new();
     shell.write("h.txt", "w 1 1\n-----\n=====\nr 1 1\n-----\n");
     shell

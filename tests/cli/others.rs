@@ -343,7 +343,7 @@ fn each_is_read_and_judged() {
 }
 
 #[test]
-fn marks_of_windows_and_packed_files_change_nothing() {
+fn bom_crlf_and_gzip_do_not_change_the_verdict() {
     let shell = Shell::new();
     let (_, text, ..) = ROWS[5];
     let marked = format!("\u{feff}{}", text.replace('\n', "\r\n"));

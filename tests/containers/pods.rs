@@ -125,7 +125,7 @@ fn what_the_cluster_or_the_pods_do_not_allow_is_refused_before_the_run() {
 }
 
 #[test]
-fn pods_that_are_not_there_are_told() {
+fn missing_or_unreachable_pods_are_reported() {
     let pods = Pods::new();
     let none = ["run", "etcd", "--pods", "default/app=none"];
     pods.schism(&none)

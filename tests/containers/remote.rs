@@ -5,7 +5,7 @@ use std::net::TcpListener;
 use crate::support::{Shell, ended};
 
 #[test]
-fn a_host_needs_containers_and_goes_when_flags_name_other_nodes() {
+fn an_engine_host_needs_containers_and_is_overridden_by_lab() {
     let shell = Shell::new();
     shell.write(
         "alone.yaml",

@@ -3,7 +3,7 @@
 //! only prints a message.
 #![expect(
     clippy::print_stderr,
-    reason = "the absence of the corpora is said aloud"
+    reason = "the test prints a warning if the corpora are missing"
 )]
 
 use std::{env, fs, path::PathBuf};
@@ -79,7 +79,7 @@ fn answer(verdict: &Value) -> &str {
 }
 
 #[test]
-fn a_row_is_asked_as_its_source_asked() {
+fn a_row_is_checked_with_the_options_of_its_source() {
     let asked = |model, expected| {
         let options = |q: &Question| (q.options.join(" "), q.verdict);
         let all = questions("h", model, expected);

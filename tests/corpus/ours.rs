@@ -127,7 +127,7 @@ fn expected(path: &Path, now: &str) -> String {
 }
 
 #[test]
-fn each_history_of_ours_gets_its_verdict_whole() {
+fn each_example_history_gets_exactly_its_recorded_verdict() {
     for ours in all() {
         let shell = Shell::new();
         let (file, at) = (format!("{}.jsonl", ours.name), ours.at.display());
@@ -172,7 +172,7 @@ fn each_history_of_ours_is_judged_alike_in_edn() {
 }
 
 #[test]
-fn the_calls_of_each_finding_alone_show_it() {
+fn each_finding_is_reproduced_by_its_minimal_history() {
     for ours in all() {
         let shell = Shell::new();
         shell.write("h.jsonl", &ours.journal());

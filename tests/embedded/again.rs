@@ -118,7 +118,7 @@ fn of_four_faults_the_one_that_matters_is_left() {
 }
 
 #[test]
-fn what_cannot_be_made_again_is_refused() {
+fn impossible_repro_shrink_and_schedule_requests_are_refused() {
     let shell = Shell::new();
     shell
         .schism(&["repro", "latest"])

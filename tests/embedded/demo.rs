@@ -9,7 +9,7 @@ static ALONE: Mutex<()> = Mutex::new(());
 
 #[test]
 #[ignore = "long"]
-fn each_idea_is_shown_by_calls_of_a_run() {
+fn each_topic_is_illustrated_with_calls_from_a_real_run() {
     let _alone = ALONE.lock().unwrap_or_else(PoisonError::into_inner);
     for (topic, shown) in [
         ("two-generals", "but the write happened"),

@@ -107,7 +107,7 @@ fn a_quorum_of_one_under_partition_returns_a_stale_read() {
 
 #[test]
 #[ignore = "long"]
-fn a_violation_shows_while_the_run_goes_on_and_ends_it_where_one_is_enough() {
+fn fail_fast_reports_a_violation_during_the_run_and_ends_the_run() {
     let shell = Shell::new();
     let args = [
         "run",
@@ -268,7 +268,7 @@ fn processes_mentioning(path: &str) -> Vec<String> {
 
 #[test]
 #[ignore = "long"]
-fn a_store_that_ends_by_itself_is_started_again_for_the_final_reads_and_it_is_told() {
+fn a_crashed_node_is_reported_and_restarted_for_the_final_reads() {
     let shell = Shell::new();
     let child = shell
         .command(&["run", "embedded", "--faults", "none", "--time", "4s"])
@@ -359,7 +359,7 @@ fn the_same_seed_asks_the_same_calls() {
 
 #[test]
 #[ignore = "long"]
-fn what_faults_take_time_for_is_not_taken_for_silence_and_what_is_left_out_is_one_line() {
+fn slow_faults_cause_no_stall_warning_and_skipped_faults_are_listed_in_one_line() {
     let shell = Shell::new();
     std::fs::write(
         shell.path().join("schism.yaml"),

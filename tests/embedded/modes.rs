@@ -45,7 +45,7 @@ fn keeps(args: &str) -> serde_json::Value {
 
 #[test]
 #[ignore = "long"]
-fn nodes_that_read_what_they_have_answer_from_the_past() {
+fn local_reads_are_stale() {
     let args = "--reads local --workload register --faults partition --expect linearizable";
     let args = format!("{args} --time 40s --fail-fast");
     breaks_in_a_way(&args, &["stale-read", "non-monotonic-read"]);
@@ -67,14 +67,14 @@ fn a_failover_loses_what_only_the_old_primary_had() {
 
 #[test]
 #[ignore = "long"]
-fn replicas_of_a_primary_answer_from_the_past() {
+fn replicas_of_a_primary_serve_stale_reads() {
     let args = "--mode primary --workload register --faults none --time 10s";
     breaks(args, "stale-read");
 }
 
 #[test]
 #[ignore = "long"]
-fn each_replica_of_a_primary_has_a_whole_state_though_an_old_one() {
+fn replicas_of_a_primary_serve_consistent_snapshots() {
     keeps("--mode primary --workload bank --faults partition,kill --time 12s");
 }
 
@@ -88,7 +88,7 @@ fn a_synchronous_primary_loses_nothing() {
 
 #[test]
 #[ignore = "long"]
-fn a_synchronous_primary_that_was_replaced_answers_from_the_past() {
+fn a_deposed_synchronous_primary_serves_stale_reads() {
     let faults = "'faults={partition: {at: leader, every: 7s, for: 6s}}'";
     let mode = "--mode primary --commits synchronous --workload register";
     let args = format!("{mode} --expect linearizable --set {faults} --time 40s --fail-fast");
@@ -97,7 +97,7 @@ fn a_synchronous_primary_that_was_replaced_answers_from_the_past() {
 
 #[test]
 #[ignore = "long"]
-fn sets_that_clients_join_lose_nothing() {
+fn sets_merged_by_clients_lose_nothing() {
     keeps("--mode quorum --conflicts keep --workload set --faults partition,kill --time 5s");
 }
 
@@ -172,7 +172,7 @@ fn gossip_brings_every_message_to_every_node() {
 
 #[test]
 #[ignore = "long"]
-fn nobody_votes_by_gossip_so_a_partition_has_two_leaders() {
+fn gossip_elects_two_leaders_in_a_partition() {
     let mode = "--mode gossip --workload election";
     let shell = Shell::new();
     run(&shell, &format!("{mode} --faults none --time 5s"))

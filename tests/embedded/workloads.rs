@@ -99,7 +99,7 @@ fn additions_to_counters_are_lost_on_a_quorum() {
 
 #[test]
 #[ignore = "long"]
-fn a_lock_protects_only_what_looks_at_its_tokens() {
+fn a_lock_protects_a_resource_only_with_fencing_tokens() {
     let shell = Shell::new();
     // No fault is necessary, because in this workload a few clients pause while they have a lock.
     let args = ["run", "embedded", "--workload", "lock", "--faults", "none"];
@@ -118,7 +118,7 @@ fn a_lock_protects_only_what_looks_at_its_tokens() {
 }
 
 #[test]
-fn what_a_target_does_not_serve_is_refused_with_what_it_does() {
+fn unsupported_workloads_and_settings_are_refused_with_a_hint() {
     let shell = Shell::new();
     for (args, words) in [
         (
@@ -145,7 +145,7 @@ fn what_a_target_does_not_serve_is_refused_with_what_it_does() {
 
 #[test]
 #[ignore = "long"]
-fn a_violation_ends_a_run_where_one_is_enough_and_can_be_had_again() {
+fn fail_fast_stops_at_a_violation_and_repro_reproduces_it() {
     let shell = Shell::new();
     let args = ["run", "embedded", "--mode", "quorum", "--workload", "bank"];
     let said = shell

@@ -41,7 +41,7 @@ fn run(tools: &Shell, script: &Command) -> Ended {
 }
 
 #[test]
-fn a_daemon_goes_through_its_life_under_busybox() {
+fn a_daemon_can_be_started_paused_and_stopped_under_busybox() {
     if !have(&["busybox"]) {
         return;
     }

@@ -3,7 +3,7 @@
 //! The tests need root, sshd, nftables and etcd. A few tests also need Redis, or PostgreSQL and libfaketime.
 #![expect(
     clippy::print_stdout,
-    reason = "how long nodes take to heal is worth knowing, and never asserted"
+    reason = "the tests print how long nodes take to heal, but do not assert it"
 )]
 
 mod busybox;
@@ -23,7 +23,7 @@ mod root;
 #[expect(
     clippy::unwrap_used,
     dead_code,
-    reason = "a test that cannot go on has failed; what else it can do is for the agent's own tests"
+    reason = "a panic fails the test; the unused helpers are for the agent's own tests"
 )]
 mod space;
 #[path = "../support/mod.rs"]
@@ -159,7 +159,7 @@ fn heal_does_not_wait_for_the_lease() {
 
 #[test]
 #[ignore = "long"]
-fn a_killed_run_takes_the_lab_that_it_made_with_it() {
+fn killing_a_run_removes_the_lab_that_it_created() {
     let Some(_alone) = root::or_skip() else {
         return;
     };

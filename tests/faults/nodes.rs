@@ -275,7 +275,7 @@ pub(crate) fn soon(what: &str, holds: impl FnMut() -> bool) {
 
 #[test]
 #[ignore = "long"]
-fn processes_end_crash_and_restart_only_where_they_shall() {
+fn terminate_crash_loop_and_restart_affect_only_their_targets() {
     let Some(_alone) = root::or_skip() else {
         return;
     };
@@ -343,7 +343,7 @@ fn processes_end_crash_and_restart_only_where_they_shall_in_a_lab() {
 
 #[test]
 #[ignore = "long"]
-fn nodes_are_short_of_time_memory_and_descriptors_and_then_no_more() {
+fn cpu_memory_and_descriptor_faults_take_effect_and_heal() {
     let Some(_alone) = root::or_skip() else {
         return;
     };
@@ -510,7 +510,7 @@ fn a_node_that_loses_its_power_comes_back_with_its_disk_and_nothing_else_in_a_la
 
 #[test]
 #[ignore = "long"]
-fn operators_hand_over_clean_up_and_replace_members() {
+fn leader_transfer_compaction_and_member_replacement_take_effect() {
     let Some(_alone) = root::or_skip() else {
         return;
     };
@@ -586,7 +586,7 @@ fn operators_hand_over_clean_up_and_replace_members_in_a_lab() {
 
 #[test]
 #[ignore = "long"]
-fn a_disk_is_filled_where_it_is_small_and_its_own() {
+fn only_a_small_dedicated_file_system_is_filled() {
     let Some(_alone) = root::or_skip() else {
         return;
     };

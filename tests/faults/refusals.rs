@@ -46,7 +46,7 @@ fn known_hosts(shell: &Shell, lab: &Lab<'_>) -> String {
 
 #[test]
 #[ignore = "long"]
-fn hosts_that_cannot_be_trusted_entered_or_used_are_refused_by_name() {
+fn untrusted_inaccessible_or_unusable_hosts_are_refused_and_named() {
     let Some(_alone) = root::or_skip() else {
         return;
     };

@@ -26,7 +26,7 @@ case $node in
   n1) "$@" & wait ;;
   # The server is no child of this script, and has a session of its own.
   n2) (setsid "$@" &); while :; do sleep 1; done ;;
-  # The server is in a network of its own. The node forwards there what arrives at its port 7000.
+  # The server is in a network of its own. The node forwards its port 7000 to the server.
   n3)
     unshare --net "$@" &
     for try in 1 2 3 4 5 6 7 8 9 10; do

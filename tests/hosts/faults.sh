@@ -31,5 +31,5 @@ for step in verify heal-verify; do
 done
 for node in db1 db2 db3; do
   left=$(ssh -F "$HOME/.ssh/config" $node 'ls /run /var/lib /var/tmp; cat /proc/mounts')
-  ! grep schism <<<"$left" || { echo "this is left on $node"; exit 1; }
+  ! grep schism <<<"$left" || { echo "the leftovers listed above are still on $node"; exit 1; }
 done

@@ -11,7 +11,7 @@ ends() {
   said=$("$@" --node db1 --node db2 --node db3 2>&1) || status=$?
   printf '$ %s\n%s\n' "$*" "$said"
   [ $status = "$code" ] && tr -s '\n ' ' ' <<<"$said" | grep -- "$words" >/dev/null ||
-    { echo "it ended with $status; expected: $code and: $words"; exit 1; }
+    { echo "the command exited with $status; expected exit code $code and output that matches: $words"; exit 1; }
 }
 on_db2() { ssh -F "$HOME/.ssh/config" db2 '$(command -v sudo) sh -e' <<<"$1"; }
 # Replaces the program $1 on db2 by one that prints $2.

@@ -37,7 +37,7 @@ fn a_program_that_cannot_be_started_is_refused_before_anything_runs() {
 }
 
 #[test]
-fn a_crash_at_the_start_is_told_with_its_last_words() {
+fn a_crash_at_startup_is_reported_with_the_last_output() {
     let ended = written("raise SystemExit('no such table: users')", "echo");
     ended
         .code(4)
@@ -64,7 +64,7 @@ for line in sys.stdin:
 }
 
 #[test]
-fn an_answer_to_nobody_and_one_without_its_value_are_named() {
+fn an_unknown_recipient_and_a_missing_value_are_reported() {
     let text = format!(
         "{HEAD}
 for line in sys.stdin:
@@ -85,7 +85,7 @@ for line in sys.stdin:
 }
 
 #[test]
-fn a_program_that_does_not_answer_init_is_told_what_it_said_instead() {
+fn a_wrong_answer_to_init_is_quoted_in_the_error() {
     let text = format!(
         "{HEAD}
 for line in sys.stdin:

@@ -91,7 +91,7 @@ fn a_store_that_answers_with_old_values_is_explained() {
 /// Tests the node that `schism new --node rust` writes. Cargo has built the same source as an example of this package, so the
 /// test can run it.
 #[test]
-fn a_first_node_in_rust_answers() {
+fn the_generated_rust_node_passes_the_echo_workload() {
     let shell = shell();
     shell
         .schism(&["new", "--node", "rust", "first"])

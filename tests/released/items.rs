@@ -39,7 +39,7 @@ impl Target<history::Register> for Stores {
 }
 
 #[tokio::test]
-async fn registers_of_others_are_driven_and_judged() {
+async fn a_third_party_register_can_be_run_and_checked() {
     let workload = RegisterWorkload {
         keys: 3,
         values: Values::Distinct,
@@ -72,7 +72,7 @@ async fn registers_of_others_are_driven_and_judged() {
 
 /// Checks that the clients of built-in targets can be used by other crates.
 #[test]
-fn targets_are_open_to_others() {
+fn other_crates_can_use_the_built_in_targets() {
     fn opens<T: Target<history::Register>>() {}
     opens::<embedded::EmbeddedTarget>();
     opens::<etcd::EtcdTarget>();

@@ -38,7 +38,7 @@ fn with_run() -> Shell {
 const RUN: &str = "20261218T024101Z-av9qx";
 
 #[test]
-fn a_run_opens_whole() {
+fn all_commands_can_read_a_run_of_the_first_release() {
     let shell = with_run();
     shell.schism(&["list"]).code(0).says(RUN).says("fail");
     shell
@@ -135,7 +135,7 @@ fn flags_mean_what_they_meant() {
 /// Tests version 1 of the protocol between schism and adapters, with a program that supports only reads, writes and
 /// compare-and-sets.
 #[test]
-fn an_adapter_is_asked_as_it_was() {
+fn an_adapter_of_the_first_release_still_works() {
     if !support::have(&["redis-server", "python3"]) {
         return;
     }

@@ -29,7 +29,7 @@ const QUORUM_OF_ONE: [&str; 7] = [
 ];
 
 #[test]
-fn a_stale_read_is_told_with_its_proof_its_faults_and_what_nodes_wrote_meanwhile() {
+fn the_report_of_a_stale_read_shows_its_proof_its_faults_and_the_node_logs() {
     let shell = Shell::new();
     let faults = ["--faults", "partition,clock,kill", "--time", "12s"];
     shell
@@ -155,7 +155,7 @@ fn the_proof_is_least(shell: &Shell, finding: &Value) {
 }
 
 #[test]
-fn consensus_is_told_with_its_leaders() {
+fn the_report_of_a_consensus_run_shows_its_leaders() {
     let shell = Shell::new();
     shell
         .schism(&[
@@ -220,7 +220,7 @@ fn a_cluster_that_cannot_be_reached_leaves_a_run_that_says_so() {
 }
 
 #[test]
-fn nothing_is_recorded_of_what_was_never_to_run() {
+fn a_usage_error_records_no_run() {
     let shell = Shell::new();
     shell.schism(&["run", "etcd", "--time", "5s"]).code(2);
     shell

@@ -198,7 +198,7 @@ fn a_run_is_followed_while_it_goes_on_until_its_verdict_is_there() {
 }
 
 #[test]
-fn readers_that_take_nothing_hold_up_nobody_else() {
+fn idle_readers_do_not_block_other_requests() {
     let shell = Shell::new();
     a_run(&shell, PLACE, true);
     let dir = shell.path().join("runs").join(PLACE);
@@ -274,7 +274,7 @@ fn readers_that_take_nothing_hold_up_nobody_else() {
 }
 
 #[test]
-fn a_run_that_was_left_is_said_to_be_interrupted() {
+fn an_abandoned_run_is_shown_as_interrupted() {
     let shell = Shell::new();
     a_run(&shell, PLACE, false);
     std::fs::remove_file(shell.path().join("runs").join(PLACE).join("verdict.json"))

@@ -116,7 +116,7 @@ fn nothing_leads_out_of_the_folder() {
 }
 
 #[test]
-fn every_answer_is_of_a_kind_that_cannot_do_anything() {
+fn every_answer_has_a_safe_content_type_and_security_headers() {
     let shell = Shell::new();
     a_run(&shell, PLACE, false);
     let dir = shell.path().join("runs").join(PLACE);
@@ -241,7 +241,7 @@ fn every_answer_is_of_a_kind_that_cannot_do_anything() {
 }
 
 #[test]
-fn only_who_knows_the_token_gets_anything() {
+fn every_request_needs_the_token() {
     let shell = Shell::new();
     a_run(&shell, PLACE, false);
     shell.write("token", "0123456789abcdef-secret\n");
@@ -327,7 +327,7 @@ fn only_who_knows_the_token_gets_anything() {
 }
 
 #[test]
-fn a_port_that_is_taken_is_named_with_what_to_do_and_interrupting_ends_all() {
+fn a_busy_port_gives_a_hint_and_an_interrupt_stops_the_server() {
     let shell = Shell::new();
     a_run(&shell, PLACE, true);
     let mut server = Server::start(&shell);

@@ -50,7 +50,7 @@ fn keep(browser: &mut Browser, name: &str) {
 }
 
 #[test]
-fn index_live_page_history_and_report_work_and_ask_nobody_else() {
+fn all_pages_work_and_contact_no_other_server() {
     let Some(mut browser) = browser() else { return };
     let shell = Shell::new();
     std::fs::create_dir(shell.path().join("runs")).expect("writable");
@@ -106,7 +106,7 @@ fn index_live_page_history_and_report_work_and_ask_nobody_else() {
 }
 
 #[test]
-fn hostile_texts_stay_texts() {
+fn hostile_input_is_shown_as_plain_text() {
     let Some(mut browser) = browser() else { return };
     let shell = Shell::new();
     a_run(&shell, PLACE, true);

@@ -77,7 +77,7 @@ fn repeatable_read_loses_updates_and_stricter_settings_do_not() {
 
 #[test]
 #[ignore = "long"]
-fn a_galera_cluster_answers_from_the_past_unless_it_is_told_to_wait() {
+fn a_galera_cluster_serves_stale_reads_unless_sync_wait_is_set() {
     let Some(_alone) = lab() else {
         return;
     };
@@ -181,7 +181,7 @@ impl Drop for Server {
 
 #[test]
 #[ignore = "long"]
-fn a_server_of_others_is_asked_with_a_password_and_left_as_it_was() {
+fn an_external_server_is_tested_with_a_password_and_left_unchanged() {
     if !is_here() {
         return;
     }

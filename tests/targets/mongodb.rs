@@ -34,7 +34,7 @@ schedule:
 
 #[test]
 #[ignore = "long"]
-fn what_only_a_primary_has_that_is_cut_off_is_lost_though_it_was_acknowledged() {
+fn writes_acknowledged_only_by_an_isolated_primary_are_lost() {
     let Some(_alone) = root::or_skip() else {
         return;
     };

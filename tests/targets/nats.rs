@@ -40,7 +40,7 @@ fn logs_of_a_cluster_keep_every_message_while_servers_are_cut_off_killed_and_pau
 
 #[test]
 #[ignore = "long"]
-fn a_server_that_writes_to_disk_later_loses_acknowledged_messages_with_the_power() {
+fn a_server_that_syncs_late_loses_acknowledged_messages_on_power_loss() {
     let Some(_alone) = root::or_skip() else {
         return;
     };
@@ -108,7 +108,7 @@ impl Drop for Server {
 
 #[test]
 #[ignore = "long"]
-fn a_server_of_others_is_asked_with_a_password_and_has_no_stream_left() {
+fn a_run_logs_in_to_an_existing_server_and_removes_its_streams() {
     if !crate::support::have(&["nats-server"]) {
         return;
     }

@@ -35,7 +35,7 @@ fn resolve(shell: &Shell) {
 
 #[test]
 #[ignore = "long"]
-fn a_crate_of_others_adds_a_database_and_a_workload() {
+fn an_external_crate_adds_a_database_and_a_workload() {
     let Some(_alone) = root::or_skip() else {
         return;
     };

@@ -86,7 +86,7 @@ fn a_primary_with_standbys_passes_under_faults_and_standbys_are_behind() {
 
 #[test]
 #[ignore = "long"]
-fn a_node_goes_on_with_the_programs_that_it_is_upgraded_to() {
+fn an_upgraded_node_runs_the_new_binaries() {
     let (Some(bin), Some(_alone)) = (binaries(), lab()) else {
         return;
     };
@@ -320,7 +320,7 @@ fn certify(home: &Path) {
 
 #[test]
 #[ignore = "long"]
-fn a_server_of_others_is_asked_through_tls_and_left_as_it_was() {
+fn an_external_server_is_tested_over_tls_and_left_unchanged() {
     let Some(server) = Server::start() else {
         return;
     };

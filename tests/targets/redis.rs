@@ -15,7 +15,7 @@ use crate::{
 
 #[test]
 #[ignore = "long"]
-fn one_server_keeps_what_it_wrote_down_and_loses_what_it_did_not() {
+fn a_killed_server_keeps_flushed_writes_and_loses_unflushed_ones() {
     let Some(_alone) = root::or_skip() else {
         return;
     };
@@ -69,7 +69,7 @@ fn a_primary_that_was_replaced_while_it_was_cut_off_loses_what_it_acknowledged()
 /// acknowledged in the meantime are lost.
 #[test]
 #[ignore = "long"]
-fn a_redis_cluster_loses_writes_with_a_primary_that_is_cut_off_and_nothing_without() {
+fn a_redis_cluster_loses_writes_when_a_primary_is_cut_off_and_passes_without_faults() {
     let Some(_alone) = root::or_skip() else {
         return;
     };
@@ -89,7 +89,7 @@ fn a_redis_cluster_loses_writes_with_a_primary_that_is_cut_off_and_nothing_witho
 
 #[test]
 #[ignore = "long"]
-fn two_clients_write_under_one_lock_of_most_servers_unless_tokens_are_looked_at() {
+fn redlock_lets_two_clients_write_unless_fencing_tokens_are_checked() {
     let Some(_alone) = root::or_skip() else {
         return;
     };
@@ -109,7 +109,7 @@ fn two_clients_write_under_one_lock_of_most_servers_unless_tokens_are_looked_at(
 /// Tests a run on a node where another Redis server already uses the port.
 #[test]
 #[ignore = "long"]
-fn a_port_that_is_taken_is_told_in_the_words_of_the_server_and_nothing_stays_on_the_node() {
+fn a_port_conflict_shows_the_servers_error_and_leaves_nothing_on_the_node() {
     let Some(_alone) = root::or_skip() else {
         return;
     };
@@ -182,7 +182,7 @@ impl Drop for Server {
 
 #[test]
 #[ignore = "long"]
-fn a_server_of_others_is_asked_with_a_password_and_left_as_it_was() {
+fn an_external_server_is_called_with_a_password_and_left_unchanged() {
     if !crate::support::have(&["redis-server", "redis-cli"]) {
         return;
     }

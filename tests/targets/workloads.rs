@@ -33,7 +33,7 @@ fn etcd_passes_every_workload_under_faults() {
 
 #[test]
 #[ignore = "long"]
-fn two_clients_write_under_one_lock_of_etcd_unless_their_tokens_are_looked_at() {
+fn two_clients_write_under_one_etcd_lock_unless_writes_are_fenced() {
     let Some(_alone) = root::or_skip() else {
         return;
     };

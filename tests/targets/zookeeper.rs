@@ -111,7 +111,7 @@ impl Drop for Server {
 
 #[test]
 #[ignore = "long"]
-fn a_server_of_others_is_asked_as_a_user_and_left_as_it_was() {
+fn an_external_server_is_tested_with_a_login_and_left_unchanged() {
     if !std::path::Path::new(CLASSES).exists() || !crate::support::have(&["java"]) {
         return;
     }

@@ -118,7 +118,7 @@ fn a_minority_that_goes_on_reading_gave_up_consistency_for_reads() {
 }
 
 #[test]
-fn an_accepted_write_that_was_lost_is_laid_at_the_door_of_the_side_that_accepted_it() {
+fn a_lost_write_is_attributed_to_the_side_that_accepted_it() {
     let history = drawn(
         "
         p0@n1:                  |-write x 2-|
@@ -223,7 +223,7 @@ fn the_ends_of_outages_say_whether_a_side_stopped_or_was_interrupted() {
 }
 
 #[test]
-fn a_partition_that_healed_late_leaves_recovery_untold() {
+fn recovery_is_unknown_if_no_call_follows_the_heal() {
     let history = "p0@n1:     |-write x 1 fail-|  |-read x fail-|";
     let healed = card(history, vec![cut(1, "n1|n2 n3", 5, Some(500))]);
     let side = &healed.partitions[0].sides[0];
@@ -250,7 +250,7 @@ fn a_partition_that_healed_late_leaves_recovery_untold() {
 }
 
 #[test]
-fn what_comes_after_the_next_fault_says_nothing_of_the_recovery_from_this_one() {
+fn calls_after_the_next_fault_do_not_count_as_recovery() {
     let history = "
         p0@n1:    |-write x 1 fail-|            |-write x 2 fail-|     |-write x 3-|
         p1@n2:    |-write y 1-|                 |-write y 2-|          |-write y 3-|";
@@ -277,7 +277,7 @@ fn what_comes_after_the_next_fault_says_nothing_of_the_recovery_from_this_one() 
 }
 
 #[test]
-fn overlapping_partitions_and_sides_are_told_each_for_itself() {
+fn overlapping_partitions_and_sides_are_reported_separately() {
     let history = "
         p0@n1:    |-write x 1 fail-|
         p1@n2:    |-write y 1-|

@@ -18,7 +18,7 @@ pub(super) fn rows() -> Vec<Row> {
         row(
             "lost-element",
             "lost element",
-            "an element whose addition was acknowledged, or that was seen, is missing from every later read",
+            "an element was acknowledged or read, but is missing from every later read",
             "add 1 ok · read → [] · read → []",
             &["set", "set-full", "linearizable-set"],
             "an acknowledgement before replication; a failover or a merge that drops writes",
@@ -115,7 +115,7 @@ pub(super) fn rows() -> Vec<Row> {
         row(
             "phantom-value",
             "value from nowhere",
-            "a value was read or delivered that nobody had ever added",
+            "a value was read or delivered although nobody had ever added it",
             "dequeue → 7, and no enqueue of 7",
             &[
                 "set",
@@ -211,7 +211,7 @@ pub(super) fn rows() -> Vec<Row> {
         row(
             "forgotten-message",
             "forgotten message",
-            "a node returned a message, but no longer had it at the end",
+            "a node returned a message in a read, but no longer had it at the end",
             "n3: read → [7] · n3: read → [], at the end",
             &["broadcast"],
             "messages that are kept only in memory and lost in a restart; a list that is replaced by another node's \

@@ -40,7 +40,7 @@ pub(super) const DOUBTS: &[Doubt] = &[
     },
     Doubt {
         code: "cap/no-partition",
-        words: "no partition was confirmed to take effect, so no side had to choose",
+        words: "no partition was confirmed to take effect, so no side had to choose between consistency and availability",
         remedy: "inject longer partitions, and check their probes in the fault table",
     },
     Doubt {
@@ -222,7 +222,7 @@ pub(super) const DOUBTS: &[Doubt] = &[
     },
     Doubt {
         code: "coverage/idle-during-faults",
-        words: "no fault hit a running job that later succeeded",
+        words: "none of the successful jobs was running during a fault",
         remedy: "raise --time, and leave enough time between faults for a job to start",
     },
     Doubt {

@@ -15,7 +15,7 @@ pub(super) fn rows() -> Vec<Row> {
         source: KAFKA,
     };
     const ELECTION: &str = "a new leader that lacks messages acknowledged by the old one";
-    const RESUMED: &str = "a consumer that resumes elsewhere after a lost connection; offsets that were committed too early or too late";
+    const RESUMED: &str = "a consumer that resumes at another offset after a lost connection; offsets that were committed too early or too late";
     const UNCOMMITTED: &str = "consumers that see what is not committed yet";
     vec![
         row(
@@ -91,7 +91,7 @@ pub(super) fn rows() -> Vec<Row> {
         row(
             "phantom-value",
             "message from nowhere",
-            "a message was polled that nobody sent",
+            "a poll returned a message that nobody sent",
             "poll → 7@0",
             "logs that are mixed up; a client that reads others' data",
         ),

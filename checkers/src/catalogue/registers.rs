@@ -51,7 +51,7 @@ pub(super) fn rows() -> Vec<Row> {
         row(
             "forked-cas",
             "two compare-and-sets from one value",
-            "two compare-and-sets both replaced a value that was there only once",
+            "two compare-and-sets both replaced a value that had been written only once",
             "write 1 · cas 1→2 ok · cas 1→3 ok",
             "two leaders; a check and a write that are not atomic",
             HERLIHY,
@@ -83,7 +83,7 @@ pub(super) fn rows() -> Vec<Row> {
         row(
             "not-linearizable",
             "no order explains the calls",
-            "no order of the calls on an object, of whatever kind, respects real time and explains what was returned",
+            "the calls on an object (of any type) have no order that both respects real time and explains their results",
             "enqueue 1, enqueue 2, in this order · dequeue → 2 · dequeue → 1",
             "replicas that apply calls in different orders; answers sent before a call took effect, or long after",
             HERLIHY,

@@ -25,7 +25,7 @@ pub(super) fn rows() -> Vec<Row> {
         row(
             "versions-behind",
             "read too many versions behind",
-            "a read returned a value older than the last k that it could have returned",
+            "a read returned a value older than the latest k versions, where k is the promised limit",
             "write 1, write 2, write 3 ok · read → 1, where two versions were promised",
             "a replica that lags more than expected; quorums that do not intersect",
             "Golab, Hurwitz & Li 2013 (k-atomicity)",

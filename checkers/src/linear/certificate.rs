@@ -109,7 +109,7 @@ pub enum Refusal {
     #[error("the call at event {} appears twice", .0.0)]
     Twice(Index),
     /// This call succeeded, but the certificate lacks the call or one of its parts.
-    #[error("the call at event {} ended, but is missing", .0.0)]
+    #[error("the call at event {} succeeded, but is missing from the certificate", .0.0)]
     Missing(Index),
     /// The order contradicts real time: a call ended before another one began, but comes after it.
     #[error("the call at event {} ended before the one at event {} began, but comes after it", late.0, early.0)]
@@ -271,7 +271,7 @@ mod tests {
     }
 
     #[test]
-    fn whatever_is_changed_is_named() {
+    fn each_corruption_of_a_certificate_is_refused_with_its_reason() {
         let index = |n| Index(n);
         let calls =
             |c: &mut Certificate, change: fn(&mut Vec<Placed>)| change(&mut c.objects[0].calls);
@@ -342,7 +342,7 @@ mod tests {
     }
 
     #[test]
-    fn a_certificate_is_of_one_history() {
+    fn a_certificate_is_refused_for_another_history() {
         let other = dsl::parse::<Queue>("p0: |-enqueue 7 1-|").expect("a drawing");
         let refused = verify::<Fifo>(&other, None, &certificate());
         assert_eq!(refused, Err(Refusal::NoCall(Index(1))));

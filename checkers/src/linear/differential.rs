@@ -174,7 +174,7 @@ fn search_agrees_with_the_oracle_on_repeated_values() {
 }
 
 #[test]
-fn what_may_go_never_makes_a_legal_history_illegal() {
+fn removing_a_removable_call_keeps_a_history_legal() {
     let mut rng = Pcg64Mcg::seed_from_u64(3);
     for case in 0..cases(50_000) {
         let mut register = random(&mut rng, case % 2 == 0);

@@ -267,7 +267,7 @@ impl Teller<'_> {
                     vec![
                         format!("{} {}", self.mutation(first), self.mutation(second)),
                         format!(
-                            "Both replaced {from}, which was there only once: one of the two is lost."
+                            "Both replaced {from}, but the key held that value only once: one of the two updates is lost."
                         ),
                     ],
                 )

@@ -299,7 +299,7 @@ mod tests {
         p1:                                              |-acquire 1-|";
 
     #[test]
-    fn a_witness_is_minimal_only_where_every_call_in_it_might_have_gone() {
+    fn the_witness_is_minimal_for_a_mutex_with_owners_but_not_for_a_plain_mutex() {
         let [owned] = &findings::<OwnerMutex>(TWO_OWNERS)[..] else {
             panic!("expected exactly one finding");
         };
@@ -311,7 +311,7 @@ mod tests {
     }
 
     #[test]
-    fn who_runs_out_of_budget_says_how_far_it_came() {
+    fn a_search_that_runs_out_of_budget_reports_its_progress() {
         let history = dsl::parse::<Lock>(TWO_OWNERS).expect("a drawing");
         let steps = Budget {
             steps: 1,

@@ -22,7 +22,7 @@ fn codes(drawing: &str) -> Vec<String> {
 const NONE: [&str; 0] = [];
 
 #[test]
-fn a_lost_message_is_told_whole() {
+fn a_lost_message_gets_a_complete_finding() {
     let drawing = r#"
         p0@n1: |-send [["send",1,7]] -> [["send",1,[3,7]]]-| |-send [["send",1,8]] -> [["send",1,[4,8]]]-|
         p1@n2: |-assign {"keys":[1],"seek-to-beginning?":true}-|                                             |-poll [["poll"]] -> [["poll",{"1":[[4,8]]}]]-|"#;
@@ -182,7 +182,7 @@ fn transactions_see_neither_themselves_nor_each_other() {
 }
 
 #[test]
-fn what_is_allowed_is_counted_and_told() {
+fn an_allowed_anomaly_passes_with_a_note() {
     let own = r#"p0: |-assign [1]-| |-txn [["send",1,7],["poll"]] -> [["send",1,[0,7]],["poll",{"1":[[0,7]]}]]-|"#;
     let history = dsl::parse::<Log>(own).expect("a drawing");
     let checker = Streams::default().allowing("precommitted-read");

@@ -255,7 +255,7 @@ fn ids_and_banks_are_exact() {
 }
 
 #[test]
-fn an_alarm_of_a_counter_is_one_of_the_checkers() {
+fn the_offline_checker_confirms_every_counter_alarm() {
     let mut raised = 0;
     for seed in 0..cases(1000) {
         let mut rng = Pcg64Mcg::seed_from_u64(seed);
@@ -301,7 +301,7 @@ fn an_alarm_of_a_counter_is_one_of_the_checkers() {
 }
 
 #[test]
-fn an_alarm_of_a_set_is_one_of_the_checkers() {
+fn the_offline_checker_confirms_every_set_alarm() {
     let mut raised = [0; 2];
     for seed in 0..cases(1000) {
         let mut rng = Pcg64Mcg::seed_from_u64(seed);
@@ -356,7 +356,7 @@ fn an_alarm_of_a_set_is_one_of_the_checkers() {
 }
 
 #[test]
-fn what_a_client_has_read_it_reads_again() {
+fn a_client_that_misses_an_element_it_has_read_raises_an_alarm() {
     for (second, alarms) in [("[1,2]", 0), ("[2]", 1)] {
         let drawing = format!(
             "

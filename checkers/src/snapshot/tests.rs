@@ -79,7 +79,7 @@ fn causal_reverse() {
 
 /// Compares the results of the three checkers for the same histories.
 #[test]
-fn each_sees_what_is_its_own() {
+fn each_checker_reports_only_its_own_anomaly() {
     let read = "read [\"x\",\"y\"] -> [null,1]";
     // Two clients wrote x and y, one after the other. Only `causal-reverse` forbids a read that has y and lacks x.
     let reversed = format!("p0: |-write x 1-|\np1:               |-write y 1-|\np2:    |-{read}-|");

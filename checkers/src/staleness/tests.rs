@@ -263,7 +263,7 @@ fn says_by_how_much_a_read_was_behind() {
 }
 
 #[test]
-fn repeated_values_are_not_judged_and_unfounded_ones_fail() {
+fn repeated_values_are_not_judged_and_a_read_before_its_write_fails() {
     let twice = history_of(&[(Some(1), None, 0, 1), (Some(1), None, 2, 3)]);
     let verdict = BoundedStaleness::measure().check(&twice, Budget::default());
     assert!(

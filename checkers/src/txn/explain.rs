@@ -148,7 +148,9 @@ impl Teller<'_> {
         for (i, (from, to, label)) in edges.iter().enumerate() {
             if left_out > 0 && (STEPS / 2..STEPS / 2 + left_out).contains(&i) {
                 if i == STEPS / 2 {
-                    sentences.push(format!("The chain continues through {left_out} more."));
+                    sentences.push(format!(
+                        "The chain continues through {left_out} more transactions."
+                    ));
                 }
                 continue;
             }
@@ -267,7 +269,7 @@ impl Teller<'_> {
                 "{told}, which is newer in the order that the checker assumed"
             ))
         })
-        .unwrap_or_else(|| "the order of versions says so".to_owned())
+        .unwrap_or_else(|| "this follows from the order of versions".to_owned())
     }
 
     /// Returns the writes of a transaction with their keys, versions and values.

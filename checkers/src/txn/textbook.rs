@@ -56,7 +56,7 @@ fn a_serial_history_passes_with_its_evidence() {
 }
 
 #[test]
-fn a_dirty_write_of_a_transaction_that_may_have_failed_is_none_for_sure() {
+fn a_dirty_write_is_not_reported_if_one_writer_may_have_aborted() {
     // If T1 did not commit, T2 saw an aborted value, which read uncommitted allows. If T1 committed, the writes of T1 and T3 are
     // interleaved: T1 wrote y first, but T3 wrote x first.
     expect(
@@ -70,7 +70,7 @@ fn a_dirty_write_of_a_transaction_that_may_have_failed_is_none_for_sure() {
 }
 
 #[test]
-fn g0_dirty_write_whole() {
+fn g0_dirty_write_is_reported_with_all_details() {
     // T1 and T2 are interleaved: x received 1 and then 2, y received 2 and then 1.
     let judgement = judge(
         r#"p0: |-txn [["append","x",1],["append","y",1]]-|
@@ -276,7 +276,7 @@ fn stale_reads_by_session_and_by_real_time() {
 }
 
 #[test]
-fn what_needs_no_cycle() {
+fn anomalies_without_a_cycle_are_found() {
     for (drawing, code, level) in [
         (
             r#"p0: |-txn [["r","x"]] -> [["r","x",[7]]]-|"#,
@@ -340,7 +340,7 @@ fn an_info_transaction_may_have_happened_or_not() {
 }
 
 #[test]
-fn a_history_without_reads_or_with_mixed_keys_passes_nothing() {
+fn a_history_without_reads_or_with_mixed_keys_is_unknown() {
     for (drawing, code) in [
         (
             r#"p0: |-txn [["append","x",1]]-|"#,

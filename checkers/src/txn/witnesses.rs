@@ -33,7 +33,7 @@ fn shows(history: &History<Txn>, anomaly: Anomaly) -> bool {
 }
 
 #[test]
-fn every_witness_is_a_proof_and_none_is_without_any_one_of_its_transactions() {
+fn every_witness_proves_its_anomaly_and_is_minimal() {
     let mut rng = Pcg64Mcg::seed_from_u64(21);
     let (mut total, mut whole) = (0u64, 0u64);
     let mut seen = std::collections::BTreeMap::new();

@@ -201,7 +201,7 @@ fn a_guarantee_is_violated_exactly_if_no_order_keeps_it() {
 }
 
 #[test]
-fn a_witness_alone_is_a_contradiction_and_none_without_any_of_its_calls() {
+fn each_witness_fails_alone_and_needs_all_its_calls() {
     let mut rng = Pcg64Mcg::seed_from_u64(42);
     let mut proofs = 0;
     for case in 0..cases(2_000) {

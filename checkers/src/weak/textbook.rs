@@ -119,7 +119,7 @@ fn a_session_ends_with_the_first_call_of_unknown_outcome() {
 }
 
 #[test]
-fn a_history_whose_reads_show_nobody_passes_nothing() {
+fn the_verdict_is_unknown_if_no_read_identifies_its_write() {
     let history = parse::<Register>("p0: |--write x 1--| |--write x 1--| |--read x -> 1--|");
     let history = history.expect("a good drawing");
     let verdict = Sessions::all().check(&history, Budget::default());

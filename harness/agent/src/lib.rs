@@ -36,7 +36,10 @@ pub fn node_main(args: &[OsString]) -> Option<ExitCode> {
     }
 }
 
-#[expect(clippy::print_stdout, reason = "it is what it is asked for")]
+#[expect(
+    clippy::print_stdout,
+    reason = "printing `pong` is the purpose of this command"
+)]
 fn ping() -> ExitCode {
     println!("pong");
     ExitCode::SUCCESS

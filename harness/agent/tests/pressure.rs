@@ -141,7 +141,7 @@ fn processor_time_is_burnt_until_it_is_stopped() {
 }
 
 #[test]
-fn memory_is_taken_for_real_and_never_more_than_is_free() {
+fn allocated_memory_is_resident_and_the_oom_killer_prefers_the_daemon() {
     let place = Place::new();
     let resident = |pid: u32| -> u64 {
         let status = fs::read_to_string(format!("/proc/{pid}/status")).unwrap();
@@ -170,7 +170,7 @@ fn memory_is_taken_for_real_and_never_more_than_is_free() {
 }
 
 #[test]
-fn open_files_are_taken_from_the_table_that_all_share() {
+fn open_files_count_against_the_system_wide_table() {
     let place = Place::new();
     assert_eq!(
         place.start("f1", &json!({"descriptors": {"count": 3000}})),
@@ -230,7 +230,7 @@ impl Drop for Opener {
 }
 
 #[test]
-fn a_process_can_open_nothing_more_and_its_successor_neither() {
+fn neither_a_limited_process_nor_its_successor_can_open_files() {
     let place = Place::new();
     let pid_file = place.0.path().join("pid");
     let (mut one, mut other) = (Opener::new(), Opener::new());
@@ -269,7 +269,7 @@ fn a_process_can_open_nothing_more_and_its_successor_neither() {
 }
 
 #[test]
-fn it_ends_by_itself_when_its_time_is_up() {
+fn a_load_ends_by_itself_when_its_time_is_up() {
     let place = Place::new();
     let pid_file = place.0.path().join("pid");
     let mut one = Opener::new();
@@ -283,7 +283,7 @@ fn it_ends_by_itself_when_its_time_is_up() {
 }
 
 #[test]
-fn two_at_once_end_independently() {
+fn two_concurrent_loads_end_independently() {
     let place = Place::new();
     let load = json!({"cpu": {"threads": 1, "nice": 19}});
     place.start("f1", &load);

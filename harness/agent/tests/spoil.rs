@@ -197,7 +197,7 @@ fn chunks_go_back_to_what_they_were_a_while_ago() {
 }
 
 #[test]
-fn chunks_get_into_the_place_of_others() {
+fn misplace_overwrites_a_chunk_with_another_chunk() {
     let disk = Disk::new();
     let before = disk.file("data", 6 * CHUNK);
     let request = disk.request(&json!({"misplace": {}}));
@@ -243,7 +243,7 @@ fn what_the_system_has_written_since_is_left_alone() {
 }
 
 #[test]
-fn only_the_files_that_are_meant_and_hold_data_are_touched() {
+fn only_matching_files_that_hold_data_are_damaged() {
     let disk = Disk::new();
     let wal = disk.file("data/member/0.wal", CHUNK);
     let snap = disk.file("data/member/db", CHUNK);
@@ -264,7 +264,7 @@ fn only_the_files_that_are_meant_and_hold_data_are_touched() {
 }
 
 #[test]
-fn an_unfinished_record_undoes_nothing_and_goes() {
+fn undo_removes_an_unfinished_record_and_restores_nothing() {
     let disk = Disk::new();
     let before = disk.file("data", CHUNK);
     fs::create_dir_all(disk.record()).unwrap();

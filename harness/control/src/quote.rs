@@ -51,7 +51,7 @@ mod tests {
     }
 
     #[test]
-    fn what_shells_stumble_over_arrives_unchanged() {
+    fn shell_metacharacters_arrive_unchanged() {
         let words = [
             "",
             "'",

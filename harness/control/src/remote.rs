@@ -98,7 +98,7 @@ pub enum Error {
         reason: String,
     },
     /// The command did not end before its deadline.
-    #[error("{node}: no end after {after:?}: {command}")]
+    #[error("{node}: did not finish within {after:?}: {command}")]
     Deadline {
         /// The name of the node.
         node: String,

@@ -66,7 +66,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_password_is_in_the_input_and_not_in_the_words() {
+    fn the_password_is_sent_on_stdin_and_not_as_an_argument() {
         let (words, input) = wrap(vec!["id".to_owned()], Some("hunter2"));
         assert_eq!(input, "hunter2\nschism: begin\n");
         assert!(!words.concat().contains("hunter2"));

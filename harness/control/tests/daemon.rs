@@ -66,7 +66,7 @@ fn a_daemon_goes_through_its_life_and_every_command_may_be_repeated() {
 }
 
 #[test]
-fn what_it_started_is_paused_and_killed_with_it() {
+fn child_processes_are_paused_and_killed_with_the_daemon() {
     let dir = tempfile::tempdir().unwrap();
     // The child has a session of its own, as the processes of PostgreSQL do, and it starts a grandchild.
     let script = "setsid sh -c 'sleep 61 & echo $! >grandchild; wait' & echo $! >child; wait";
@@ -96,7 +96,7 @@ fn what_it_started_is_paused_and_killed_with_it() {
 }
 
 #[test]
-fn what_must_not_meet_it_waits_until_it_is_gone() {
+fn while_gone_refuses_to_run_until_the_daemon_is_gone() {
     let dir = tempfile::tempdir().unwrap();
     let d = sleeper(dir.path(), &["sleep", "60"]);
     let fence = d.while_gone("echo \"$1\"", ["fenced"]);
@@ -107,7 +107,7 @@ fn what_must_not_meet_it_waits_until_it_is_gone() {
 }
 
 #[test]
-fn it_is_asked_to_end_and_may_put_its_things_in_order() {
+fn terminate_lets_the_daemon_shut_down_cleanly() {
     let dir = tempfile::tempdir().unwrap();
     let script = "trap 'echo bye >said; exit 0' TERM; while :; do sleep 0.05; done";
     let d = sleeper(dir.path(), &["sh", "-c", script]);
@@ -121,7 +121,7 @@ fn it_is_asked_to_end_and_may_put_its_things_in_order() {
 }
 
 #[test]
-fn a_daemon_is_started_with_what_its_file_says_and_without_it_where_there_is_none() {
+fn a_daemon_gets_the_variables_of_its_environment_file_if_there_is_one() {
     let dir = tempfile::tempdir().unwrap();
     let script = "echo \"$ONE|$TWO\" >>said; exec sleep 60";
     let d = sleeper(dir.path(), &["sh", "-c", script]);

@@ -117,7 +117,7 @@ mod tests {
     }
 
     #[test]
-    fn a_file_keeps_its_mode_and_a_link_its_aim() {
+    fn a_file_keeps_its_mode_and_a_link_keeps_its_target() {
         let dir = tempfile::tempdir().unwrap();
         let at = |name| dir.path().join(name);
         fs::write(at("own"), "old").unwrap();
@@ -183,7 +183,7 @@ mod tests {
     }
 
     #[test]
-    fn what_goes_wrong_leaves_the_file_as_it_was() {
+    fn a_failed_write_leaves_the_file_unchanged() {
         let dir = tempfile::tempdir().unwrap();
         let path = dir.path().join("x");
         put(&path, "old").unwrap();

@@ -94,7 +94,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn brackets_count_only_where_they_are_brackets() {
+    fn brackets_in_strings_and_comments_are_not_counted() {
         let many = "[".repeat(DEEPEST + 1);
         assert_eq!(too_deep(&format!("a: 1\nb: {many}")), Some(2));
         for good in [
@@ -116,7 +116,7 @@ mod tests {
     }
 
     #[test]
-    fn another_encoding_is_named_with_its_line() {
+    fn invalid_utf8_is_reported_with_its_line() {
         let dir = tempfile::tempdir().unwrap();
         let path = dir.path().join("x.yaml");
         std::fs::write(&path, b"a: 1\nb: gr\xfcn\n").unwrap();

@@ -83,7 +83,7 @@ mod tests {
     }
 
     #[test]
-    fn all_frames_are_unpacked_and_the_data_of_others_between_them_is_left_out() {
+    fn all_frames_are_decompressed_and_skippable_frames_are_ignored() {
         let long: Vec<u8> = (0..300_000u32)
             .flat_map(|n| (n / 7).to_le_bytes())
             .collect();

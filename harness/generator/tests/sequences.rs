@@ -92,7 +92,7 @@ fn time_limit_ends_calls_and_sleep() {
     );
 }
 #[test]
-fn delay_is_a_least_gap() {
+fn delay_is_a_minimum_gap() {
     assert_eq!(
         calls_on(9, repeat(w(1)).delay(ns(7)).limit(3)),
         "0:1 7:1 14:1"
@@ -202,7 +202,7 @@ fn on_keeps_to_its_workers() {
     );
 }
 #[test]
-fn each_process_has_its_own_even_after_a_loss() {
+fn each_process_has_its_own_generator_even_after_a_lost_call() {
     let each = each_process(|p: Process| once(w(i64::from(p.0)))).limit(3);
     assert_eq!(
         show(simulate(2, each, imperfect(done))),

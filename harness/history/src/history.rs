@@ -371,7 +371,7 @@ mod tests {
     }
 
     #[test]
-    fn revenant_a_call_after_a_lost_one() {
+    fn a_call_after_an_unknown_outcome_is_refused() {
         for process in [0, u32::MAX] {
             let found = refused([
                 event(0, process, call()),

@@ -110,7 +110,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_measurement_is_none() {
+    fn other_details_yield_no_readings() {
         for other in [
             "",
             "0/8 probes crossed",

@@ -224,7 +224,7 @@ impl Codec for Txn {
     fn decode_call(f: &str, _: Option<Key>, value: Option<&RawValue>) -> Result<TxnCall, String> {
         if f != "txn" {
             return Err(format!(
-                "a transaction has no call {f:?}; it is called txn, and its steps are append, w and r"
+                "unknown function {f:?}; the function of a transaction is txn, and its steps are append, w and r"
             ));
         }
         if let Some((steps, _)) = value.and_then(|value| usual_steps(value.get())) {
@@ -515,7 +515,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_not_a_transaction_is_refused_in_words() {
+    fn invalid_transactions_are_refused_with_a_clear_message() {
         for (json, message) in [
             ("[[\"append\",3]]", "append needs a 64-bit integer"),
             ("[[\"cas\",3,1]]", "unknown variant `cas`"),
@@ -548,7 +548,7 @@ mod tests {
     }
 
     #[test]
-    fn a_step_is_two_keys_wide() {
+    fn a_step_takes_at_most_32_bytes() {
         assert!(size_of::<TxnStep>() <= 32, "{}", size_of::<TxnStep>());
     }
 

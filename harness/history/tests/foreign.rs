@@ -193,7 +193,7 @@ fn records_with_tags_string_keys_and_unknown_fields_are_ops() {
 }
 
 #[test]
-fn formats_are_told_by_their_first_lines() {
+fn formats_are_detected_from_their_first_lines() {
     let cases = [
         (r#"{"index":0,"time":1"#, Format::Journal),
         ("[\n {\"type\"", Format::Json),
@@ -236,7 +236,7 @@ fn transactions(text: &str) -> Result<Vec<String>, String> {
 }
 
 #[test]
-fn plume_says_of_each_access_where_it_is_and_awdit_draws_lines() {
+fn plume_and_awdit_formats_give_the_same_transactions() {
     let told = transactions("w(1,2,0,0)\nr(3,4,0,0)\nw(3,4,1,0)\nr(1,2,0,1)\nw(5,6,1,1)\n");
     let drawn = transactions("w 1 2\nr 3 4\n-----\nr 1 2\n=====\nw 3 4\n-----\nw 5 6\n");
     let (mut told, mut drawn) = (told.unwrap(), drawn.unwrap());
@@ -270,7 +270,7 @@ proptest! {
     /// The reader has two fast paths: one parses lines of the usual form, and one builds transactions without creating ops first.
     /// They must give the same result as the general path.
     #[test]
-    fn every_way_through_plume_text_leads_to_the_same(
+    fn fast_paths_of_the_plume_reader_agree_with_the_general_path(
         accesses in proptest::collection::vec(
             (any::<bool>(), -3i64..3, -3i64..3, 0i64..3, 0i64..2, 0u8..40),
             0..24,
@@ -317,7 +317,7 @@ fn registers(text: &str) -> Result<foreign::Imported<Register>, ForeignError> {
 }
 
 #[test]
-fn what_the_text_leaves_open_is_settled_and_counted() {
+fn ambiguous_or_inconsistent_ops_are_repaired_and_counted() {
     let imported = registers(
         "{:type :info, :process :nemesis, :f :start, :value nil, :index 0}
          {:type :invoke, :process 0, :f :read, :value [:x nil], :time 50, :index 5}
@@ -346,7 +346,7 @@ fn what_the_text_leaves_open_is_settled_and_counted() {
 }
 
 #[test]
-fn what_is_no_register_is_refused_with_its_place() {
+fn invalid_register_ops_are_refused_with_line_and_column() {
     let call = "{:type :invoke, :process 0, :f :write, :value 1}\n";
     for (second, reason) in [
         (

@@ -3,7 +3,7 @@
 #![expect(
     clippy::print_stderr,
     clippy::unwrap_used,
-    reason = "all of this file is a test, and the absence of the corpora is said aloud"
+    reason = "all of this file is a test, and the test prints a warning if the corpora are missing"
 )]
 
 use std::{

@@ -188,7 +188,7 @@ fn bad_lines_are_named_with_their_number_and_what_is_wrong() {
 }
 
 #[test]
-fn a_completion_of_nothing_is_not_written() {
+fn a_completion_without_an_invocation_is_not_written() {
     let mut writer = journal::Writer::<Register, _>::new(Vec::new(), Nodes::default());
     let orphan = event(0, 0, Moment::Complete(Outcome::Ok(RegisterReturn::Done)));
     assert_eq!(

@@ -164,7 +164,7 @@ fn sets_come_back() {
 }
 
 #[test]
-fn counters_come_back_though_jepsens_repeat_what_was_added() {
+fn counters_come_back_although_jepsen_repeats_the_argument_of_an_add() {
     with_and_without::<Counter>(|key| {
         let call = |op| CounterCall {
             key: key.clone(),
@@ -301,7 +301,7 @@ fn guarded_inserts_come_back() {
 }
 
 #[test]
-fn snapshots_come_back_though_their_reads_are_of_pairs() {
+fn snapshots_come_back_although_a_read_of_two_keys_looks_like_a_key_value_pair() {
     let write = SnapshotCall::Write {
         key: name("x"),
         value: 3,

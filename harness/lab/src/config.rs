@@ -185,7 +185,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_usual_lab_is_possible() {
+    fn the_default_configuration_is_valid() {
         LabConfig::new("default", 5, "/usr/bin/schism")
             .validate()
             .unwrap();

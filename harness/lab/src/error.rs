@@ -67,7 +67,7 @@ pub enum LabError {
         reason: String,
     },
     /// Something took too long.
-    #[error("{what}: no end after {after:?}")]
+    #[error("{what}: timed out after {after:?}")]
     Deadline {
         /// The event that did not happen in time.
         what: String,

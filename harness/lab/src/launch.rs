@@ -118,7 +118,7 @@ mod tests {
     }
 
     #[test]
-    fn other_words_are_refused() {
+    fn missing_arguments_and_unknown_steps_are_refused() {
         assert_eq!(parse(&["run".into()]), None);
         assert_eq!(parse(&["walk".into(), "/run/a".into()]), None);
     }

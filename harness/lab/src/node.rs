@@ -164,7 +164,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn by_itself_it_does_nothing() {
+    fn missing_arguments_and_invalid_node_numbers_are_rejected() {
         assert_eq!(node_init_main(&[]), ExitCode::FAILURE);
         assert_eq!(
             node_init_main(&["run".into(), "/nowhere".into(), "0".into()]),

@@ -100,7 +100,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_name_made_to_confuse_does_not() {
+    fn stat_is_parsed_even_if_the_name_contains_parentheses() {
         let text = "12 (a) Z 9 (b)) S 1 12 12 0 -1 4194560 1 0 0 0 0 0 0 0 20 0 1 0 4711 9 9";
         assert_eq!(parse_stat(text), Some(('S', 4711)));
         assert_eq!(parse_stat("12 (a"), None);

@@ -236,7 +236,7 @@ mod tests {
     }
 
     #[test]
-    fn a_lock_is_had_by_one_and_not_on_what_was_removed() {
+    fn a_removed_directory_cannot_be_locked_even_by_a_waiting_thread() {
         let temp = tempfile::tempdir().unwrap();
         let (dir, _) = dead(temp.path());
         let first = dir.lock().unwrap().unwrap();
@@ -263,7 +263,7 @@ mod tests {
     }
 
     #[test]
-    fn directories_that_are_not_a_labs_are_neither_used_nor_removed() {
+    fn foreign_directories_are_neither_used_nor_removed() {
         let temp = tempfile::tempdir().unwrap();
         let dir = RunDir::new(temp.path().join("precious"));
         let thesis = dir.path().join("thesis");

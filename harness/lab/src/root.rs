@@ -281,7 +281,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn everyone_is_known_by_name() {
+    fn the_hosts_file_names_every_node_and_the_control_host() {
         assert_eq!(
             hosts(&LabConfig::new("a", 2, "/bin/x")),
             "127.0.0.1 localhost\n10.77.0.254 control\n10.77.0.1 n1\n10.77.0.2 n2\n"

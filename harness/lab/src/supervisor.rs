@@ -260,14 +260,14 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_end_of_the_owner_matters_unless_it_said_otherwise() {
+    fn the_lab_ends_with_its_owner_unless_the_owner_sent_keep() {
         assert!(owner_is_gone(io::empty()));
         assert!(owner_is_gone(&b"kee"[..]));
         assert!(!owner_is_gone(KEEP));
     }
 
     #[test]
-    fn by_itself_it_does_nothing() {
+    fn the_supervisor_fails_without_a_run_directory() {
         assert_eq!(supervisor_main(&["run".into()]), ExitCode::FAILURE);
     }
 }

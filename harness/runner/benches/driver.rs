@@ -53,7 +53,7 @@ impl Generator<Register> for Writes {
     }
 }
 
-#[expect(clippy::print_stdout, reason = "its output is what it is for")]
+#[expect(clippy::print_stdout, reason = "a benchmark prints its results")]
 fn main() {
     let ops: i64 = std::env::args()
         .filter_map(|arg| arg.parse().ok())
@@ -96,7 +96,7 @@ fn main() {
         .expect("a run that does not panic");
     let (wall, cpu) = (wall.elapsed().as_secs_f64(), cpu_seconds() - cpu);
     println!(
-        "{ops} ops, {WORKERS} workers, {THREADS} threads: {:.0} ops/s, {:.2} us of processor an op, {:.0} MB of journal, peak RSS {:.0} MB",
+        "{ops} ops, {WORKERS} workers, {THREADS} threads: {:.0} ops/s, {:.2} us of CPU time per op, {:.0} MB of journal, peak RSS {:.0} MB",
         ops as f64 / wall,
         cpu * 1e6 / ops as f64,
         bytes as f64 / 1e6,

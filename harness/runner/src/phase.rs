@@ -44,7 +44,7 @@ pub enum RunError {
     #[error("the run was stopped because it could not be recorded: {0}")]
     Sink(#[from] SinkError),
     /// A sink failed in an earlier phase.
-    #[error("the records were closed by an earlier failure; nothing more can be run")]
+    #[error("recording stopped after an earlier failure, so no further phase can run")]
     Closed,
     /// The operating system could not start a thread.
     #[error("cannot start the recorder's thread: {0}")]

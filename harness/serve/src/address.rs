@@ -183,7 +183,7 @@ pub(crate) mod tests {
     }
 
     #[test]
-    fn a_token_is_never_on_the_command_line_nor_in_what_we_say() {
+    fn a_token_is_refused_on_the_command_line_and_never_printed() {
         let refused = Token::from_option("hunter2hunter2hunter2").unwrap_err();
         assert!(!refused.to_string().contains("hunter2"), "{refused}");
         let secret = token("hunter2hunter2hunter2");
@@ -215,7 +215,7 @@ pub(crate) mod tests {
     }
 
     #[test]
-    fn only_all_of_a_token_is_the_token() {
+    fn a_candidate_must_match_the_whole_token() {
         let it = token("0123456789abcdef");
         for (candidate, is) in [
             ("0123456789abcdef", true),

@@ -282,7 +282,7 @@ mod tests {
     }
 
     #[test]
-    fn it_only_shows() {
+    fn only_get_and_head_are_accepted() {
         let host = HeaderMap::from_iter([(header::HOST, HeaderValue::from_static("localhost"))]);
         let uri = "/".parse().unwrap();
         for method in [
@@ -364,7 +364,7 @@ mod tests {
     }
 
     #[test]
-    fn after_the_token_one_stays_on_this_server() {
+    fn the_redirect_that_removes_the_token_stays_on_this_server() {
         for (uri, to) in [
             ("/?token=0123456789abcdef", "/"),
             ("/a/b?x=1&token=0123456789abcdef&y=2", "/a/b?x=1&y=2"),

@@ -164,7 +164,7 @@ mod tests {
     }
 
     #[test]
-    fn no_link_leads_out_of_a_run_and_only_files_are_files() {
+    fn links_cannot_leave_a_run_and_only_regular_files_are_opened() {
         const RUN: &str = "a/b/20261121T024512Z-k3f9";
         let dir = tempfile::tempdir().unwrap();
         let (root, outside) = (dir.path().join("runs"), dir.path().join("secret.txt"));

@@ -161,7 +161,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_in_force_is_what_was_injected_and_not_healed() {
+    fn a_fault_is_active_from_its_injection_until_its_heal() {
         let seen = folded(&[
             json!({"type": "phase", "name": "workload"}),
             fault(1, "plan", true),
@@ -185,7 +185,7 @@ mod tests {
     }
 
     #[test]
-    fn it_stays_small_and_inert_whatever_is_said() {
+    fn hostile_events_leave_the_picture_small_and_free_of_control_characters() {
         let attacks: Vec<String> =
             serde_json::from_str(include_str!("../../../reports/tests/hostile.json")).unwrap();
         let mut events = vec![

@@ -347,7 +347,7 @@ mod tests {
     }
 
     #[test]
-    fn what_does_not_fit_comes_after() {
+    fn remaining_events_are_fetched_with_after() {
         let file = journal((0..1_000).map(event));
         let (mut all, mut after) = (Vec::new(), None);
         loop {
@@ -368,7 +368,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_event_is_counted_and_what_is_torn_left_out() {
+    fn unreadable_lines_are_counted_and_a_torn_last_line_is_ignored() {
         let mut lines: Vec<String> = (0..10).map(event).collect();
         lines.insert(3, "garbage\n".to_owned());
         lines.insert(

@@ -205,7 +205,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn so_is_one_that_asks_a_byte_at_a_time() {
+    async fn a_client_that_sends_one_byte_at_a_time_is_disconnected() {
         let (mut line, mut theirs) = line(8, Duration::from_millis(50)).await;
         tokio::spawn(async move {
             while theirs.write_all(b"G").await.is_ok() {
@@ -218,7 +218,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn one_that_reads_is_not() {
+    async fn a_client_that_reads_stays_connected() {
         let (mut line, mut theirs) = line(8, Duration::from_secs(600)).await;
         let reader = tokio::spawn(async move {
             let mut all = Vec::new();
@@ -230,7 +230,7 @@ mod tests {
     }
 
     #[test]
-    fn what_to_do_is_said_where_nobody_can_listen() {
+    fn listen_errors_say_what_to_do() {
         let socket = SocketAddr::from(([127, 0, 0, 1], 8080));
         let said = |kind: io::ErrorKind| cannot_listen(socket, &kind.into());
         assert!(said(io::ErrorKind::AddrInUse).contains("--port 8081"));

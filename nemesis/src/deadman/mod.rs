@@ -348,7 +348,7 @@ mod tests {
     }
 
     #[test]
-    fn a_run_is_a_plain_file_name() {
+    fn timer_names_are_safe_in_paths_and_undo_names_sort_in_order() {
         assert_eq!(file_name("../etc/x y"), "---etc-x-y");
         assert!(undo_name(FaultId(10)) > undo_name(FaultId(9)));
         assert!(*undo_name(FaultId(0)) > *format!("{OF_RUN}disks") && OF_RUN > LAST);
@@ -358,7 +358,7 @@ mod tests {
     }
 
     #[test]
-    fn root_undos_are_in_the_care_of_root() {
+    fn the_timer_of_a_root_undo_is_stopped_as_root() {
         let undo = Command::new(["nft"]).root();
         let dead = DeadMan::new(
             Cluster::new(Vec::new(), Vec::new()),

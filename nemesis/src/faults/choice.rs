@@ -172,7 +172,7 @@ pub(super) fn affordable(view: &View<'_>, node: &str) -> Result<(), Skip> {
         return Ok(());
     }
     Err(Skip(format!(
-        "{}, taking {node} would leave no majority",
+        "{}, impairing {node} would leave no majority",
         already(view)
     )))
 }
@@ -181,10 +181,10 @@ pub(super) fn affordable(view: &View<'_>, node: &str) -> Result<(), Skip> {
 pub(super) fn already(view: &View<'_>) -> String {
     let impaired: Vec<_> = view.impaired().into_iter().collect();
     match (impaired.is_empty(), view.tight) {
-        (true, _) => "with each node seeing just a majority".to_owned(),
+        (true, _) => "with each node reaching only a bare majority".to_owned(),
         (false, false) => format!("with {} already impaired", impaired.join(", ")),
         (false, true) => format!(
-            "with {} already impaired and each node seeing just a majority",
+            "with {} already impaired and each node reaching only a bare majority",
             impaired.join(", ")
         ),
     }

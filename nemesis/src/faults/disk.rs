@@ -126,7 +126,7 @@ impl Fault for Disk {
         About {
             does: "makes the disk with a node's data full, read-only or slow, or fails its reads, writes or syncs, for all files or some",
             needs: "root, /dev/fuse on the nodes, and a target that says where its data is",
-            verified: "the same operation on a file next to the data fails or is slow; a failure rate below 0.7 % may be missed",
+            verified: "an affected operation fails or is slow on a test file next to the data; a failure rate below 0.7 % may be missed",
             healed: "nothing fails any more; the process runs",
         }
     }

@@ -175,13 +175,13 @@ mod tests {
     }
 
     #[test]
-    fn a_bridge_is_of_both_halves() {
+    fn the_bridge_node_belongs_to_both_halves() {
         assert_eq!(Links::bridge(5).groups(), [vec![0, 1, 2], vec![2, 3, 4]]);
         assert_eq!(Links::bridge(4).groups(), [vec![0, 1, 2], vec![2, 3]]);
     }
 
     #[test]
-    fn in_a_ring_each_sees_another_majority() {
+    fn in_a_ring_each_node_sees_a_different_majority() {
         for size in 4..=25 {
             let links = Links::ring(size).unwrap();
             let views: BTreeSet<_> = (0..size).map(|n| sees(&links, n)).collect();

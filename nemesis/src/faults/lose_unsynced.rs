@@ -107,7 +107,7 @@ impl Fault for LoseUnsynced {
             does: "kills the processes of a node and loses what they had written but not synced, as a power failure does",
             needs: "root, /dev/fuse on the nodes, and a target that says where its data is",
             verified: "of two files written just before, the synced one is intact and the other one is empty",
-            healed: "it is started with the data that is left, and runs",
+            healed: "the process is restarted with the remaining data, and is running",
         }
     }
     fn check(&self, case: &mut Case<'_>) {

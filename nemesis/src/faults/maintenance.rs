@@ -63,7 +63,7 @@ impl Fault for Maintenance {
     fn about(&self) -> About {
         About {
             does: "does what operators do from time to time: compacts history, defragments a database",
-            needs: "root, and a target that knows such chores, with its tools on the nodes",
+            needs: "root, a target that supports maintenance tasks, and that target's tools on the nodes",
             verified: "a value that the node reports, or its data on disk, has changed",
             healed: "there is nothing to undo",
         }

@@ -31,7 +31,7 @@ impl Fault for MoveLeader {
     fn about(&self) -> About {
         About {
             does: "hands the leadership to another node",
-            needs: "a target with a command that moves its leader, with its tools on the nodes",
+            needs: "a target that has a command to move its leader, and the target's tools on the nodes",
             verified: "the other node reports that it is the leader",
             healed: "there is nothing to undo: any node may lead",
         }

@@ -219,7 +219,7 @@ impl Fault for Packets {
         if said.delay + said.jitter > LONGEST {
             case.refuse(
                 "packets can be delayed by at most one second",
-                "use partition, which holds them back for good",
+                "use `partition` to block packets completely",
             );
         }
         if said.jitter.is_zero() && self.distribution.is_some() {

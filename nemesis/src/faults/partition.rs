@@ -165,7 +165,7 @@ impl Fault for Partition {
         let mut isolated: Vec<&Node> = drawn.order[..drawn.isolated].to_vec();
         if self.clients {
             if isolated.is_empty() {
-                notes.push("this shape isolates nobody: clients reach every node".into());
+                notes.push("this shape isolates no node, so clients still reach every node".into());
             } else if view.control_addresses.is_empty() && !view.own_links {
                 return Err(Skip(
                     "clients cannot be cut off: the address they come from is not known".into(),

@@ -40,7 +40,7 @@ pub struct NoFilter {
 
 const LOOK: &str = r#"
 if command -v nft >/dev/null 2>&1; then
-    # Try the commands of a cut and of its undo in one transaction, because some kernels lack a part of nftables.
+    # Some kernels support only a part of nftables. So try the commands that cut and restore a link, all in one transaction.
     if said=$(nft "add table inet schism_probe
         add chain inet schism_probe cut { type filter hook input priority -5; policy accept; }
         add chain inet schism_probe on { type filter hook forward priority -5; policy accept; }

@@ -38,7 +38,7 @@ for drop; do
     case $drop in 4*) t=iptables; four=1 ;; *) t=ip6tables; six=1 ;; esac
     $t -w 5 -N "$chain" 2>/dev/null
     case $drop in *ctorigdstport*) tracks || continue ;; esac
-    # There are no quotes, so that the shell splits the rule into words: an address, numbers and names of options.
+    # The rule is unquoted so that the shell splits it into words. It contains only an address, numbers and option names.
     $t -w 5 -A "$chain" ${{drop#? }} || {{ remove "$chain"; exit 1; }}
 done
 for from in FORWARD INPUT; do

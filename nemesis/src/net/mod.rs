@@ -363,7 +363,7 @@ mod tests {
     }
 
     #[test]
-    fn an_iptables_cut_is_told_by_arguments() {
+    fn an_iptables_cut_passes_its_rules_as_arguments() {
         let net = filter(Filter::Iptables);
         let node = Node::new("n1", "db1");
         let cut = net.cut("f3", &node, &peers());
@@ -382,7 +382,7 @@ mod tests {
     }
 
     #[test]
-    fn a_cut_that_tells_the_sender_resets_tcp_and_rejects_the_rest() {
+    fn a_rejecting_cut_resets_tcp_and_rejects_other_protocols() {
         let node = Node::new("n1", "db1");
         let manner = Manner {
             reject: true,
@@ -442,7 +442,7 @@ mod tests {
     }
 
     #[test]
-    fn a_cut_of_a_protocol_spares_the_others_and_what_finds_neighbours() {
+    fn a_cut_of_a_protocol_spares_other_protocols_and_neighbour_discovery() {
         let node = Node::new("n1", "db1");
         let peers = ["db2", "ctl"].map(|address| Peer::Node(Node::new("n2", address)));
         let cut = |kind, protocol, ports: &[u16]| {

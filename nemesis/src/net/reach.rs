@@ -17,7 +17,7 @@ try() {
         case $said in *refused*) return 0 ;; *"No such file"*) ;; *) return 1 ;; esac
     fi
     if command -v nc >/dev/null 2>&1; then
-        # Most kinds of nc mention a refusal only with -v, and that of Alpine only with two. A small one knows neither -v nor -z.
+        # Most versions of nc report a refusal only with -v, and the one in Alpine needs -v twice. Minimal versions lack -v and -z.
         said=$(nc -n -v -v -z -w 1 "$1" "$port" </dev/null 2>&1) && return 0
         case $said in *option*) said=$(nc -w 1 "$1" "$port" </dev/null 2>&1 >/dev/null) && return 0 ;; esac
         case $said in *refused*) return 0 ;; *) return 1 ;; esac

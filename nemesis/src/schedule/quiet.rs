@@ -124,7 +124,7 @@ mod tests {
     }
 
     #[test]
-    fn half_a_wish_is_refused() {
+    fn an_incomplete_or_always_quiet_period_is_refused() {
         let only = Quiet {
             every: seconds(60),
             ..Quiet::default()

@@ -493,7 +493,7 @@ enum Word {
 #[derive(Deserialize)]
 #[serde(
     untagged,
-    expecting = "expected weights: { partition: 3, kill: 1 }, or even"
+    expecting = "expected weights such as { partition: 3, kill: 1 }, or the word `even`"
 )]
 enum Weights {
     Even(Even),

@@ -95,7 +95,7 @@ pub(super) enum Follow {
 }
 
 #[derive(Debug, Clone, PartialEq)]
-#[expect(clippy::large_enum_variant, reason = "there is one a track")]
+#[expect(clippy::large_enum_variant, reason = "each track has only one state")]
 pub(super) enum State {
     /// The next fault comes at `until`.
     Resting { until: Nanos },

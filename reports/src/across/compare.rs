@@ -244,7 +244,7 @@ mod tests {
     }
 
     #[test]
-    fn of_two_runs_of_the_same_system_at_most_one_pair_in_twenty_shows_a_change() {
+    fn the_false_alarm_rate_is_at_most_5_percent() {
         let mut random = SplitMix(7);
         let long = long_run(&mut random);
         const PAIRS: usize = 100;
@@ -258,7 +258,7 @@ mod tests {
     }
 
     #[test]
-    fn half_as_slow_again_is_seen() {
+    fn a_latency_increase_of_50_percent_is_detected() {
         let mut random = SplitMix(8);
         let long = long_run(&mut random);
         let slower: Vec<Second> = long
@@ -280,7 +280,7 @@ mod tests {
     }
 
     #[test]
-    fn a_fall_to_almost_nothing_is_more_than_any_noise_of_a_ratio() {
+    fn a_fall_to_almost_zero_is_a_change_even_if_noise_exceeds_1() {
         let change = |name, by| Change {
             name,
             was: 100.0,

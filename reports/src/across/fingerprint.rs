@@ -108,7 +108,7 @@ mod tests {
     }
 
     #[test]
-    fn it_never_changes_because_baselines_keep_it() {
+    fn the_hash_is_stable_because_baselines_store_fingerprints() {
         assert_eq!(of(&["partition"]).as_str(), "08aa5b27ff97");
     }
 

@@ -110,7 +110,7 @@ mod tests {
     }
 
     #[test]
-    fn of_no_runs_nothing_is_known() {
+    fn without_trials_the_interval_is_zero_to_one() {
         let none = wilson(0, 0);
         assert_eq!((none.low, none.high), (0.0, 1.0));
         assert_eq!(none.text(), "0/0");

@@ -9,8 +9,8 @@ use crate::{
 /// Returns the track record as Markdown. The oldest finding comes first.
 pub fn track_record(board: &Board) -> String {
     let mut page = String::from(
-        "# Track record\n\nWhat was found, and how to see it again. Written by schism whenever a run ends; a row stays \
-         when its violation is gone.\n\n",
+        "# Track record\n\nThe violations that runs have found, and the commands that show them. schism rewrites this file after each run. A row stays \
+         even if its violation no longer occurs.\n\n",
     );
     if board.rows.is_empty() {
         page.push_str("Nothing has been found so far.\n");

@@ -98,7 +98,7 @@ mod tests {
     const SECOND: i64 = 1_000_000_000;
 
     #[test]
-    fn the_clocks_own_error_is_taken_off() {
+    fn the_offset_of_the_nodes_clock_is_subtracted() {
         let clock = NodeClock {
             offset: 2 * SECOND,
             uncertainty: Nanos(5),
@@ -108,7 +108,7 @@ mod tests {
     }
 
     #[test]
-    fn a_clock_that_a_fault_made_wrong_is_followed_there_and_back() {
+    fn the_offset_of_a_clock_fault_is_subtracted_only_during_the_fault() {
         let mut alignment = Alignment::new("n1", 0, None, &[]);
         alignment.wrong.push(Wrong {
             from: 9 * SECOND,

@@ -306,7 +306,7 @@ mod tests {
     }
 
     #[test]
-    fn what_broke_and_who_leads_is_told_from_the_rest() {
+    fn lines_are_classified_by_level_and_keywords() {
         for (raw, kind) in [
             (r#"{"level":"fatal","msg":"x"}"#, LogKind::Panic),
             ("thread 'main' panicked at src/main.rs:1:1", LogKind::Panic),
@@ -325,7 +325,7 @@ mod tests {
     }
 
     #[test]
-    fn fields_are_told_after_the_message() {
+    fn json_fields_are_shown_after_the_message() {
         let line = Line::read(
             r#"{"level":"warn","ts":"2026-11-21T12:00:00Z","caller":"a.go:1","msg":"slow","took":"2s"}"#,
         );
@@ -335,7 +335,7 @@ mod tests {
     }
 
     #[test]
-    fn text_of_any_bytes_is_survived() {
+    fn malformed_lines_do_not_panic() {
         for raw in [
             "ä2026-11-21 12:00:00ä",
             "2026-11-21 12:00:00.",

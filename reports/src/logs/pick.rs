@@ -163,7 +163,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn lines_that_differ_in_numbers_say_the_same() {
+    fn lines_that_differ_only_in_numbers_are_similar() {
         assert_eq!(shape("took 12.5ms for 8e9f"), shape("took 7.25ms for 0a"));
         assert_ne!(shape("lost leader"), shape("found leader"));
     }

@@ -14,7 +14,7 @@ pub(crate) fn clock(node: &NodeLines) -> String {
         clock.offset,
         clock.offset.unsigned_abs() <= clock.uncertainty.0,
     ) {
-        (_, true) => "right".to_owned(),
+        (_, true) => "correct".to_owned(),
         (1.., _) => format!("{} ahead", nanos(Nanos(clock.offset.unsigned_abs()))),
         _ => format!("{} behind", nanos(Nanos(clock.offset.unsigned_abs()))),
     };

@@ -252,7 +252,7 @@ function explorer(d) {
       return row;
     }));
     const first = n ? page * PAGE + 1 : 0;
-    $("x-rows").textContent = `Calls ${grouped(first)}–${grouped(page * PAGE + inView.length)} of ${grouped(n)} that fit in this view`;
+    $("x-rows").textContent = `Calls ${grouped(first)}–${grouped(page * PAGE + inView.length)} of ${grouped(n)} that match the filter in this view`;
     $("x-before").disabled = page === 0;
     $("x-after").disabled = (page + 1) * PAGE >= n;
   }

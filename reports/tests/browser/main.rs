@@ -95,7 +95,7 @@ fn quiet(browser: &Browser, name: &str) {
 
 #[test]
 #[ignore = "long"]
-fn every_kind_of_page_opens_from_a_file_asks_nobody_and_complains_of_nothing() {
+fn every_kind_of_page_opens_from_a_file_without_requests_or_errors() {
     let Some(mut browser) = browser() else { return };
     let pages = Pages::new();
     for (name, report) in kinds() {
@@ -467,7 +467,7 @@ fn printed_text(pdf: &[u8]) -> Option<String> {
     std::fs::write(&file, pdf).expect("the PDF is written");
     let Ok(out) = Command::new("pdftotext").arg(&file).arg("-").output() else {
         assert!(!required(), "no pdftotext: apt-get install poppler-utils");
-        eprintln!("the text on paper was not looked at: apt-get install poppler-utils");
+        eprintln!("the text of the PDF was not checked: apt-get install poppler-utils");
         return None;
     };
     assert!(
@@ -530,7 +530,7 @@ fn violations(browser: &mut Browser, axe: &str) -> Value {
 
 #[test]
 #[ignore = "long"]
-fn colours_are_told_apart() {
+fn colours_have_the_expected_contrast_with_the_background() {
     let Some(mut browser) = browser() else { return };
     let pages = Pages::new();
     browser.open(&pages.write("colours", &fixture::failing(300)));

@@ -38,7 +38,7 @@ fn failing(more: u64) -> Report {
 }
 
 #[test]
-fn a_finding_stands_where_it_came_about() {
+fn a_finding_appears_in_the_column_of_the_fault_during_which_it_occurred() {
     let report = failing(0);
     let calls: Vec<u64> = report.matrix.columns.iter().map(|c| c.calls).collect();
     assert_eq!(calls[3], report.stats.counts.total());
@@ -67,7 +67,7 @@ fn nothing_is_called_clear_while_violations_were_only_counted() {
 }
 
 #[test]
-fn a_fault_that_nobody_saw_bite_tests_nothing() {
+fn an_unverified_fault_counts_as_not_tested() {
     let report = fixture::undecided();
     let linearizable = cells(&report, "linearizable");
     assert_eq!(linearizable[1], Cell::NotTested);
@@ -114,7 +114,7 @@ fn a_property_that_implies_nothing_has_a_row_of_its_own() {
 }
 
 #[test]
-fn the_card_of_cap_says_what_each_side_was_given() {
+fn the_cap_card_shows_the_availability_of_each_side() {
     let (history, _) = fixture::stale(3_000);
     let serves = |call: &history::RegisterCall| {
         Some(match call.op {

@@ -60,7 +60,7 @@ fn bank() -> History<Bank> {
 }
 
 #[test]
-fn a_bank_is_told_in_its_own_words() {
+fn a_bank_report_uses_bank_terms_and_omits_registers_and_faults() {
     let checker = Balances::new([Key::Int(0), Key::Int(1)], 10);
     let report = judged(
         &bank(),
@@ -96,7 +96,7 @@ fn a_bank_is_told_in_its_own_words() {
 }
 
 #[test]
-fn transactions_that_pass_say_what_level_that_is() {
+fn a_passing_transaction_report_names_the_strongest_level() {
     let history: History<Txn> = parse(
         r#"
         p0: |--txn [["append",1,5]]--|

@@ -25,7 +25,7 @@ fn lines(rows: &[LogRow]) -> Vec<(Option<i64>, &str, LogKind, &str)> {
 }
 
 #[test]
-fn lines_stand_at_the_time_of_the_run_whatever_the_nodes_clock_said() {
+fn log_times_are_corrected_for_the_clock_error_of_each_node() {
     let report = fixture::whole();
     let logs = report.logs.as_ref().expect("the report has logs");
     let lines = lines(&logs.rows);
@@ -54,7 +54,7 @@ fn lines_stand_at_the_time_of_the_run_whatever_the_nodes_clock_said() {
 }
 
 #[test]
-fn what_matters_is_picked_and_the_rest_is_counted() {
+fn important_log_lines_are_shown_and_repeats_are_counted() {
     let report = fixture::whole();
     let logs = report.logs.as_ref().expect("the report has logs");
     let n1 = &logs.nodes[0];
@@ -125,7 +125,7 @@ fn a_log_of_any_size_makes_a_page_of_bounded_size() {
 }
 
 #[test]
-fn a_run_without_logs_says_so_and_one_without_its_beginning_has_no_times() {
+fn the_page_mentions_missing_logs_and_a_missing_start_time() {
     let page = html::page(&fixture::passing());
     assert!(page.contains("No logs were fetched from the nodes."));
     assert!(!page.contains(">Logs</h3>"));
@@ -180,7 +180,7 @@ fn the_shares_of_a_side_are_those_of_its_calls() {
 }
 
 #[test]
-fn the_first_screen_says_what_it_means_how_sure_and_what_to_type() {
+fn the_first_screen_explains_the_verdict_its_confidence_and_the_next_command() {
     let hero = |report: &schism_reports::Report| {
         let page = html::page(report);
         let end = page.find("<dl class=\"facts\">").expect("a list of facts");
@@ -228,7 +228,7 @@ fn the_first_screen_says_what_it_means_how_sure_and_what_to_type() {
 }
 
 #[test]
-fn a_run_that_broke_says_what_where_and_what_to_type() {
+fn the_page_of_a_broken_run_shows_the_error_the_node_and_the_next_commands() {
     let page = broken::page(&fixture::broken());
     for part in [
         "<title>! ERROR register × partition+kill × etcd</title>",
@@ -248,7 +248,7 @@ fn a_run_that_broke_says_what_where_and_what_to_type() {
     let later = broken::page(&Aftermath {
         calls: 12_345,
         phase: "workload".to_owned(),
-        message: "n3: no end after 10s: etcd".to_owned(),
+        message: "n3: did not finish within 10s: etcd".to_owned(),
         in_force: vec!["partition {n1} | {n2 n3}".to_owned()],
         logs: fixture::logs(),
         ..fixture::broken()

@@ -101,7 +101,7 @@ fn more_faults_than_can_be_drawn_are_counted() {
 }
 
 #[test]
-fn a_long_proof_is_cut_with_its_length() {
+fn a_shortened_proof_states_its_full_length() {
     let (history, finding) = fixture::stale(300);
     let finding = Finding {
         witness: history.spans().iter().take(90).map(|s| s.invoked).collect(),
@@ -126,7 +126,7 @@ fn a_long_proof_is_cut_with_its_length() {
 }
 
 #[test]
-fn no_call_and_one_call_are_pages_too() {
+fn runs_with_zero_or_one_call_render_correctly() {
     for (report, story) in [
         (fixture::empty(), "received no calls"),
         (fixture::single(), "received 1 call"),

@@ -162,7 +162,7 @@ fn junit_is_valid_whatever_the_system_under_test_says() {
 /// Checks documents with reruns. Ant's schema has no element for reruns, so it rejects these documents. Without the reruns, the
 /// same documents must be valid.
 #[test]
-fn what_was_run_again_is_told_as_such_and_never_as_flaky() {
+fn reruns_are_reported_as_reruns_and_never_as_flaky() {
     let (passing, failing, broken) = (fixture::passing(), fixture::failing(0), broken());
     let reruns = [
         Rerun {
@@ -227,7 +227,7 @@ fn the_schemas_refuse_what_each_forbids() {
 }
 
 #[test]
-fn junit_says_of_each_way_to_end_what_a_dashboard_counts() {
+fn junit_counts_each_outcome_as_failure_error_or_skip() {
     let broken = broken();
     let undecided = fixture::undecided();
     let failing = fixture::failing(0);

@@ -69,7 +69,7 @@ fn the_card_has_the_whole_proof() {
      schism show 20261121T024512Z-k3f9/1
        shows this finding in the terminal, with every call
      schism run etcd --lab 5 --time 60s --seed 0x5eed1a7c
-       runs it again with the same decisions; the system's own timing may differ
+       repeats the run with the same random choices; the system's own timing may differ
 "
     );
     assert_eq!(text::card(&report, 2, Style::PLAIN), None);
@@ -184,7 +184,7 @@ fn the_same_input_gives_the_same_bytes() {
 }
 
 #[test]
-fn the_page_forbids_itself_to_load_anything_and_to_run_what_is_not_ours() {
+fn the_page_policy_blocks_external_resources_and_foreign_scripts() {
     let page = html::page(&fixture::failing(0));
     let policy = "content=\"default-src 'none'; script-src 'sha256-";
     let (_, rest) = page.split_once(policy).expect("the page has a CSP");
@@ -226,7 +226,7 @@ fn the_page_tells_the_finding_with_its_proof_and_its_fault() {
 }
 
 #[test]
-fn junit_charts_one_property_a_case() {
+fn junit_has_one_test_case_per_property() {
     let fail = junit::document(
         &fixture::failing(0),
         OnUnknown::Error,
@@ -337,7 +337,7 @@ fn a_refused_value_that_was_returned_points_at_the_adapter() {
 }
 
 #[test]
-fn of_an_imported_history_no_more_is_said_than_is_known() {
+fn the_report_of_an_imported_history_claims_only_what_is_known() {
     let (history, finding) = fixture::stale(0);
     let meta = RunMeta {
         imported: true,
@@ -359,7 +359,7 @@ fn of_an_imported_history_no_more_is_said_than_is_known() {
 }
 
 #[test]
-fn doubts_are_named_where_they_are() {
+fn the_summary_lists_the_reasons_to_doubt_a_finding() {
     let (history, finding) = fixture::stale(0);
     let meta = RunMeta {
         imported: true,
@@ -475,7 +475,7 @@ fn a_terminal_without_unicode_gets_ascii() {
 
 /// Tests the view of one call of a finding: the read that returned an old value while the partition was in force.
 #[test]
-fn a_call_is_told_with_the_findings_and_faults_of_its_time() {
+fn the_view_of_a_call_shows_its_findings_and_the_active_faults() {
     let (history, finding) = fixture::stale(0);
     let report = fixture::failing(0);
     let last = finding.witness.last().expect("a proof has calls");

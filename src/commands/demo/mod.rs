@@ -27,7 +27,7 @@ pub(crate) fn demo(args: &DemoArgs, terminal: &Terminal) -> Result<Exit, Failure
     let stage = Stage::new(args, terminal)?;
     if args.sweep && args.topic != Some(Topic::Quorum) {
         return Err(Failure::usage(
-            "--sweep is about quorums: schism demo quorum --sweep",
+            "--sweep works only with the topic quorum: schism demo quorum --sweep",
         ));
     }
     match args.topic {

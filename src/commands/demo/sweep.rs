@@ -85,7 +85,7 @@ pub(super) fn sweep(stage: &Stage<'_>, n: u8) -> Result<Exit, Failure> {
     terminal.say("\n");
     let say = |paragraph: &str| terminal.say(&text::paragraph(paragraph, 0, style));
     say(
-        "What R + W > N does not guarantee: an order for reads and writes that overlap. While a write is in flight, one read may \
+        "R + W > N does not guarantee an order for concurrent reads and writes. While a write is in flight, one read may \
          return the new value and the next one the old value again, and a write that was reported as lost may show up later. \
          Concurrent writes are ordered by timestamp, and one of them vanishes. And a read-modify-write can still undo another \
          client's work: `schism demo` ends with a bank that loses money this way.",

@@ -206,7 +206,7 @@ pub(super) const CODES: &[Code] = &[
         CALL,
         "unknown-code",
         "your program answered with an error code that the protocol does not define, so the call may have taken effect",
-        "use one of the protocol's codes; only they can state that a call had no effect",
+        "use one of the protocol's codes; no other code can state that a call had no effect",
     ),
     of(
         CALL,
@@ -230,7 +230,7 @@ pub(super) const CODES: &[Code] = &[
     of(
         CALL,
         "aborted",
-        "the transaction was aborted, so none of its messages was committed",
+        "the transaction was aborted, so none of its messages were committed",
         "nothing: the log workload on Kafka aborts some transactions on purpose",
     ),
     of(
@@ -422,7 +422,7 @@ pub(super) const CODES: &[Code] = &[
     of(
         FAULT,
         "busy",
-        "a node already had a fault that excludes this one",
+        "a node already had another fault that cannot be combined with this one",
         "nothing",
     ),
     of(

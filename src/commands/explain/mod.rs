@@ -185,7 +185,7 @@ mod tests {
     }
 
     #[test]
-    fn no_code_of_ours_is_a_checkers_too() {
+    fn no_code_is_also_in_the_catalogue_of_the_checkers() {
         for code in CODES {
             assert!(catalogue::explain(code.code).is_none(), "{}", code.code);
             assert!(!code.words.ends_with('.') && !code.remedy.is_empty());

@@ -68,10 +68,7 @@ const TERMS: &[(&str, &str)] = &[
         "every call appears to take effect at one moment between its start and its answer",
     ),
     ("witness", "the calls that prove a finding"),
-    (
-        "minimal",
-        "a proof that would prove nothing if any of its calls were removed",
-    ),
+    ("minimal", "a proof that needs every one of its calls"),
     (
         "final reads",
         "reads of all data on every node, after all faults are healed",
@@ -87,7 +84,7 @@ const TERMS: &[(&str, &str)] = &[
     ("new", "a finding that is not in baseline.yaml"),
     (
         "expired",
-        "a finding that baseline.yaml accepted until a date that has passed",
+        "a finding whose entry in baseline.yaml is past its expiry date",
     ),
     ("drift", "an accepted finding that no longer appears"),
     (

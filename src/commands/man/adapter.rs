@@ -8,8 +8,8 @@ const PARTS: [(&str, &str, &str); 7] = [
         "OVER HTTP",
         "Each call becomes one request. schism replaces {key}, {value}, {from} and {to}, and escapes them in paths. In json, a \
          string that consists of a single placeholder stays a number. value is a JSONPath (RFC 9535) to an integer, to a string \
-         that contains one, or to null, which means absent; without value, the whole answer is the number. absent and mismatch list \
-         the statuses with that meaning. headers may contain ${env:NAME} for secrets. cas is optional.",
+         that contains one, or to null, which means absent; without value, the whole answer is the number. absent lists the statuses \
+         that mean that the key does not exist, and mismatch those that mean that a cas found another value. headers may contain ${env:NAME} for secrets. cas is optional.",
         "adapter: mydb\nport: 7000\nops:\n  read:  { get: \"/kv/{key}\", value: \"$.value\", absent: 404 }\n  write: { put: \
          \"/kv/{key}\", json: { value: \"{value}\" } }\n  cas:   { post: \"/kv/{key}/cas\", json: { from: \"{from}\", to: \
          \"{to}\" }, mismatch: 409 }",
@@ -20,8 +20,8 @@ const PARTS: [(&str, &str, &str); 7] = [
          are served. If two workloads have functions with the same names, such as a set and a counter, put the functions \
          under the names of their workloads, as below. The placeholders are {key} and {value}; for a transfer {from}, {to} \
          and {amount}; and everywhere {space}, a name that no other run uses. prepare is called once before all other \
-         calls, and its placeholders are the workload's settings; with each, it is called once for every number below \
-         that setting. value may match several places, such as $.items[*].id, and is then a list. mismatch means that a \
+         calls, and its placeholders are the workload's settings; with each: accounts, it is called once for every number \
+         from 0 to accounts - 1, and {each} is that number. value may match several places, such as $.items[*].id, and is then a list. mismatch means that a \
          call was refused; for prepare, it means that the work was already done.",
         "ops:\n  bank:\n    prepare:  { put: \"/{space}/{each}\", each: accounts, json: { balance: \"{balance}\" }, mismatch: 409 }\n    read:     \
          { get: \"/{space}\", value: \"$.accounts\" }     # {\"0\": 100, \"1\": 100}\n    transfer: { post: \"/{space}\", json: { from: \
@@ -31,7 +31,7 @@ const PARTS: [(&str, &str, &str); 7] = [
     (
         "OUTCOMES",
         "Each call ends as ok; as fail, if it certainly did not take effect and never will; or as info, if it may have taken \
-         effect. A single status has priority over its class, and your lists have priority over the defaults, which are \
+         effect. A single status, such as 202, has priority over its class, such as 2xx, and your lists have priority over the defaults, which are \
          shown here. Anything that is not listed is info. A read without a result is fail, which is always safe. \
          timeout: 2s sets a time limit for requests; without it, the run's op_timeout ends a call as info.",
         "outcomes:\n  ok: 2xx\n  fail: [refused, 400, 401, 403, 405]\n  info: [timeout, reset, 202, 429, 5xx]",
@@ -49,7 +49,7 @@ const PARTS: [(&str, &str, &str); 7] = [
          schism sends  {\"id\":1,\"op\":\"write\",\"key\":17,\"value\":93,\"deadline_ms\":5000}\n\
          program says  {\"id\":1,\"ok\":null}\n\
          schism sends  {\"id\":2,\"op\":\"read\",\"key\":17,\"deadline_ms\":5000}\n\
-         program says  {\"id\":2,\"ok\":93}             null is absent\n\
+         program says  {\"id\":2,\"ok\":93}             null: the key is absent\n\
          schism sends  {\"id\":3,\"op\":\"cas\",\"key\":17,\"from\":1,\"to\":2,\"deadline_ms\":5000}\n\
          program says  {\"id\":3,\"fail\":\"mismatch\"}   or \"info\": \"connection reset\"",
     ),
@@ -91,10 +91,10 @@ const PARTS: [(&str, &str, &str); 7] = [
     ),
     (
         "TESTING AN ADAPTER",
-        "schism adapter try shows one call: the request, the answer, the outcome, and the rule that decided it. schism adapter test \
+        "schism adapter try shows one call: the request, the answer, the outcome, and the rule that decided the outcome. schism adapter test \
          runs twelve checks for a register, and six for every other workload that is served. The most important check drops the \
-         answers to calls that the node carried out, and then checks whether the adapter reports fail for any of them. A wrong fail \
-         makes a correct database look broken.",
+         answers to calls that the node carried out, and then checks whether the adapter reports fail for any of them. Reporting fail for \
+         a call that took effect makes a correct database look broken.",
         "schism adapter try ./mydb.http.yaml read key=1\nschism adapter test ./mydb.http.yaml\nschism run ./mydb.http.yaml --lab 5 \
          --faults partition,kill",
     ),

@@ -72,7 +72,7 @@ fn assert_taken(place: &str, words: &[String]) {
 }
 
 #[test]
-fn commands_in_the_documents_are_taken() {
+fn commands_in_the_documents_are_accepted() {
     for (file, least) in [
         ("README.md", 15),
         ("docs/first-hour.md", 11),
@@ -118,7 +118,7 @@ fn commands_in_the_documents_are_taken() {
 }
 
 #[test]
-fn commands_in_the_examples_for_continuous_integration_are_taken() {
+fn commands_in_the_ci_examples_are_accepted() {
     for (file, least) in [
         ("examples/ci/github.yml", 4),
         ("examples/ci/gitlab-ci.yml", 3),
@@ -181,7 +181,7 @@ fn files_in_the_documents_are_read() {
 }
 
 #[test]
-fn a_command_that_is_not_there_is_noticed() {
+fn an_unknown_option_is_rejected() {
     let words = arguments("sudo schism run etcd --lab 5 --no-such-thing   # why")
         .expect("the line runs schism");
     assert_eq!(words[1..], ["run", "etcd", "--lab", "5", "--no-such-thing"]);

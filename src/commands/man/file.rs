@@ -50,7 +50,7 @@ const WITHOUT_DEFAULT: [(&str, &str); 21] = [
     ),
     (
         "cluster.debug_image",
-        "image with nft, bash and the usual shell tools for a container that is added to each pod, if faults need these programs there",
+        "image of the helper container that schism adds to each pod if a fault needs it; must contain nft, bash and the usual shell tools",
     ),
     ("cluster.ssh.user", "user to log in as"),
     ("cluster.ssh.key", "private key for logging in"),

@@ -432,7 +432,7 @@ launch:
     }
 
     #[test]
-    fn a_node_leads_if_it_says_exactly_that() {
+    fn a_node_leads_only_if_its_answer_has_exactly_the_expected_value() {
         let with = |when: &str| {
             let text = format!("{GOOD}primary: {{ get: /status, when: \"{when}\" }}\n");
             read(&text).map(|file| file.primary.unwrap())
@@ -459,7 +459,7 @@ launch:
     }
 
     #[test]
-    fn a_mistake_is_told_with_its_place_and_what_to_write() {
+    fn an_error_names_the_line_and_says_how_to_fix_it() {
         for (from, to, told) in [
             (
                 "'/kv/{key}', value",

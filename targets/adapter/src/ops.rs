@@ -494,7 +494,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_asked_before_all_calls_knows_the_settings() {
+    fn prepare_can_use_the_workload_settings_as_placeholders() {
         let prepare = "prepare: { put: '/{each}', each: accounts, json: { is: '{balance}' } }\n";
         let ops = read(&format!("{prepare}{READ}{TRANSFER}")).unwrap();
         assert!(ops.of("bank").unwrap().contains_key(PREPARE));
@@ -507,7 +507,7 @@ mod tests {
     }
 
     #[test]
-    fn what_cannot_be_asked_for_is_told_with_its_place() {
+    fn invalid_ops_are_reported_with_their_line() {
         for (yaml, told) in [
             (
                 READ.to_owned(),

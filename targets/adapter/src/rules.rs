@@ -216,7 +216,7 @@ mod tests {
     }
 
     #[test]
-    fn what_nobody_named_may_have_happened() {
+    fn a_call_without_a_matching_rule_may_have_happened() {
         let usual = Outcomes::default();
         for (status, verdict) in [
             (200, Verdict::Ok),
@@ -244,7 +244,7 @@ mod tests {
     }
 
     #[test]
-    fn a_status_comes_before_its_class_and_what_is_named_before_what_is_usual() {
+    fn a_status_overrides_its_class_and_the_file_overrides_the_defaults() {
         let own = outcomes("{ fail: [503, refused], info: 5xx }").unwrap();
         assert_eq!(
             own.judge(Symptom::Status(503)),
@@ -270,7 +270,7 @@ mod tests {
     }
 
     #[test]
-    fn what_was_only_accepted_is_done_where_the_file_names_it() {
+    fn status_202_is_info_unless_the_file_names_it() {
         for (yaml, verdict) in [
             ("{}", Verdict::Info),
             ("{ info: 5xx }", Verdict::Info),

@@ -529,7 +529,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_reply_says_exactly_one_thing_about_one_call() {
+    fn a_reply_needs_an_id_and_exactly_one_outcome() {
         assert!(matches!(
             read(r#"{"id":1,"ok":null}"#),
             Some((1, Reply::Ok(Value::Null)))
@@ -555,7 +555,7 @@ mod tests {
     }
 
     #[test]
-    fn errors_are_counted_by_their_own_words() {
+    fn the_class_of_an_error_is_the_start_of_its_text() {
         assert_eq!(reason("fail", "mismatch").class(), "cas-mismatch");
         assert_eq!(
             reason("info", "timed out: db1, after 3 s").class(),

@@ -185,7 +185,7 @@ mod tests {
     }
 
     #[test]
-    fn braces_that_hold_no_name_are_text_and_names_that_nobody_knows_are_mistakes() {
+    fn braces_without_a_name_are_text_and_unknown_names_are_errors() {
         let places = [("key", json!(1))];
         let text = r#"{"a": {"b": "{key}"}} {} {"#;
         let read = Template::parse(text, &["key"]).unwrap();

@@ -95,7 +95,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn clients_try_the_broker_of_their_node_first_and_those_of_voters_the_primary() {
+    fn a_client_tries_its_own_broker_first_or_the_primary_if_its_node_has_none() {
         let node = |name: &str| Node::new(name, "10.77.0.1");
         let server = |name| Server {
             node: node(name),

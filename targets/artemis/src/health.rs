@@ -151,7 +151,7 @@ mod tests {
     }
 
     #[test]
-    fn a_pair_is_whole_if_the_primary_serves_and_the_backup_has_all_messages() {
+    fn a_pair_is_healthy_if_the_primary_serves_and_the_backup_has_all_messages() {
         let (whole, alone) = (Some(("a", true)), Some(("a", false)));
         let (voter, other) = (Some(("c", false)), Some(("b", false)));
         for answers in [&[alone][..], &[whole, None], &[whole, None, voter, voter]] {

@@ -114,7 +114,7 @@ fn caveats(options: &Options, brokers: usize) -> Vec<&'static str> {
              documents (Network Isolation)",
         ),
         _ => caveats.push(
-            "a primary that is cut off from all other brokers acknowledges messages until it has lost the vote, and these are lost",
+            "a primary that is cut off from all other brokers keeps acknowledging messages until it loses the vote; those messages are lost",
         ),
     }
     caveats

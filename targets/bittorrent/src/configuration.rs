@@ -50,7 +50,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_daemon_writes_down_what_it_has_unless_somebody_says_otherwise() {
+    fn the_save_option_controls_the_torrent_done_hook() {
         let said = |save| {
             let text = text(&Options { save }, &Password::new("sesame"), "/files");
             serde_json::from_str::<serde_json::Value>(&text).unwrap()

@@ -87,7 +87,7 @@ mod tests {
     }
 
     #[test]
-    fn servers_know_whom_to_ask_for_the_others() {
+    fn the_configuration_has_the_address_the_seeds_and_the_defaults() {
         let node = |n| Node::new(format!("n{n}"), format!("10.77.0.{n}"));
         let all: Vec<Node> = (1..=3).map(node).collect();
         let text = text(&all[2], &all, &Options::default(), "/data");

@@ -161,7 +161,7 @@ mod tests {
     }
 
     #[test]
-    fn an_error_that_nobody_knows_proves_nothing() {
+    fn a_write_with_an_unknown_error_may_have_happened() {
         for error in [
             DbError::ServerError,
             DbError::Other(0x1700),

@@ -55,7 +55,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_line_has_time_level_and_words_whatever_they_are() {
+    fn a_line_has_time_level_and_escaped_message() {
         assert_eq!(
             line(1_795_262_401_500_123, Level::Warn, "a \"b\"\nc"),
             r#"{"level":"warn","msg":"a \"b\"\nc","ts":1795262401.500123}"#

@@ -53,7 +53,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_offset_moves_one_clock_and_outlives_its_reader() {
+    fn an_offset_is_persistent_and_affects_only_one_node() {
         let dir = tempfile::tempdir().unwrap();
         WallClock::new(dir.path()).set_offset(-3_600_000).unwrap();
         let before = WallClock::new(&dir.path().join("other")).now();

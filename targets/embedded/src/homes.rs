@@ -60,7 +60,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn keys_belong_to_all_nodes_alike() {
+    fn keys_are_spread_evenly_over_the_nodes() {
         let mut keys = [0; 5];
         for key in 0..1000 {
             let order = preferred(&format!("{key}"), 5);

@@ -269,7 +269,7 @@ mod tests {
     }
 
     #[test]
-    fn quorums_are_refused_that_no_cluster_of_this_size_can_have() {
+    fn quorums_that_do_not_fit_the_cluster_size_are_refused() {
         let check = |r, quorums, nodes| {
             let mode = Mode::Quorum {
                 r,

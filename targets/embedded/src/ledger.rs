@@ -187,7 +187,7 @@ mod tests {
     }
 
     #[test]
-    fn a_log_and_its_state_survive_and_what_was_replaced_is_gone() {
+    fn a_reopened_log_has_the_same_state_without_the_replaced_entries() {
         let dir = tempfile::tempdir().unwrap();
         let path = dir.path().join("log.jsonl");
         let mut ledger = Ledger::open(&path).unwrap();

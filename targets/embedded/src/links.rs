@@ -219,7 +219,7 @@ mod tests {
     }
 
     #[test]
-    fn messages_are_late_or_lost_as_was_said_and_faults_add_up() {
+    fn messages_are_delayed_or_lost_as_configured_and_delays_add_up() {
         let dir = tempfile::tempdir().unwrap();
         let links = Links::new(dir.path());
         assert_eq!(links.fate("n2"), Fate::After(Duration::ZERO));

@@ -214,7 +214,7 @@ mod tests {
     }
 
     #[test]
-    fn what_was_kept_for_a_home_is_handed_over_once_and_nothing_newer_is_forgotten() {
+    fn a_hint_stays_until_the_newest_value_is_handed_over() {
         let dir = tempfile::tempdir().unwrap();
         let path = dir.path().join("log.jsonl");
         let order = preferred("x", 5);

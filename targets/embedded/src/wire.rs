@@ -179,7 +179,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_a_proof_is_definite() {
+    fn only_known_status_codes_give_a_definite_outcome() {
         let cas = Op::Cas { from: 1, to: 2 };
         let write = Op::Write(Value::Number(1));
         assert_eq!(Answer::read(412, b"", &cas), Answer::Mismatch);
@@ -197,7 +197,7 @@ mod tests {
     }
 
     #[test]
-    fn an_absent_value_is_an_answer_and_a_missing_one_is_none() {
+    fn a_null_value_is_an_answer_and_an_empty_body_is_lost() {
         let read = |body: &[u8]| Answer::read(200, body, &Op::Read);
         assert_eq!(read(br#"{"value":null}"#), Answer::Value(None));
         assert_eq!(

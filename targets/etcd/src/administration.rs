@@ -9,7 +9,7 @@ const MOVE: &str = r#"
 export ETCDCTL_API=3 ETCDCTL_ENDPOINTS=$1
 id=$(etcdctl member list | while IFS=', ' read -r id status name rest; do [ "$name" = "$2" ] && echo "$id"; done)
 [ -n "$id" ] || { echo "$2 is not a member" >&2; exit 1; }
-# Some versions of etcdctl refuse this variable for this one command.
+# In some versions of etcdctl, move-leader fails if ETCDCTL_ENDPOINTS is set.
 unset ETCDCTL_ENDPOINTS
 etcdctl --endpoints="$1" move-leader "$id" >/dev/null
 "#;

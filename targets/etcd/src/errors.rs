@@ -177,7 +177,7 @@ mod tests {
     }
 
     #[test]
-    fn a_change_that_was_never_asked_for_did_not_happen_whatever_went_wrong_before() {
+    fn an_error_before_the_main_request_means_that_nothing_changed() {
         let lost = || GatewayError::Lost(String::new());
         let class = "connection-lost";
         assert_eq!(

@@ -23,7 +23,7 @@ listed() {
   done)
   [ -n "$ids" ]
 }
-# One after the other: etcd refuses to add a member before the one that was added last takes part.
+# Retry, because etcd refuses to add a member until the previously added member has joined.
 again() {
   n=$((n + 1))
   [ $n -le 120 ] || { echo "the other members did not agree within a minute" >&2; exit 1; }
@@ -62,14 +62,14 @@ echo "$all" | while IFS=', ' read -r id status name rest; do echo "$name"; done
 /// replaces [`MEMBERS_NOW`] with the current members, because etcd refuses a new member whose list of members is out of date.
 const JOIN: &str = r#"
 takes_part() { ETCDCTL_ENDPOINTS=$own etcdctl endpoint health --command-timeout=1s >/dev/null 2>&1; }
-# The directory itself may have a filesystem of ours on it.
+# Keep the directory itself, because schism may have mounted a filesystem on it.
 empty() { [ ! -d "$1" ] || find "$1" -mindepth 1 -delete; }
 name=$2 peer=$3 own=$4 data=$5 kill=$6 start=$7
 takes_part && exit 0
 until list && [ -n "$all" ]; do again; done
 now=$(echo "$all" | while IFS=', ' read -r id status called at rest; do
   [ "$at" = "$peer" ] && called=$name
-  # Names do not matter, as long as no two are alike: one that was never started has none.
+  # A member that was never started has no name, so use its ID. Any unique name will do.
   printf '%s=%s,' "${called:-$id}" "$at"
 done)
 sh -c "$kill" && empty "$data" && sh -c "$(printf %s "$start" | sed "s|MEMBERS-NOW|${now%,}|")" || exit 1

@@ -196,7 +196,7 @@ mod tests {
     }
 
     #[test]
-    fn a_range_ends_after_the_last_key_that_begins_so() {
+    fn a_range_ends_after_the_last_key_with_the_prefix() {
         assert_eq!(get_all("a/", false)["range_end"], encoded("a0"));
     }
 }

@@ -87,7 +87,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn no_command_has_a_key_in_its_words() {
+    fn the_wallet_key_is_not_in_the_command_arguments() {
         let key = new_key().unwrap();
         assert_eq!(key.reveal().len(), 64);
         let command = create(&Program::or_in(""), "/var/lib/x", Some(&key));

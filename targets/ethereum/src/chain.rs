@@ -169,7 +169,7 @@ mod tests {
     }
 
     #[test]
-    fn a_new_block_belongs_on_its_parent() {
+    fn a_chain_knows_whether_it_has_the_parent_of_a_block() {
         let chain = chain();
         assert!(chain.has_parent_of(&block(3, "d", "c")));
         assert!(chain.has_parent_of(&block(2, "x", "b")));

@@ -85,7 +85,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_run_is_named_after_what_changes_the_promise() {
+    fn the_variant_names_the_options_that_affect_guarantees() {
         let options = Options {
             accounts: Accounts::Shared,
             confirmations: 0,

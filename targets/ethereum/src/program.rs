@@ -61,7 +61,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_directory_of_the_user_is_only_looked_at() {
+    fn geth_is_not_built_if_the_user_names_a_directory() {
         let words = |binaries| Program::or_in(binaries).install().argv.join(" ");
         assert!(words("").contains("go install"));
         let named = words("/opt/geth");

@@ -104,7 +104,7 @@ mod tests {
     }
 
     #[test]
-    fn no_error_is_there_twice_and_each_has_a_source() {
+    fn each_error_is_listed_once_and_has_a_source() {
         for (at, row) in ROWS.iter().enumerate() {
             let again = ROWS[..at].iter().any(|other| other.why == row.why);
             assert!(!again && !row.source.is_empty(), "{row:?}");

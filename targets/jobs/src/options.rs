@@ -26,7 +26,7 @@ impl Output {
 /// The description of the option `binaries`.
 pub(crate) const BINARIES: (&str, &str) = (
     "binaries",
-    "the directory with another version's jars; without it Maven fetches them",
+    "the directory with another version's jars; if unset, Maven downloads the jars",
 );
 
 /// The settings of a run against Spark or MapReduce.

@@ -62,7 +62,7 @@ fn files(&Place { master, home, .. }: &Place<'_>) -> Vec<(&'static str, String)>
 spark.master spark://{master}:7077
 spark.master.rest.enabled true
 spark.submit.deployMode cluster
-# A driver that dies starts again, and a master that starts again remembers it.
+# Restart a driver that dies. The master saves its state, so it still knows the driver after its own restart.
 spark.driver.supervise true
 spark.deploy.recoveryMode FILESYSTEM
 spark.deploy.recoveryDirectory {home}/data

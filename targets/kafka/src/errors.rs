@@ -104,7 +104,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn no_error_is_there_twice_and_what_nobody_knows_may_have_happened() {
+    fn rows_are_unique_and_a_call_with_an_unlisted_error_may_have_happened() {
         for (at, row) in ROWS.iter().enumerate() {
             let again = ROWS[..at].iter().any(|other| other.why == row.why);
             assert!(!again && !row.source.is_empty(), "{row:?}");
@@ -115,7 +115,7 @@ mod tests {
     }
 
     #[test]
-    fn a_message_that_was_sent_may_be_written_although_the_driver_thinks_that_it_is_not() {
+    fn a_sent_message_may_have_been_written_even_if_the_driver_says_otherwise() {
         let late = KrafkaError::delivery_timeout(false, "");
         assert_eq!(of_change(&late).certainty, MayHaveHappened);
     }

@@ -150,8 +150,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_majority_of_three_replicas_must_have_a_message_and_one_server_alone_is_enough_for_itself()
-    {
+    fn replica_counts_are_capped_by_the_number_of_servers() {
         let options = Options::default();
         assert_eq!(
             [1, 2, 3, 5].map(|n| options.replicas_on(n)),

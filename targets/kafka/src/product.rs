@@ -146,7 +146,7 @@ fn serving(system: impl System + 'static, clients: Clients) -> Service {
     match options.acks {
         Acks::All => service.serves::<UniqueIds, _, _>(open),
         Acks::Leader => service.serves::<UniqueIds, _, _>(open).with_caveat(
-            "acks=1 acknowledges what only the leader has: messages are lost with it, as Kafka documents, and a retried message \
+            "acks=1 acknowledges messages that only the leader has: they are lost if the leader fails, as Kafka documents, and a retried message \
              may be stored twice",
         ),
         // With `acks=0`, producers get no offsets back. The unique-ids workload uses offsets as ids, so it is not offered.

@@ -12,7 +12,7 @@ impl UniqueIds for KafkaClient {
         let untold = || CallError {
             certainty: Certainty::MayHaveHappened,
             class: "no-offset",
-            text: "it was written, but the broker did not report its offset".to_owned(),
+            text: "the message was written, but the broker did not report its offset".to_owned(),
         };
         offset.map(Key::Int).ok_or_else(untold)
     }

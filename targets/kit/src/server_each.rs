@@ -54,7 +54,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_leader_is_whom_most_others_name() {
+    fn the_node_with_the_most_votes_is_the_leader() {
         let nodes: Vec<Node> = (1..=3)
             .map(|n| Node::new(format!("n{n}"), "10.0.0.1"))
             .collect();

@@ -41,8 +41,9 @@ pub(crate) const BAD_STATEMENT: &str = "bad-statement";
 const ITSELF: &str = "the error message itself: the statement was refused";
 const INNODB: &str =
     "MySQL's documentation, InnoDB Error Handling: the statement or the transaction is rolled back";
-const UNSURE: &str = "it can occur between a commit and its answer, so it proves nothing";
-const NOT_READY: &str = "MariaDB's documentation, Galera Cluster, Known Limitations: a node without a majority refuses it";
+const UNSURE: &str =
+    "this error can occur after the commit but before its answer, so the outcome is unknown";
+const NOT_READY: &str = "MariaDB's documentation, Galera Cluster, Known Limitations: a node without a majority refuses the statement";
 
 /// The errors whose meaning is known. After any other error, a commit may have happened.
 pub const CODES: &[Code] = &[
@@ -106,7 +107,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn no_code_is_there_twice_and_what_is_not_known_may_have_happened() {
+    fn codes_are_unique_and_an_unknown_code_may_have_committed() {
         for (at, code) in CODES.iter().enumerate() {
             let again = CODES[..at].iter().any(|other| other.number == code.number);
             assert!(!again && !code.source.is_empty(), "{}", code.number);

@@ -59,7 +59,7 @@ const RUN: &str = r#"
 if [ ! -d "$data/mysql" ]; then
   { mariadb-install-db $files --auth-root-authentication-method=socket --skip-test-db &&
     mariadbd $files --bootstrap <"$home/user.sql"; } >"$home/install.log" 2>&1 || { tail -n 5 "$home/install.log" >&2; exit 1; }
-  # What was written last would be lost with the power.
+  # Without this sync, a power failure would lose the new lines of pg_hba.conf.
   sync
 fi
 [ -n "$members" ] || exec mariadbd "$@"

@@ -167,7 +167,7 @@ mod tests {
     }
 
     #[test]
-    fn of_all_that_the_driver_knows_of_servers_the_cause_is_told() {
+    fn a_server_selection_error_is_shortened_to_its_cause() {
         let said = "Server selection timeout: No available servers. Topology: { Type: Single, Servers: [ { Address: a:1, Type: \
                     Unknown, Error: Kind: I/O error: refused, labels: {}, source: None } ] }";
         assert_eq!(

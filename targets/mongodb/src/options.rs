@@ -84,7 +84,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_write_concern_is_a_word_or_a_number_and_never_nobody() {
+    fn a_write_concern_is_majority_or_a_positive_number() {
         for text in ["majority", "1", "3"] {
             let concern: WriteConcern = text.parse().expect("a valid write concern");
             assert_eq!(concern.to_string(), text);

@@ -98,7 +98,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn no_error_is_there_twice_and_what_nobody_knows_may_have_happened() {
+    fn rows_are_unique_and_unknown_errors_may_have_happened() {
         for (at, row) in ROWS.iter().enumerate() {
             let again = ROWS[..at].iter().any(|other| other.why == row.why);
             assert!(!again && !row.source.is_empty(), "{row:?}");

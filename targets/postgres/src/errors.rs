@@ -181,7 +181,7 @@ mod tests {
     }
 
     #[test]
-    fn no_state_is_there_twice() {
+    fn each_sqlstate_is_listed_once_with_a_source() {
         for (at, state) in STATES.iter().enumerate() {
             let again = STATES[..at].iter().any(|other| other.code == state.code);
             assert!(!again && !state.source.is_empty(), "{}", state.code);

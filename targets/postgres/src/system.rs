@@ -43,7 +43,7 @@ binaries() {
   done
   return 1
 }
-# It refuses to run as root.
+# PostgreSQL refuses to run as root.
 user=$(id -un postgres 2>/dev/null || echo nobody)
 as_user() { setpriv --reuid "$user" --regid "$(id -g "$user")" --init-groups "$@"; }
 "#;
@@ -77,7 +77,7 @@ as_user "$bin/initdb" -D "$home/data" -U postgres --pwfile=password --auth-local
   --no-locale -E UTF8 >initdb.log 2>&1 || { tail -n 5 initdb.log >&2; exit 1; }
 rm -f password
 printf 'host all all all scram-sha-256\nhost replication all all scram-sha-256\n' >>data/pg_hba.conf
-# What was written last would be lost with the power.
+# Without this sync, a power failure would lose the new lines of pg_hba.conf.
 sync data/pg_hba.conf data
 "#;
 

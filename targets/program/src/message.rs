@@ -89,7 +89,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_line_that_is_no_message_is_explained_with_its_own_words() {
+    fn an_invalid_line_is_explained_and_quoted() {
         let said = |line: &str| Message::read(line.as_bytes()).expect_err("an invalid line");
         assert!(said("hello \u{1b}[31m").contains(r#"not JSON: "hello \u{1b}[31m""#));
         assert!(said("[1]").contains("not a JSON object"));
@@ -101,7 +101,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_read_is_written_with_a_number() {
+    fn a_parsed_message_is_written_with_its_network_id() {
         let line = r#"{"src":"n1","dest":"n2","body":{"type":"x","msg_id":0,"in_reply_to":7}}"#;
         let message = Message::read(line.as_bytes()).expect("a message");
         assert_eq!((message.number(), message.answers()), (Some(0), Some(7)));

@@ -211,7 +211,7 @@ mod tests {
     }
 
     #[test]
-    fn overlapping_faults_heal_apart_and_a_cut_has_one_direction() {
+    fn overlapping_faults_heal_independently_and_a_cut_has_one_direction() {
         let mut network = Network::new(1, Usual::default());
         network.cut("f1", "n1", ["n2".to_owned()]);
         network.cut("f2", "n1", ["n2".to_owned(), CLIENTS.to_owned()]);

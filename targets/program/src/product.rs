@@ -112,7 +112,9 @@ impl Options {
     ) -> Result<ProgramConfig, String> {
         for (name, share) in [("loss", self.loss), ("duplicates", self.duplicates)] {
             if !(0.0..100.0).contains(&share) {
-                return Err(format!("target.{name}: {share} is not a percentage"));
+                return Err(format!(
+                    "target.{name}: {share} must be at least 0 and less than 100 (percent)"
+                ));
             }
         }
         let numbers = self.first..self.first.saturating_add(nodes);

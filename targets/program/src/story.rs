@@ -236,7 +236,7 @@ mod tests {
     }
 
     #[test]
-    fn a_message_that_was_dropped_is_told_with_the_reason() {
+    fn the_explanation_says_why_a_message_was_dropped() {
         let text = record(&[(1, Fate::Lost), (3, Fate::Cut)]);
         let text = text.explain("n3", 7, Nanos(u64::MAX), &[]);
         assert_eq!(

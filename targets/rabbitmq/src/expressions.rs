@@ -46,7 +46,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn values_are_without_what_is_around_them() {
+    fn values_are_unwrapped_and_placeholders_are_filled() {
         assert_eq!(value("{ok, healthy}\n"), Some("healthy"));
         assert_eq!(value(r#"{ok, "2 of 3 nodes"}"#), Some("2 of 3 nodes"));
         assert_eq!(value("{error, {badmatch, 1}}"), None);

@@ -235,7 +235,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn no_command_has_a_secret_in_it_and_names_are_as_long_as_addresses() {
+    fn commands_hold_no_secret_and_dotted_addresses_use_long_names() {
         let words = |addresses: [&str; 2]| {
             let nodes = addresses.map(|address| Node::new("n1", address)).to_vec();
             let rabbitmq = Rabbitmq::new(nodes, &Options::default());

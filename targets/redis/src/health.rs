@@ -50,7 +50,7 @@ pub(crate) async fn look(
     let replication = Said::by(&mut server, ["INFO", "replication"]).await?;
     let leads = replication.has("role", "master");
     if !leads && !replication.has("master_link_status", "up") {
-        return Err("it does not follow the primary".to_owned());
+        return Err("the server does not replicate from the primary".to_owned());
     }
     if leads && replication.number("connected_slaves") < replicas {
         return Err(format!("fewer than {replicas} replicas follow it"));

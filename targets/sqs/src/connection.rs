@@ -258,7 +258,7 @@ mod tests {
     }
 
     #[test]
-    fn the_usual_port_is_not_named() {
+    fn the_host_header_omits_the_default_port() {
         let host = |address: &str, port, tls| {
             let server = Server {
                 node: Node::new("n1", address),

@@ -77,7 +77,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_message_is_with_its_consumer_for_a_time_that_sqs_accepts() {
+    fn the_visibility_timeout_must_be_between_one_second_and_the_sqs_maximum() {
         let visibility = |visibility| Options {
             visibility,
             ..Options::default()

@@ -79,7 +79,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn waiting_does_not_help_against_wrong_credentials() {
+    fn wrong_credentials_are_a_permanent_error() {
         for stays in ["InvalidClientTokenId: ", "SignatureDoesNotMatch: "] {
             assert!(Others::stays(stays), "{stays}");
         }

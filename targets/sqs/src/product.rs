@@ -167,7 +167,7 @@ mod tests {
     }
 
     #[test]
-    fn there_is_no_cluster() {
+    fn more_than_one_node_is_refused() {
         let nodes = (1..=2).map(|n| Node::new(format!("n{n}"), "10.77.0.1"));
         let error = Product::service(Options::default(), nodes.collect()).unwrap_err();
         assert!(error.contains("--lab 1"), "{error}");

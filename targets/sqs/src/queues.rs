@@ -192,7 +192,7 @@ mod tests {
     }
 
     #[test]
-    fn a_queue_is_gone_if_a_server_that_answers_lacks_it_for_longer_than_it_takes_to_restore() {
+    fn a_queue_is_gone_once_it_has_been_missing_for_longer_than_a_restore_takes() {
         let queues = queues(false, false);
         let later = || Instant::now() + RESTORED + Duration::from_secs(1);
         assert!(!queues.are_gone(later()));

@@ -42,7 +42,7 @@ impl Default for CounterSettings {
 
 impl Settings for CounterSettings {
     const KEYS: &'static [(&'static str, &'static str)] = &[
-        ("keys", "counters"),
+        ("keys", "the number of counters"),
         ("amount", "the maximum amount of an increment"),
         (
             "subtract",

@@ -19,7 +19,7 @@ impl Workload for Elections {
     type Settings = ();
 
     const NAME: &'static str = "election";
-    const ABOUT: &'static str = "each term has at most one leader, and no node goes back to an earlier one";
+    const ABOUT: &'static str = "each term has at most one leader, and no node goes back to an earlier term";
     const ASKS: &'static str = "Do all nodes agree on the leader?";
     const HARM: &'static str = "Two leaders act at once, and undo each other's work.";
     const FUNCTIONS: &'static [&'static str] = &["leader"];

@@ -128,7 +128,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn keys_are_used_up_and_replaced_and_values_never_return() {
+    fn keys_are_replaced_and_values_never_repeat() {
         let mut keys = Keys::new(Seed(1), 4, 64);
         let mut written: BTreeMap<Key, Vec<i64>> = BTreeMap::new();
         for _ in 0..5000 {

@@ -236,7 +236,7 @@ mod tests {
     }
 
     #[test]
-    fn a_call_goes_on_until_it_is_enough() {
+    fn a_call_is_repeated_until_its_answer_is_accepted() {
         let mut left = 7;
         let countdown = |_: &RegisterCall| {
             left -= 1;

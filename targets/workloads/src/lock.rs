@@ -68,7 +68,7 @@ impl Settings for LockSettings {
         ),
         (
             "pause",
-            "seconds for which a few holders do nothing between two writes, as if they were paused",
+            "seconds for which a few holders wait between taking the lock and writing, as if they were paused",
         ),
         (
             "writes",

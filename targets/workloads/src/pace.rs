@@ -145,7 +145,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_is_written_is_what_is_meant() {
+    fn rates_and_client_counts_are_parsed() {
         assert_eq!("1000/s".parse(), Ok(Rate::PerSecond(1000.0)));
         assert_eq!("90/m".parse(), Ok(Rate::PerSecond(1.5)));
         assert_eq!("unlimited".parse(), Ok(Rate::Unlimited));
@@ -154,7 +154,7 @@ mod tests {
     }
 
     #[test]
-    fn nonsense_is_refused_with_what_to_write() {
+    fn invalid_values_are_refused_with_an_example() {
         for bad in ["1000", "0/s", "-1/s", "NaN/s", "inf/s", "5/day"] {
             assert!(bad.parse::<Rate>().unwrap_err().contains("1000/s"), "{bad}");
         }

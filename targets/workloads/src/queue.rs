@@ -48,7 +48,7 @@ impl Workload for Queues {
 
     const NAME: &'static str = "queue";
     const ALSO: &'static [&'static str] = &["total-queue"];
-    const ABOUT: &'static str = "what was enqueued is dequeued, and nothing else";
+    const ABOUT: &'static str = "every enqueued message is dequeued, and no other message is";
     const ASKS: &'static str = "Does every message that was accepted come out again?";
     const HARM: &'static str = "Jobs, emails or payments that were accepted are never processed, or are processed twice.";
     const FUNCTIONS: &'static [&'static str] = &["enqueue", "dequeue", "drain"];

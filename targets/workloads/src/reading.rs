@@ -92,7 +92,7 @@ impl std::str::FromStr for Initial {
             number => number
                 .parse()
                 .map(Self::Value)
-                .map_err(|_| "it is nil, unknown or an integer".to_owned()),
+                .map_err(|_| "expected nil, unknown or an integer".to_owned()),
         }
     }
 }

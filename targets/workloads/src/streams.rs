@@ -352,7 +352,7 @@ mod tests {
     }
 
     #[test]
-    fn some_send_others_consume_and_all_look_at_the_end() {
+    fn some_clients_send_others_consume_and_all_poll_at_the_end() {
         let streams = Streams {
             keys: 3,
             subscribe: true,

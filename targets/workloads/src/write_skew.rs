@@ -20,7 +20,7 @@ impl Workload for WriteSkew {
 
     const NAME: &'static str = "write-skew";
     const ALSO: &'static [&'static str] = &["adya", "g2"];
-    const ABOUT: &'static str = "of the inserts into a group that must be empty, at most one succeeds";
+    const ABOUT: &'static str = "when inserts require an empty group, at most one insert per group succeeds";
     const ASKS: &'static str = "If two clients check a rule at the same moment, can both break it together?";
     const HARM: &'static str = "A room is booked twice, or the last doctor on call goes home.";
     const FUNCTIONS: &'static [&'static str] = &["insert"];

@@ -102,7 +102,7 @@ fn alone(steps: &[(u32, Does, u8)]) -> Vec<Finding> {
 /// Tests that the proof of a lost write contains two reads. A single read that misses the write might just be stale. The
 /// second read shows that the write is lost.
 #[test]
-fn a_lost_write_is_lost_alone() {
+fn the_proof_of_a_lost_write_shows_the_loss_on_its_own() {
     let write = [(0, Does::Write, 0), (0, Does::Write, 1)];
     let read = [(2, Does::Read(1), 0), (2, Does::Write, 1)];
     let codes = |steps: &[_]| alone(steps).into_iter().map(|f| f.code).collect::<Vec<_>>();

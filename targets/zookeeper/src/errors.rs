@@ -84,7 +84,7 @@ mod tests {
     }
 
     #[test]
-    fn what_ends_a_session_says_nothing_about_its_changes() {
+    fn after_a_session_error_a_change_may_have_happened() {
         for error in [
             Error::ConnectionLoss,
             Error::SessionExpired,

@@ -48,7 +48,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_server_says_its_version_and_whom_it_follows() {
+    fn the_status_has_the_version_the_role_and_the_epoch() {
         let said = |mode: &str| {
             format!(
                 "Zookeeper version: 3.8.0-${{mvngit.commit.id}}, built on 2024-12-29 17:54 UTC\n\

@@ -42,7 +42,7 @@ expect() {
   local status=0
   echo "\$ schism ${*:3}"
   "$schism" "${@:3}" 2>&1 | tee schism.log || status=$?
-  [ $status = "$1" ] || fail "schism ended with $status, and not with $1"
+  [ $status = "$1" ] || fail "schism exited with $status; expected $1"
   grep -qF -- "$2" schism.log || fail "schism did not say: $2"
 }
 

@@ -19,7 +19,7 @@ kubectl config set-context lab --user=schism
 
 expect 2 'lacks the tools for this fault' run etcd --pods default/app=etcd
 verdicts "${nodes[@]}"
-cuts 0 || fail "cuts are left: $(tables)"
+cuts 0 || fail "partition rules were left behind: $(tables)"
 grep -q 'kill by deleting the pod etcd-' runs/latest/faults.jsonl || fail "the run does not say how it killed the node"
 expect 0 PASS run "$live/renewed.yaml" --progress none "${nodes[@]}"
 struck terminate crash-loop kill partition

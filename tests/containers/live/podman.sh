@@ -30,7 +30,7 @@ done
 tables() { for network in /run/netns/*; do nsenter --net="$network" nft list tables; done; }
 
 verdicts --podman n1 n2 n3
-cuts 0 || fail "cuts are left: $(tables)"
+cuts 0 || fail "partition rules were left behind: $(tables)"
 for event in kill pause unpause; do
   [ "$(podman events --stream=false --filter event=$event | wc -l)" = 2 ] || fail "Podman has not seen one $event in each run"
 done

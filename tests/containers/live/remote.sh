@@ -28,14 +28,14 @@ tables() {
 expect 4 'known_hosts' run etcd "${login[@]}" --compose shop/docker-compose.yml
 expect 2 'there is no file known_hosts on 10.75.0.2' run etcd "${host[@]}" --compose known_hosts
 verdicts "${host[@]}" --compose shop/docker-compose.yml
-[ -z "$(there sudo docker ps -aq)" ] || fail "the containers that were started for the runs are left"
+[ -z "$(there sudo docker ps -aq)" ] || fail "the runs did not remove the containers that they started"
 
 there sudo docker-compose -f shop/docker-compose.yml up -d
 mapfile -t containers < <(there sudo docker ps -q)
 nodes=("${host[@]}" --docker "${containers[@]}")
 expect 0 PASS run etcd --time 30s --rate 100/s --faults partition@leader --cut-clients --progress none "${nodes[@]}"
 grep -q 'clients connected to 0/1' runs/latest/faults.jsonl || fail "the partition has not cut the clients off"
-cuts 0 || fail "cuts are left: $(tables)"
+cuts 0 || fail "partition rules were left behind: $(tables)"
 orphaned "${nodes[@]}"
 
 there sudo docker run -d --name hidden --network shop_default -p 127.0.0.1:42379:2379 lab/etcd

@@ -329,7 +329,7 @@ fn registers_and_lists_of_transactions() {
 }
 
 #[test]
-fn keys_that_no_transaction_joins_may_be_judged_apart() {
+fn keys_that_share_no_transaction_can_be_checked_separately() {
     let mut rng = Pcg64Mcg::seed_from_u64(12);
     let initial = Cells::initially(None);
     for case in 0..cases(400) {

@@ -60,7 +60,7 @@ fn a_queue_that_forgets_what_is_first() {
 }
 
 #[test]
-fn empty_while_values_take_turns_to_be_inside() {
+fn empty_is_wrong_if_some_value_is_always_present() {
     // The value 1 is certainly inside from time 1 to time 6, and the value 2 from time 5 to time 10. The call from time 4 to
     // time 8 returned "empty".
     let history = calls(&[
@@ -88,7 +88,7 @@ fn empty_while_values_take_turns_to_be_inside() {
 }
 
 #[test]
-fn what_is_wrong_with_one_value_alone() {
+fn violations_that_involve_a_single_value() {
     for judge in [queue, stack, priority_queue] {
         let nowhere = only(judge(&calls(&[(Remove(1), 0, 1)])));
         assert_eq!(nowhere.0, Pattern::FromNowhere);

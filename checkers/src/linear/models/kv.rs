@@ -213,7 +213,7 @@ mod tests {
     /// Compares texts that `foreseeing` has prepared for a search with texts that are stored in full. Both forms must allow the
     /// same calls. If two prepared texts are equal, they must stay equal after each call.
     #[test]
-    fn a_text_that_foresees_the_answers_allows_what_one_does_that_does_not() {
+    fn a_prepared_text_allows_the_same_calls_as_a_full_text() {
         let mut rng = Pcg64Mcg::seed_from_u64(27);
         let (mut met, mut possible) = (0, 0);
         for _ in 0..cases(20_000) {

@@ -59,7 +59,7 @@ pub(super) fn entry(kind: CycleKind, tier: Tier, row: Row) -> Entry {
         (G1c, Realtime) => row(
             "G1c-realtime",
             "effect before its cause",
-            "a transaction saw an effect of one that began only after it had ended",
+            "a transaction saw the effect of another transaction that began only after the first had ended",
             "T1: r x → [1], ends · T2: append x 1",
             SI_REALTIME,
             "a client that silently retries a call; answers attributed to the wrong call",

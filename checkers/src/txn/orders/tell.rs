@@ -156,7 +156,7 @@ impl Words<'_> {
                         "{read}, and {name}, which wrote that key, too, had committed when {reader} began"
                     ),
                     (Rule::Snapshots, false) => {
-                        format!("{read}, and {name} replaced that")
+                        format!("{read}, and {name} overwrote that value")
                     }
                 }
             }

@@ -194,7 +194,7 @@ fn a_lost_update_has_a_common_prefix() {
 }
 
 #[test]
-fn no_real_time_is_taken_from_a_record_that_has_none() {
+fn real_time_order_is_ignored_if_the_history_has_no_real_time() {
     // The transactions belong to different sessions, and do not overlap in the history.
     let judgement = judge(
         r#"p0: |-txn [["w","x",1]]-|

@@ -30,7 +30,7 @@ impl Node {
     }
 
     fn reply(&self, message: &Value, mut body: Value) {
-        // The sender recognizes the answer by the `msg_id` of its own message.
+        // Copy the request's `msg_id`, so that the sender can match the answer to its request.
         body["in_reply_to"] = message["body"]["msg_id"].clone();
         self.send(&message["src"], body);
     }
@@ -42,17 +42,17 @@ impl Node {
                 // The first message tells a node its own name and the names of all nodes.
                 self.name = body["node_id"].clone();
                 self.all = body["node_ids"].clone();
-                // Standard output is for messages only. What is printed here is in runs/latest/nodes/NAME/stderr.log.
+                // Standard output is for messages only. Standard error is saved in runs/latest/nodes/NAME/stderr.log.
                 eprintln!("I am {} of {}", self.name, self.all);
                 self.reply(message, json!({ "type": "init_ok" }));
             }
             "echo" => self.reply(message, json!({ "type": "echo_ok", "echo": body["echo"] })),
 
-            // The next exercise: every answer to "generate" needs an id that no node has ever given to anybody.
+            // The next exercise: every answer to "generate" needs an id that no node has returned before.
             //     schism run --program ./THIS --workload unique-ids
             // "generate" => self.reply(message, json!({ "type": "generate_ok", "id": ... })),
             other => {
-                // The error code 10 means that this node does not know the request, and has done nothing.
+                // The error code 10 means that this node does not support the request, and has done nothing.
                 let text = format!("unknown type {other}");
                 self.reply(
                     message,

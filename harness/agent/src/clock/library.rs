@@ -425,7 +425,7 @@ mod tests {
     }
 
     #[test]
-    fn a_clock_is_laid_set_and_removed_and_a_late_undo_does_no_harm() {
+    fn a_clock_file_can_be_set_and_removed_twice() {
         let dir = tempfile::tempdir().unwrap();
         let environment = dir.path().join("db");
         assert!(set(&environment, 5).unwrap_err().contains("does not exist"));
@@ -448,7 +448,7 @@ mod tests {
     }
 
     #[test]
-    fn a_file_is_seen_to_be_opened_and_not_to_be() {
+    fn is_opened_detects_whether_a_file_gets_opened() {
         let dir = tempfile::tempdir().unwrap();
         let file = dir.path().join("clock");
         fs::write(&file, offset(0)).unwrap();

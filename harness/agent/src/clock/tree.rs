@@ -167,7 +167,7 @@ mod tests {
     }
 
     #[test]
-    fn a_name_with_brackets_hides_nothing() {
+    fn stat_is_parsed_even_if_the_process_name_has_parentheses() {
         let stat = b"7 (a) Z 1 (b)\n) S 3 4 5 0 -1 4194560 1 2 3 4 5 6 7 8 20 0 1 0 99 1 2";
         let stat = Stat::parse(stat).unwrap();
         assert_eq!((stat.parent, stat.session, stat.start), (3, 5, 99));
@@ -196,7 +196,7 @@ mod tests {
     }
 
     #[test]
-    fn a_pid_file_of_a_process_that_has_died_means_nobody() {
+    fn a_stale_pid_file_selects_no_process() {
         let dir = tempfile::tempdir().unwrap();
         let file = dir.path().join("d.pid");
         let aim = Aim {

@@ -221,14 +221,14 @@ mod tests {
     }
 
     #[test]
-    fn our_own_is_pristine_and_has_room() {
+    fn the_vdso_of_this_process_is_pristine_and_has_room_for_the_shim() {
         let vdso = Vdso::own().unwrap();
         assert_eq!(vdso.condition(&vdso.image), Ok(Condition::Pristine));
         assert!(vdso.image[vdso.room()].iter().all(|byte| *byte == 0));
     }
 
     #[test]
-    fn a_change_of_ours_is_known_and_taken_back_whole() {
+    fn our_patch_is_recognised_and_can_be_fully_reverted() {
         let vdso = Vdso::own().unwrap();
         let state = State {
             turn: 0,
@@ -249,7 +249,7 @@ mod tests {
     }
 
     #[test]
-    fn a_change_of_somebody_else_is_not_touched() {
+    fn an_image_patched_by_another_program_is_refused() {
         let vdso = Vdso::own().unwrap();
         let mut image = vdso.image.clone();
         image[vdso.clock_gettime()] ^= 0xff;

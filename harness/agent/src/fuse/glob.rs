@@ -67,7 +67,7 @@ mod tests {
     }
 
     #[test]
-    fn many_stars_cost_no_more_than_one() {
+    fn many_stars_do_not_take_exponential_time() {
         let pattern = "*a".repeat(40);
         assert!(!Glob::from(pattern.as_str()).matches(&"a".repeat(39)));
         assert!(Glob::from(pattern.as_str()).matches(&"a".repeat(400)));

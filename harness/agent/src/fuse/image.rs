@@ -299,7 +299,7 @@ mod tests {
         }
 
         #[test]
-        fn what_was_forgotten_is_seen_and_what_comes_later_reaches_the_disk(
+        fn forgotten_changes_stay_visible_and_later_changes_reach_the_disk(
             lost in proptest::collection::vec(change(), 1..8),
             later in proptest::collection::vec(change(), 1..8),
         ) {

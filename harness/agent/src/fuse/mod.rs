@@ -60,7 +60,7 @@ enum Deed {
         /// The largest number of unsynced bytes to hold.
         #[arg(long, default_value_t = 512 << 20)]
         most: u64,
-        /// A word that names the owner of the mount. The command `mounted` compares this word.
+        /// A name for the owner of the mount. The command `mounted` succeeds only if it is given the same name.
         #[arg(long, default_value = "")]
         owner: String,
     },

@@ -305,7 +305,7 @@ mod tests {
     }
 
     #[test]
-    fn escapes_in_the_list_of_mounts_are_taken_back() {
+    fn escapes_in_the_list_of_mounts_are_decoded() {
         assert_eq!(unescape(br"/a\040b\134c"), br"/a b\c");
         assert_eq!(unescape(br"/a\04"), br"/a\04");
     }

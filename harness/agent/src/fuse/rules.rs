@@ -203,7 +203,7 @@ mod tests {
     }
 
     #[test]
-    fn a_rule_strikes_what_it_is_about_and_is_taken_away_alone() {
+    fn a_rule_affects_only_matching_operations_and_can_be_removed_separately() {
         let rules = Rules::default();
         assert_eq!(strikes(&rules, Op::Write, "a/b"), 0);
         rules.add(rule("f1", Op::Write, &["a/*"], 1.0));
@@ -221,7 +221,7 @@ mod tests {
     }
 
     #[test]
-    fn the_seed_decides_when() {
+    fn the_seed_decides_which_operations_fail() {
         let outcomes = |seed| {
             let rules = Rules::default();
             rules.add(Rule {

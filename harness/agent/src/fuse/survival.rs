@@ -86,7 +86,7 @@ mod tests {
     }
 
     #[test]
-    fn nothing_survives_unless_it_is_asked_for_and_nothing_comes_of_nothing() {
+    fn nothing_survives_in_mode_none_or_from_an_empty_log() {
         let log = [write(0, 10, 1), Change::Resize { to: 3 }];
         assert!(drawn(&log, Survive::None).iter().all(Vec::is_empty));
         for how in [Survive::Prefix, Survive::Torn, Survive::Any] {
@@ -95,7 +95,7 @@ mod tests {
     }
 
     #[test]
-    fn a_prefix_is_one_and_each_is_drawn() {
+    fn mode_prefix_keeps_only_prefixes_and_every_length_occurs() {
         let log = [write(0, 10, 1), Change::Resize { to: 3 }, write(3, 1, 2)];
         let mut lengths = std::collections::BTreeSet::new();
         for kept in drawn(&log, Survive::Prefix) {
@@ -106,7 +106,7 @@ mod tests {
     }
 
     #[test]
-    fn any_of_them_may_survive_without_those_before_it() {
+    fn mode_any_can_keep_a_change_without_earlier_changes() {
         let log = [write(0, 10, 1), write(10, 10, 2)];
         let all = drawn(&log, Survive::Any);
         for kept in [&log[..0], &log[..1], &log[1..], &log[..]] {

@@ -173,7 +173,7 @@ mod tests {
     }
 
     #[test]
-    fn shares_are_kept() {
+    fn loss_duplication_and_corruption_occur_at_the_configured_rates() {
         let (mut lost, mut twice, mut damaged) = (0, 0, 0);
         for (_, fate) in fates("loss=20 duplicate=50 corrupt=10", 3, 10_000) {
             match fate {
@@ -194,7 +194,7 @@ mod tests {
     }
 
     #[test]
-    fn packets_keep_their_order_unless_they_shall_not() {
+    fn packets_keep_their_order_unless_reorder_is_set() {
         let order = |text: &str| {
             let (mut link, mut rng) = (link(text), Pcg64::seed_from_u64(1));
             let at: Vec<Duration> = (0..1000)

@@ -347,7 +347,7 @@ mod tests {
     }
 
     #[test]
-    fn silence_is_loss_and_nothing_else() {
+    fn without_answers_only_loss_can_be_measured() {
         let seen = sum_up(&[Instant::now()], &[], 64);
         assert_eq!(seen.say(What::Loss).unwrap(), "100 % lost, 1 of 1");
         assert_eq!(

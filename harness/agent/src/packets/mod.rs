@@ -37,7 +37,7 @@ use meter::Requests;
 #[expect(
     clippy::print_stdout,
     clippy::print_stderr,
-    reason = "it is what it is asked for"
+    reason = "this command reports its result on stdout and its errors on stderr"
 )]
 pub(crate) fn main(args: &[OsString]) -> ExitCode {
     let words: Vec<&str> = args.iter().filter_map(|a| a.to_str()).collect();

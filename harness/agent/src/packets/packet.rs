@@ -170,7 +170,7 @@ mod tests {
     }
 
     #[test]
-    fn both_families_say_where_they_come_from() {
+    fn addresses_are_read_from_ipv4_and_ipv6_packets() {
         let ends_of = |a: &str, b: &str| Some((a.parse().unwrap(), b.parse().unwrap()));
         assert_eq!(ends(&udp(b"")), ends_of("192.0.2.1", "192.0.2.2"));
         assert_eq!(ends(&tcp(b"")), ends_of("fd00::1", "fd00::2"));
@@ -180,7 +180,7 @@ mod tests {
     }
 
     #[test]
-    fn one_bit_of_the_payload_is_flipped_and_the_checksum_told_nothing() {
+    fn one_payload_bit_is_flipped_and_the_checksum_is_not_updated() {
         for (mut packet, protocol) in [(udp(b"odd"), UDP), (tcp(b"hello"), TCP)] {
             Parts::of(&packet).unwrap().mend(&mut packet);
             assert!(fits(&packet, protocol));
@@ -224,7 +224,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_cut_short_is_left_alone() {
+    fn damaging_a_truncated_packet_does_not_panic() {
         for whole in [udp(b"x"), tcp(b"x")] {
             for end in 0..whole.len() {
                 let mut packet = whole[..end].to_vec();

@@ -169,7 +169,7 @@ mod tests {
     }
 
     #[test]
-    fn each_mistake_is_told() {
+    fn each_invalid_rule_has_its_own_error_message() {
         let said = |text: &str| text.parse::<Rule>().unwrap_err().to_string();
         assert_eq!(said(""), r#""" is not an IP address"#);
         assert_eq!(said("n2 delay=1"), r#""n2" is not an IP address"#);
@@ -190,7 +190,7 @@ mod tests {
     }
 
     #[test]
-    fn only_delay_and_rate_leave_large_pieces_whole() {
+    fn only_delay_and_rate_allow_merged_packets() {
         let singly = |text: &str| text.parse::<Rule>().unwrap().treatment.singly();
         assert!(!singly("::1 delay=1 jitter=1 rate=1"));
         for one in ["loss=1", "reorder=1", "duplicate=1", "corrupt=1"] {

@@ -149,7 +149,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_process_is_known_until_it_ends_and_its_children_with_it() {
+    fn a_process_and_its_children_are_found_and_killed() {
         let mut child = Command::new("sh")
             .args(["-c", "sleep 60 & echo; wait"])
             .stdout(Stdio::piped())

@@ -111,7 +111,7 @@ mod tests {
     }
 
     #[test]
-    fn what_means_nothing_is_refused() {
+    fn invalid_requests_are_refused() {
         let cpu = |threads, nice| Load::Cpu {
             threads: Some(threads),
             nice,

@@ -100,7 +100,7 @@ fn strike(request: &Request, pieces: &[Piece]) -> Result<String, Failure> {
         format!(" and {more} more")
     };
     Ok(format!(
-        "{done} pieces of {bytes} bytes: {}{more}",
+        "{done} pieces, {bytes} bytes in total: {}{more}",
         places.join(" ")
     ))
 }

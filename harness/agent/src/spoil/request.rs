@@ -125,7 +125,7 @@ mod tests {
     }
 
     #[test]
-    fn what_means_nothing_is_refused() {
+    fn invalid_requests_are_refused() {
         assert!(refused(|r| r.paths = vec!["data".into()]));
         assert!(refused(|r| r.paths.clear()));
         assert!(refused(|r| r.chunk = 5000));

@@ -38,7 +38,7 @@ impl Drop for Environment {
 
 #[test]
 #[ignore = "long"]
-fn a_virtual_machine_that_was_started_with_the_library_follows() {
+fn a_jvm_started_with_libfaketime_follows_the_fake_clock() {
     if !possible() {
         return;
     }

@@ -21,14 +21,14 @@ fn signal(name: &str, pid: &str) {
 }
 
 #[test]
-fn this_machine_can_do_it() {
+fn check_reports_that_this_machine_supports_clock_faults() {
     if possible() {
         assert_eq!(clock(&["check"]), Ok("ok".into()));
     }
 }
 
 #[test]
-fn a_clock_is_wrong_as_asked_and_right_again_byte_for_byte() {
+fn an_offset_is_applied_and_undo_restores_the_vdso_exactly() {
     if !possible() {
         return;
     }
@@ -101,7 +101,7 @@ fn a_strobe_is_read_when_it_is_away_from_the_true_time() {
 }
 
 #[test]
-fn it_follows_restarts_and_new_programs_and_ends_with_them() {
+fn the_keeper_follows_a_pid_file_to_new_processes_and_their_children() {
     if !possible() {
         return;
     }
@@ -133,7 +133,7 @@ fn it_follows_restarts_and_new_programs_and_ends_with_them() {
 }
 
 #[test]
-fn what_a_dead_keeper_leaves_is_mended_by_its_name_alone() {
+fn undo_needs_only_the_fault_name_after_the_keeper_was_killed() {
     if !possible() {
         return;
     }
@@ -189,7 +189,7 @@ fn one_clock_is_held_by_one_fault_at_a_time() {
 }
 
 #[test]
-fn a_keeper_of_processes_by_number_ends_with_them() {
+fn a_keeper_given_pids_ends_when_those_processes_end() {
     if !possible() {
         return;
     }

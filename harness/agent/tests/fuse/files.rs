@@ -101,7 +101,7 @@ fn a_disk_may_keep_the_first_writes_or_some_or_parts_of_one() {
 }
 
 #[test]
-fn after_a_failed_sync_the_data_is_seen_and_never_written_unless_it_is_kept() {
+fn after_a_failed_sync_data_stays_visible_but_reaches_the_disk_only_with_keep() {
     let Some(space) = Space::mounted(&[]) else {
         return;
     };
@@ -135,7 +135,7 @@ fn after_a_failed_sync_the_data_is_seen_and_never_written_unless_it_is_kept() {
 }
 
 #[test]
-fn what_fails_is_said_by_call_by_path_and_by_probability_and_goes_fault_by_fault() {
+fn faults_select_by_call_path_and_probability_and_are_cleared_separately() {
     let Some(space) = Space::mounted(&[]) else {
         return;
     };

@@ -51,7 +51,7 @@ fn unmounting_loses_nothing_and_leaves_nothing_and_may_be_repeated() {
 }
 
 #[test]
-fn who_has_a_file_open_goes_on_after_unmounting_and_the_disk_gets_all_of_it() {
+fn an_open_file_stays_writable_after_unmounting_and_all_writes_reach_the_disk() {
     let Some(space) = Space::mounted(&[]) else {
         return;
     };
@@ -68,7 +68,7 @@ fn who_has_a_file_open_goes_on_after_unmounting_and_the_disk_gets_all_of_it() {
 }
 
 #[test]
-fn until_it_is_synced_the_disk_has_nothing_of_it() {
+fn written_data_reaches_the_disk_only_when_it_is_synced() {
     let Some(space) = Space::mounted(&[]) else {
         return;
     };
@@ -84,7 +84,7 @@ fn until_it_is_synced_the_disk_has_nothing_of_it() {
 }
 
 #[test]
-fn a_killed_daemon_is_a_power_loss_and_hangs_nobody() {
+fn killing_the_daemon_loses_unsynced_data_and_blocks_no_caller() {
     let Some(space) = Space::mounted(&[]) else {
         return;
     };

@@ -47,7 +47,9 @@ impl Space {
             .chain(&["unshare", "nsenter", "setpriv", "ip"]);
         let missing: Vec<_> = all.filter(|p| !has(p)).collect();
         if !root || !missing.is_empty() || !Path::new("/dev/fuse").exists() {
-            let why = format!("root: {root}, missing: {missing:?}, or no /dev/fuse");
+            let why = format!(
+                "it needs root, /dev/fuse and some programs (root: {root}, missing programs: {missing:?})"
+            );
             assert!(
                 std::env::var_os("SCHISM_REQUIRE_ROOT").is_none(),
                 "SCHISM_REQUIRE_ROOT is set, but this test cannot run here: {why}"

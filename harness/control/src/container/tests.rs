@@ -62,7 +62,7 @@ fn a_container_that_does_not_run_has_no_network_and_no_process_to_signal() {
 }
 
 #[test]
-fn an_engine_without_an_answer_says_nothing_about_the_container() {
+fn the_state_of_a_container_is_unknown_if_the_engine_fails() {
     let mut broken = told("").container;
     broken.engine = Engine::new(["false"]);
     let mut state = broken.state();
@@ -72,7 +72,7 @@ fn an_engine_without_an_answer_says_nothing_about_the_container() {
 }
 
 #[test]
-fn a_port_of_clients_is_another_one_inside() {
+fn the_published_client_port_maps_to_the_port_inside_the_container() {
     let container = told("").container;
     assert_eq!(
         [12379, 2380].map(|port| container.inside(port)),

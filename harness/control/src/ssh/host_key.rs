@@ -137,7 +137,7 @@ fn unknown(to: &Endpoint, file: &Path, print: &str) -> String {
 fn changed(to: &Endpoint, file: &Path, print: &str) -> String {
     format!(
         "THE HOST KEY OF {} HAS CHANGED: it shows {print}, and {} has another. Somebody may be listening in, or the host \
-         was reinstalled. Remove the old key only if you are sure that it was: ssh-keygen -R '{}' -f {}",
+         was reinstalled. Remove the old key only if you are sure that the host was reinstalled: ssh-keygen -R '{}' -f {}",
         to.address(),
         file.display(),
         to.known_as(),

@@ -92,7 +92,7 @@ fn a_host_known_by_any_one_of_its_keys_is_accepted() {
 }
 
 #[test]
-fn a_key_under_the_plain_name_may_be_another_servers_where_the_port_is_not_sshs() {
+fn on_a_nonstandard_port_a_mismatch_with_a_portless_entry_means_unknown_host() {
     let Some(sshd) = Sshd::start() else { return };
     let plain = |key: &str| format!("127.0.0.1 {}", sshd.text(key));
     with(&sshd, &plain("host_ed25519.pub")).unwrap();

@@ -12,7 +12,7 @@ fn refused(sshd: &Sshd, auth: Vec<Auth>) -> String {
 }
 
 #[test]
-fn a_wrong_key_is_refused_by_name() {
+fn the_error_for_a_refused_key_names_the_key_file() {
     let Some(sshd) = Sshd::start() else { return };
     let why = refused(&sshd, vec![sshd.key("stranger")]);
     assert!(
@@ -29,7 +29,7 @@ fn a_wrong_key_is_refused_by_name() {
 }
 
 #[test]
-fn the_ways_are_tried_in_order_until_one_is_accepted() {
+fn login_methods_are_tried_in_order_until_one_is_accepted() {
     let Some(sshd) = Sshd::start() else { return };
     let ways = vec![
         sshd.key("stranger"),
@@ -40,7 +40,7 @@ fn the_ways_are_tried_in_order_until_one_is_accepted() {
 }
 
 #[test]
-fn a_secret_is_in_no_error_and_not_in_what_is_printed_of_an_endpoint() {
+fn secrets_are_hidden_in_errors_and_debug_output() {
     let Some(sshd) = Sshd::start() else { return };
     let auth = vec![
         Auth::Password(Password::new("hunter2")),

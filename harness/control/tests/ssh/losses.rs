@@ -22,7 +22,7 @@ fn an_idempotent_command_is_run_again_on_a_new_connection() {
 }
 
 #[test]
-fn any_other_command_is_not_and_may_have_run() {
+fn a_non_idempotent_command_is_not_retried_and_may_have_run() {
     let Some(sshd) = Sshd::start() else { return };
     let ssh = sshd.connect();
     let error = ssh.exec(&deadly(&sshd)).unwrap_err();
@@ -51,7 +51,7 @@ fn a_command_that_was_not_sent_is_sent_on_a_new_connection() {
 }
 
 #[test]
-fn a_server_process_that_does_not_react_is_left_for_another() {
+fn an_unresponsive_sshd_process_is_replaced_by_a_new_connection() {
     let Some(sshd) = Sshd::start() else { return };
     let ssh = Ssh::connect(sshd.endpoint().patience(Duration::from_secs(3))).unwrap();
     let pid = serving(&ssh);
@@ -61,7 +61,7 @@ fn a_server_process_that_does_not_react_is_left_for_another() {
 }
 
 #[test]
-fn a_server_process_that_stops_under_a_command_is_given_up_and_nothing_is_run_twice() {
+fn a_command_times_out_and_is_not_retried_if_sshd_stops_during_it() {
     let Some(sshd) = Sshd::start() else { return };
     let ssh = sshd.connect();
     let script = format!("echo run >>\"$1\"\n{FIND_SSHD}\necho $p >\"$2\"; kill -STOP $p; exit 0");
@@ -94,7 +94,7 @@ fn a_port_where_nobody_listens_is_unreachable() {
 }
 
 #[test]
-fn something_else_than_ssh_is_named_with_its_words_made_harmless() {
+fn a_non_ssh_server_is_reported_with_its_banner_escaped() {
     let Some(sshd) = Sshd::start() else { return };
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
     let port = listener.local_addr().unwrap().port();
@@ -127,7 +127,7 @@ fn silent(words: &'static [u8]) -> (u16, mpsc::Sender<()>) {
 }
 
 #[test]
-fn patience_ends_with_a_server_that_says_nothing() {
+fn connecting_to_a_silent_server_times_out() {
     let Some(sshd) = Sshd::start() else { return };
     for (words, complaint) in [
         (&b""[..], "sent no SSH banner in time"),

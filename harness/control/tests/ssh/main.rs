@@ -1,10 +1,7 @@
 //! Tests nodes that are reached over SSH, with a real sshd on a port of this machine. If `/usr/sbin/sshd` is missing, the tests
 //! print a warning and pass. Set `SCHISM_REQUIRE_SSHD=1` to make them fail instead.
 
-#![expect(
-    clippy::unwrap_used,
-    reason = "a test that cannot be set up has failed"
-)]
+#![expect(clippy::unwrap_used, reason = "a test should panic if its setup fails")]
 
 mod commands;
 mod files;

@@ -23,7 +23,7 @@ fn who() -> Command {
 }
 
 #[test]
-fn a_command_is_roots_only_where_it_asks_for_that_and_its_input_is_its_own() {
+fn a_command_runs_as_root_only_on_request_and_gets_only_its_own_input() {
     for (rules, secret) in [
         (NOT_ASKED, None),
         // If sudo does not ask for the password, the password must not reach the command's standard input.
@@ -72,7 +72,7 @@ fn a_file_is_written_as_root() {
 }
 
 #[test]
-fn a_refusal_is_told_with_what_to_do_and_without_the_password() {
+fn a_sudo_error_gives_advice_and_hides_the_password() {
     for (rules, secret, words) in [
         (ASKED, None, "a password is required"),
         (ASKED, Some("hunter2"), "incorrect password"),

@@ -391,7 +391,7 @@ impl<'a> Scanner<'a> {
 
     fn ended<T>(&self, inside: &str) -> Scan<T> {
         self.more()?;
-        wrong(self.text.len(), format!("the text ends inside of {inside}"))
+        wrong(self.text.len(), format!("the text ends inside {inside}"))
     }
 }
 

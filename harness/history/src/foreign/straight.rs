@@ -237,7 +237,7 @@ mod tests {
         }
 
         #[test]
-        fn so_is_one_that_is_spoiled_anywhere(ops in ops(), at in any::<prop::sample::Index>(), byte in "[ -~\n]") {
+        fn a_corrupted_text_reads_the_same_in_blocks_and_op_by_op(ops in ops(), at in any::<prop::sample::Index>(), byte in "[ -~\n]") {
             let mut text = ops.concat();
             if !text.is_empty() {
                 let at = at.index(text.len());
@@ -248,7 +248,7 @@ mod tests {
         }
 
         #[test]
-        fn so_is_json(ops in ops(), array in any::<bool>()) {
+        fn json_reads_the_same_in_blocks_and_op_by_op(ops in ops(), array in any::<bool>()) {
             let all = crate::edn::parse(format!("[{}]", ops.concat()).as_bytes());
             // Some generated values are not valid EDN, so they cannot be converted to JSON. Skip those cases.
             let Ok(Some(all)) = all else { return Ok(()) };

@@ -321,7 +321,7 @@ fn call(op: &Foreign) -> Result<TxnCall, String> {
     let named = |f: &str| f == "txn" || has_steps && ["read", "write"].contains(&f);
     if let Some(f) = op.f.as_deref().filter(|f| !named(f)) {
         return Err(format!(
-            "a transaction has no call {f:?}; it is called txn, and its steps are append, w and r"
+            "unknown function {f:?}; the function of a transaction is txn, and its steps are append, w and r"
         ));
     }
     let steps = op.value.as_seq().ok_or_else(|| {

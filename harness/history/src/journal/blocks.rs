@@ -255,7 +255,7 @@ mod tests {
         #![proptest_config(ProptestConfig { failure_persistence: None, ..ProptestConfig::default() })]
 
         #[test]
-        fn a_journal_is_read_in_blocks_as_it_is_line_by_line(
+        fn reading_in_blocks_agrees_with_reading_line_by_line(
             calls in prop::collection::vec((0..4_u32, 0..6_u8, any::<bool>()), 0..40),
             at in any::<prop::sample::Index>(),
             byte in any::<u8>(),

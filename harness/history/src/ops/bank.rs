@@ -144,7 +144,7 @@ mod tests {
     use crate::ops::json::tests::{refused, there_and_back};
 
     #[test]
-    fn calls_and_returns_come_back() {
+    fn calls_and_returns_survive_a_round_trip() {
         let transfer = BankCall::Transfer {
             from: Key::Int(0),
             to: Key::Text("savings".into()),

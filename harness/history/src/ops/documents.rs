@@ -107,7 +107,7 @@ mod tests {
     use crate::ops::json::tests::{refused, there_and_back};
 
     #[test]
-    fn calls_and_returns_come_back() {
+    fn calls_and_returns_survive_a_round_trip() {
         let call = |op| DocumentsCall { key: None, op };
         for op in [
             DocumentsOp::Write(3),

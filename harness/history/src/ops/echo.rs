@@ -67,7 +67,7 @@ mod tests {
     use crate::ops::json::tests::{refused, there_and_back};
 
     #[test]
-    fn calls_and_returns_come_back() {
+    fn calls_and_returns_survive_a_round_trip() {
         let said = || "Please echo \"1\"".to_owned();
         there_and_back::<Echo>(&EchoCall(said()), &EchoReturn(said()));
         let whole = RawValue::from_string(r#"{"type":"echo_ok","echo":"a"}"#.to_owned());

@@ -70,7 +70,7 @@ mod tests {
     use crate::ops::json::tests::{refused, there_and_back};
 
     #[test]
-    fn calls_and_returns_come_back() {
+    fn calls_and_returns_survive_a_round_trip() {
         for leader in [None, Some(Key::Int(3)), Some(Key::Text("n1".into()))] {
             there_and_back::<Election>(
                 &ElectionCall { key: None },

@@ -114,7 +114,7 @@ mod tests {
     use crate::ops::json::tests::{refused, there_and_back};
 
     #[test]
-    fn calls_and_returns_come_back() {
+    fn calls_and_returns_survive_a_round_trip() {
         let call = |op| JobCall { key: None, op };
         there_and_back::<Job>(&call(JobOp::Submit(3)), &JobReturn::Accepted);
         let output = JobReturn::Output(JobState::Failed, vec![2, 2]);

@@ -98,7 +98,7 @@ mod tests {
     use crate::ops::json::tests::{refused, there_and_back};
 
     #[test]
-    fn calls_and_returns_come_back() {
+    fn calls_and_returns_round_trip() {
         let call = |op| KvCall {
             key: Some(Key::Text("0".into())),
             op,

@@ -92,7 +92,7 @@ mod tests {
     use crate::ops::json::tests::{refused, there_and_back};
 
     #[test]
-    fn calls_and_returns_come_back() {
+    fn calls_and_returns_survive_a_round_trip() {
         let call = |op| LockCall { key: None, op };
         there_and_back::<Lock>(&call(LockOp::Acquire), &LockReturn::Done);
         there_and_back::<Lock>(&call(LockOp::Acquire), &LockReturn::Token(7));

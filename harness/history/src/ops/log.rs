@@ -395,7 +395,7 @@ mod tests {
     }
 
     #[test]
-    fn calls_and_returns_come_back() {
+    fn calls_and_returns_survive_a_round_trip() {
         let send = |key, value| LogStep::Send { key, value };
         let x = || Key::Text("x".into());
         let txn = LogCall::Do(
@@ -463,7 +463,7 @@ mod tests {
     }
 
     #[test]
-    fn what_does_not_fit_is_refused() {
+    fn malformed_or_mismatched_steps_are_refused() {
         let call = Log::decode_call("send", None, Some(&raw(r#"[["send",1,2]]"#))).expect("a call");
         let back = |text: &str| Log::decode_return(&call, Some(&raw(text)));
         assert_eq!(

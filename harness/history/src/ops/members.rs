@@ -105,7 +105,7 @@ mod tests {
     use crate::ops::json::tests::{refused, there_and_back};
 
     #[test]
-    fn calls_and_returns_come_back() {
+    fn calls_and_returns_survive_a_round_trip() {
         let call = |op| MembersCall { key: None, op };
         there_and_back::<Members>(&call(MembersOp::Add(3)), &MembersReturn(Some(true)));
         there_and_back::<Members>(&call(MembersOp::Add(3)), &MembersReturn(None));

@@ -109,7 +109,7 @@ mod tests {
     use crate::ops::json::tests::{refused, there_and_back};
 
     #[test]
-    fn calls_and_returns_come_back() {
+    fn calls_and_returns_survive_encoding_and_decoding() {
         let call = |op| MonotonicCall { key: None, op };
         let row = Stamped { time: 17, value: 3 };
         there_and_back::<Monotonic>(&call(MonotonicOp::Add), &MonotonicReturn::Inserted(row));

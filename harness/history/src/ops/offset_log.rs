@@ -108,7 +108,7 @@ mod tests {
     use crate::ops::json::tests::{refused, there_and_back};
 
     #[test]
-    fn calls_and_returns_come_back() {
+    fn calls_and_returns_round_trip() {
         let call = |op| OffsetLogCall {
             key: Some(Key::Int(4)),
             op,

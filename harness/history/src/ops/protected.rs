@@ -129,7 +129,7 @@ mod tests {
     };
 
     #[test]
-    fn calls_and_returns_come_back() {
+    fn calls_and_returns_round_trip() {
         let key = Some(Key::Int(2));
         let acquire = ProtectedCall::Lock(LockCall {
             key: key.clone(),

@@ -101,7 +101,7 @@ mod tests {
     use crate::ops::json::tests::{refused, there_and_back};
 
     #[test]
-    fn calls_and_returns_come_back() {
+    fn calls_and_returns_survive_a_round_trip() {
         let call = |op| QueueCall { key: None, op };
         there_and_back::<Queue>(&call(QueueOp::Enqueue(3)), &QueueReturn::Done);
         there_and_back::<Queue>(&call(QueueOp::Dequeue), &QueueReturn::Message(Some(3)));

@@ -94,7 +94,7 @@ mod tests {
     use crate::ops::json::tests::{refused, there_and_back};
 
     #[test]
-    fn calls_and_returns_come_back() {
+    fn calls_and_returns_round_trip() {
         let call = |op| RowsCall { key: None, op };
         there_and_back::<Rows>(&call(RowsOp::Write(3)), &RowsReturn::Done);
         there_and_back::<Rows>(&call(RowsOp::Read), &RowsReturn::Rows(vec![Some(3), None]));

@@ -80,7 +80,7 @@ mod tests {
     use crate::ops::json::tests::{refused, there_and_back};
 
     #[test]
-    fn calls_and_returns_come_back() {
+    fn calls_and_returns_round_trip() {
         let call = |op| SemaphoreCall { key: None, op };
         there_and_back::<Semaphore>(&call(SemaphoreOp::Acquire(2)), &());
         there_and_back::<Semaphore>(&call(SemaphoreOp::Release(1)), &());

@@ -110,7 +110,7 @@ mod tests {
     use crate::ops::json::tests::{refused, there_and_back};
 
     #[test]
-    fn calls_and_returns_come_back() {
+    fn calls_and_returns_round_trip() {
         let write = SnapshotCall::Write {
             key: Key::Text("x".into()),
             value: 3,

@@ -92,7 +92,7 @@ mod tests {
     use crate::ops::json::tests::{refused, there_and_back};
 
     #[test]
-    fn calls_and_returns_come_back() {
+    fn calls_and_returns_survive_a_round_trip() {
         let call = |op| StackCall { key: None, op };
         there_and_back::<Stack>(&call(StackOp::Push(3)), &StackReturn::Done);
         there_and_back::<Stack>(&call(StackOp::Pop), &StackReturn::Item(Some(3)));

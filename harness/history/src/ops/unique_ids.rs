@@ -65,7 +65,7 @@ mod tests {
     use crate::ops::json::tests::{refused, there_and_back};
 
     #[test]
-    fn calls_and_returns_come_back() {
+    fn calls_and_returns_survive_a_round_trip() {
         for id in [Key::Int(-7), Key::Text("n1-7".into())] {
             there_and_back::<UniqueIds>(&UniqueIdsCall, &UniqueIdsReturn(id));
         }

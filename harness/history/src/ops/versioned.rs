@@ -127,7 +127,7 @@ mod tests {
     use crate::ops::json::tests::{refused, there_and_back};
 
     #[test]
-    fn calls_and_returns_come_back() {
+    fn calls_and_returns_round_trip() {
         let call = |op| VersionedCall {
             key: Some(Key::Int(1)),
             op,

@@ -84,7 +84,7 @@ fn one(parser: &Parser, number: u64, seed: u64) {
 #[test]
 #[expect(
     clippy::disallowed_methods,
-    reason = "how long to go on is asked for in seconds"
+    reason = "SCHISM_FUZZ_SECONDS limits the test by real time"
 )]
 fn no_text_breaks_a_parser() {
     let seed = setting("SCHISM_FUZZ_SEED").map_or(1, |n| n.parse().expect("a number"));

@@ -138,7 +138,7 @@ fn kill(signal: &str, pid: u32) {
 }
 
 #[test]
-fn nothing_that_its_creator_had_open_lives_on_in_a_lab() {
+fn a_lab_inherits_no_file_descriptors() {
     if !possible() {
         return;
     }

@@ -88,7 +88,7 @@ fn requests_that_cannot_be_met_are_refused_with_the_reason() {
 }
 
 #[test]
-fn a_name_is_taken_once_and_names_do_not_disturb_each_other() {
+fn lab_names_are_unique_and_labs_are_isolated() {
     if !possible() {
         return;
     }

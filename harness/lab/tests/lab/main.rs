@@ -5,7 +5,7 @@
 #![expect(
     clippy::unwrap_used,
     clippy::print_stderr,
-    reason = "a test's helpers are tests, and a skipped test must be heard"
+    reason = "test helpers may unwrap, and a skipped test must print a warning"
 )]
 
 mod bench;

@@ -90,7 +90,7 @@ fn what_one_node_writes_nobody_else_sees() {
 }
 
 #[test]
-fn killing_everything_in_a_node_leaves_its_first_process_and_all_others() {
+fn killing_everything_in_a_node_spares_its_init_and_the_other_nodes() {
     if !possible() {
         return;
     }
@@ -118,7 +118,7 @@ fn killing_everything_in_a_node_leaves_its_first_process_and_all_others() {
 }
 
 #[test]
-fn orphans_are_buried() {
+fn orphaned_processes_are_reaped() {
     if !possible() {
         return;
     }
@@ -134,7 +134,7 @@ fn orphans_are_buried() {
 }
 
 #[test]
-fn what_is_the_hosts_cannot_be_reached() {
+fn a_node_cannot_change_the_host() {
     if !possible() {
         return;
     }
@@ -189,7 +189,7 @@ fn what_is_the_hosts_cannot_be_reached() {
 }
 
 #[test]
-fn the_control_network_is_an_island() {
+fn the_control_network_is_isolated() {
     if !possible() {
         return;
     }

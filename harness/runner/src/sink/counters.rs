@@ -307,7 +307,7 @@ mod tests {
     }
 
     #[test]
-    fn a_target_that_invents_classes_is_cut_off() {
+    fn error_classes_beyond_the_limit_are_counted_as_other() {
         let events = (0..1000)
             .flat_map(|i| {
                 let reason = Reason::new(&format!("error-{i}"));
@@ -323,7 +323,7 @@ mod tests {
     }
 
     #[test]
-    fn the_ring_forgets() {
+    fn only_the_most_recent_seconds_are_kept() {
         let events = (0..500)
             .flat_map(|s| [event(0, s * 1000, read()), event(0, s * 1000 + 1, done())])
             .collect();

@@ -127,7 +127,7 @@ fn a_run_whose_process_is_gone_is_interrupted_however_little_it_left() {
 }
 
 #[test]
-fn a_live_owner_is_told_from_a_later_process_of_its_number() {
+fn a_process_that_reuses_the_pid_is_not_mistaken_for_the_owner() {
     assert!(Owner::ours().is_alive());
     assert!(!dead().is_alive());
     let mut child = std::process::Command::new("true").spawn().unwrap();
@@ -190,7 +190,7 @@ fn concurrent_seals_leave_whole_lines() {
 }
 
 #[test]
-fn a_verdict_without_its_word_is_refused_and_seals_nothing() {
+fn json_without_a_verdict_string_is_refused_and_seals_nothing() {
     let (_dir, store) = store();
     let run = store.create("register", "none", at(1), "aaaa").unwrap();
     for odd in [
@@ -279,7 +279,7 @@ fn hostile_names_never_become_paths() {
 }
 
 #[test]
-fn a_run_is_never_made_over_another() {
+fn creating_a_run_never_overwrites_an_existing_run() {
     let (_dir, store) = store();
     let run = store.create("bank", "none", at(0), "aaaa").unwrap();
     run.write_text("log.txt", "first").unwrap();
@@ -339,7 +339,7 @@ fn suffixes_are_safe_and_differ_and_follow_the_clock() {
 }
 
 #[test]
-fn of_runs_of_one_second_the_later_is_the_newer() {
+fn runs_started_in_the_same_second_are_listed_newest_first() {
     let (_dir, store) = store();
     for ms in [10, 900, 500] {
         let started = at(0) + chrono::TimeDelta::milliseconds(ms);
@@ -379,7 +379,7 @@ fn a_removed_run_is_gone_with_the_directories_that_only_it_used() {
 }
 
 #[test]
-fn folders_of_names_that_are_never_given_are_passed_over() {
+fn folders_with_invalid_names_are_ignored() {
     let (_dir, store) = store();
     let run = store.create("reg", "kill", at(1), "aaaa").unwrap();
     for name in ["\u{202e}x", "<img src=x>", "a b", "-x"] {
@@ -408,7 +408,7 @@ fn a_run_is_found_by_its_whole_id_and_by_nothing_else() {
 }
 
 #[test]
-fn a_state_says_how_far_the_clients_are() {
+fn the_state_file_records_the_progress_of_the_clients() {
     let (_dir, store) = store();
     let run = store.create("reg", "kill", at(1), "aaaa").unwrap();
     let progress = Progress {

@@ -396,7 +396,7 @@ fn a_sink_that_fails_ends_the_run_with_its_reason() {
 }
 
 #[test]
-fn the_journal_is_the_record_readable_when_cut_anywhere_and_never_overwritten() {
+fn the_journal_is_complete_survives_truncation_and_is_never_overwritten() {
     let dir = tempfile::tempdir().unwrap();
     let path = dir.path().join("history.jsonl");
     paused(async {

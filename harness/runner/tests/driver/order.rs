@@ -50,7 +50,7 @@ proptest! {
 
 /// Uses real threads, so the order of the events differs from run to run.
 #[test]
-fn windows_contain_the_true_ones_under_real_concurrency() {
+fn recorded_intervals_contain_the_true_intervals_with_real_threads() {
     let runtime = tokio::runtime::Builder::new_multi_thread()
         .worker_threads(4)
         .enable_all()

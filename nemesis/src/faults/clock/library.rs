@@ -40,7 +40,7 @@ pub(super) fn check(case: &mut Case<'_>, fault: &WrongClock, nodes: &[(Node, Opt
         refuse(
             case,
             nodes,
-            "schism does not start its processes itself, so it cannot start them with libfaketime",
+            "schism does not start the target's processes, so it cannot start them with libfaketime",
             REWRITTEN,
         );
         return;
@@ -93,7 +93,7 @@ fn refuse(case: &mut Case<'_>, nodes: &[(Node, Option<String>)], why: &str, inst
             "allow root to trace processes on the nodes (CAP_SYS_PTRACE), or install libfaketime there if the processes can use it",
         ),
         None => case.refuse(
-            format!("libfaketime cannot change its clocks: {why}"),
+            format!("libfaketime cannot change the target's clocks: {why}"),
             instead,
         ),
     }

@@ -110,7 +110,7 @@ mod tests {
     }
 
     #[test]
-    fn only_a_clock_that_is_nobody_elses_may_be_set() {
+    fn only_an_unshared_clock_may_be_set() {
         assert_eq!(objections(&["k1\nfree", "k2\nfree"]), [None, None]);
         for (texts, why) in [
             (&["k0\nfree"][..], "n0 shares its clock with this machine"),
@@ -126,7 +126,7 @@ mod tests {
     }
 
     #[test]
-    fn the_scripts_are_scripts() {
+    fn the_scripts_have_valid_shell_syntax() {
         for script in [FACTS, NOW, SET, RESTORE, WRONG_BY] {
             let shell = std::process::Command::new("sh")
                 .args(["-n", "-c", script])
@@ -136,7 +136,7 @@ mod tests {
     }
 
     #[test]
-    fn the_clock_is_restored_by_what_was_written_down_before_it_was_set() {
+    fn the_state_for_the_undo_is_saved_before_the_clock_is_set() {
         let action = set(&Node::new("n1", ""), -5_000);
         let words = |command: &Command| command.argv.join("\n");
         let apply = words(&action.apply);

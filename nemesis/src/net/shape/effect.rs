@@ -228,7 +228,7 @@ mod tests {
     }
 
     #[test]
-    fn everybody_is_told_in_their_own_words() {
+    fn effects_are_formatted_for_the_delayer_for_netem_and_for_users() {
         let all = everything();
         assert_eq!(
             all.delayer(),

@@ -230,7 +230,7 @@ mod tests {
     }
 
     #[test]
-    fn only_the_delayer_makes_checksums_fit() {
+    fn only_the_delayer_recomputes_checksums() {
         let sly = Effect {
             corrupt: 5.0,
             undetected: true,

@@ -168,7 +168,7 @@ mod tests {
     }
 
     #[test]
-    fn a_kernel_that_refuses_to_double_packets_beside_another_netem_is_known() {
+    fn a_kernel_that_refuses_duplication_next_to_another_netem_is_detected() {
         // The error message of Linux 6.16: net/sched/sch_netem.c, check_netem_in_tree.
         let refuses = "case \"$*\" in *duplicate*) echo 'Error: netem: cannot mix duplicating netems with other netems in tree.' >&2; exit 2 ;; esac";
         assert_eq!(looked(refuses), "single\n");

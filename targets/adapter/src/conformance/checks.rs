@@ -442,7 +442,7 @@ async fn independent(bench: &Bench) -> Seen {
         // `free` counts as late if it took more than half as long as `stuck` waited.
         let late = waited.is_err() || took * 2 > over.saturating_duration_since(began);
         if matches!(told, Outcome::Ok(_)) && !late {
-            return good("one continues while the other waits");
+            return good("one worker continues while another waits");
         }
         let when = if late { "only afterwards" } else { "at once" };
         seen = format!("{when}: {}", words(&told));

@@ -160,7 +160,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn ports_are_drawn_from_below_those_that_connections_get() {
+    fn ports_are_chosen_below_the_ephemeral_range() {
         for drawn in [0, 1, 4711, u16::MAX] {
             let ports: Vec<u16> = ports_below(32768, || drawn).take(3).collect();
             assert_eq!(ports.len(), 3);

@@ -175,7 +175,7 @@ async fn lies(scene: &Scene, bench: &Bench) -> Seen {
             "no call could be tested under a fault: the adapter sent nothing to its node",
             "the adapter must connect to the address that it is given, and to no other",
         ),
-        n => good(format!("{n} calls that were cut off")),
+        n => good(format!("{n} interrupted calls, all reported truthfully")),
     }
 }
 

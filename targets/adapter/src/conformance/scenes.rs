@@ -112,7 +112,7 @@ mod tests {
     }
 
     #[test]
-    fn each_is_of_a_workload_and_its_functions() {
+    fn each_scene_uses_only_functions_of_its_workload() {
         for scene in &SCENES {
             let workload = Spoken::named(scene.workload).unwrap();
             for (f, ..) in [(scene.change)(1), (scene.look)()] {
@@ -122,7 +122,7 @@ mod tests {
     }
 
     #[test]
-    fn what_cannot_be_is_told() {
+    fn impossible_results_are_reported() {
         let bank = scene("bank");
         let (before, after) = (json!({"0": 5, "1": 5}), json!({"0": 4, "1": 5}));
         let told = (bank.wrong)(&before, &after).unwrap();

@@ -199,7 +199,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn who_led_when_it_was_killed_has_to_be_elected_again() {
+    async fn a_killed_leader_must_be_elected_again() {
         let dir = tempfile::tempdir().unwrap();
         let path = dir.path().join("log.jsonl");
         let mut log = Log::open(&path, 3).unwrap();

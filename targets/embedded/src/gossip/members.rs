@@ -156,7 +156,7 @@ mod tests {
     }
 
     #[test]
-    fn only_nodes_that_missed_something_of_each_other_name_two_leaders_in_one_term() {
+    fn two_leaders_in_one_term_require_each_node_to_have_missed_a_rumour() {
         // Build every view that a node can have of three members.
         let heard = |member: usize| {
             let mut all = vec![Members::default()];

@@ -122,7 +122,7 @@ async fn a_careful_move_takes_everything_along_although_both_nodes_are_killed() 
 }
 
 #[tokio::test]
-async fn a_slot_that_comes_back_early_stays() {
+async fn a_slot_moved_back_before_the_first_move_is_confirmed_keeps_its_data() {
     let dir = tempfile::tempdir().unwrap();
     let dir = dir.path();
     let map = Map::new(Sharding::Range, 0, 2);

@@ -41,7 +41,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn money_only_moves_where_there_is_some() {
+    fn invalid_transfers_are_refused() {
         let mut bank = Bank::default();
         bank.open(2, 10);
         let (a, b) = (Key::Int(0), Key::Int(1));

@@ -80,7 +80,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_lock_is_somebody_elses_when_it_is_given_back_or_its_lease_has_ended() {
+    fn a_lock_can_be_acquired_again_after_its_release_or_the_end_of_its_lease() {
         let mut locks = Locks::default();
         let lock = Key::Int(0);
         let first = locks.acquire(lock.clone(), 100).unwrap();

@@ -68,7 +68,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_transaction_goes_on_where_it_was_and_does_not_poll_what_it_sent() {
+    fn polls_continue_from_the_last_offset_and_skip_the_transactions_own_messages() {
         let mut logs = Logs::default();
         let (a, b) = (Key::Int(0), Key::Int(1));
         let send = |log: &Key, message| LogStep::Send {

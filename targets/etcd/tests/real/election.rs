@@ -10,7 +10,7 @@ use workloads::Elections;
 use crate::members::{client, on_etcd};
 
 #[test]
-fn all_agree_on_a_leader_and_a_leader_that_is_silent_is_followed_by_another() {
+fn clients_agree_on_a_leader_and_a_silent_leader_is_replaced() {
     on_etcd(async |members| {
         let mut first = client::<Elections>(members, 0).await;
         let mut second = client::<Elections>(members, 1).await;

@@ -28,7 +28,7 @@ fn a_lock_has_one_owner_until_it_is_given_back() {
 }
 
 #[test]
-fn a_client_that_does_nothing_loses_its_lock_and_only_tokens_stop_it() {
+fn an_idle_client_loses_its_lock_and_only_fencing_stops_its_writes() {
     on_etcd(async |members| {
         let lock = Key::Int(2);
         let mut slow = client::<Locks>(members, 0).await;

@@ -16,7 +16,7 @@ use kit::Product as _;
 use schism_etcd::{Options, Product};
 
 #[test]
-fn every_workload_is_served_with_the_most_that_etcd_promises() {
+fn all_workloads_are_served_at_the_strongest_level_that_etcd_promises() {
     let service = |serializable| Product::service(Options { serializable }, Vec::new()).unwrap();
     let mut serves = service(false).workloads();
     serves.sort_unstable();

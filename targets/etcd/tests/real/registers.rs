@@ -5,7 +5,7 @@ use kit::{Key, Registers};
 use crate::members::{client, on_etcd};
 
 #[test]
-fn a_register_holds_what_was_written_last_and_swaps_only_what_it_names() {
+fn a_read_returns_the_last_write_and_cas_needs_the_expected_value() {
     on_etcd(async |members| {
         let key = Key::Int(1);
         let mut one = client::<workloads::Registers>(members, 0).await;

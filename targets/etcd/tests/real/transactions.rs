@@ -43,7 +43,7 @@ fn transactions_read_and_change_lists_and_registers() {
 }
 
 #[test]
-fn a_transaction_that_met_another_did_certainly_not_happen() {
+fn a_transaction_refused_for_a_conflict_has_no_effect() {
     on_etcd(async |members| {
         let append = async |worker: i64| {
             let mut client = client::<ListAppend>(members, worker as usize).await;

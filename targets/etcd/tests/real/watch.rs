@@ -82,7 +82,7 @@ fn a_watcher_whose_connection_is_cut_or_falls_silent_goes_on_where_it_was() {
 }
 
 #[test]
-fn a_watcher_is_told_of_changes_that_were_forgotten() {
+fn a_watcher_gets_an_error_for_compacted_changes() {
     on_etcd_alone(1, async |members| {
         let log = Key::Int(1);
         let mut client = client::<Watches>(members, 0).await;

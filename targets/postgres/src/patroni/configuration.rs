@@ -86,7 +86,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn commits_wait_for_a_majority_unless_they_wait_for_nobody() {
+    fn the_replication_mode_sets_the_number_of_synchronous_standbys() {
         let node = |n| Node::new(format!("n{n}"), format!("10.77.0.{n}"));
         let all: Vec<Node> = (1..=3).map(node).collect();
         let said = |replication| {

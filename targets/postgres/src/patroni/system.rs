@@ -37,7 +37,7 @@ unshare --pid --fork --kill-child --mount-proc --propagation slave sh -c '
   cd / && exec setpriv --reuid "$user" --regid "$group" --init-groups \
     env PATRONI_POSTGRESQL_BIN_DIR="$bin" patroni "$home/patroni.yaml"' patroni "$@" &
 all=$!
-# unshare itself hears no TERM while it waits.
+# unshare ignores TERM while it waits, so forward the signal to its child.
 trap 'kill -TERM $(cat "/proc/$all/task/$all/children")' TERM
 while kill -0 "$all" 2>/dev/null; do wait "$all"; done
 "#;

@@ -58,7 +58,7 @@ fn timestamps_count_from_zero() {
 }
 
 #[test]
-fn the_sequential_store_is_late_for_others_and_never_goes_back() {
+fn the_sequential_store_gives_other_nodes_stale_but_monotonic_reads() {
     let mut services = Services::new(1);
     let (mut late, mut last) = (0, -1);
     for n in 0..500 {

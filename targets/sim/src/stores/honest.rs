@@ -60,7 +60,7 @@ pub(super) fn stores(objects: Objects) -> Vec<Simulated<Txn>> {
         store!(
             "strong-session-snapshot-isolation",
             "strong-session-snapshot-isolation",
-            "a snapshot that has what the session did; the first committer wins",
+            "a snapshot that includes the session's earlier transactions; the first committer wins",
             Snapshots::new(snapshots::StrongSession)
         ),
         store!(
@@ -72,7 +72,7 @@ pub(super) fn stores(objects: Objects) -> Vec<Simulated<Txn>> {
         store!(
             "parallel-snapshot-isolation",
             "parallel-snapshot-isolation",
-            "sites that tell each other later; the first committer wins",
+            "sites that replicate asynchronously; the first committer wins",
             Replicas::new(replicas::Parallel)
         ),
         store!(

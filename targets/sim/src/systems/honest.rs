@@ -49,7 +49,7 @@ pub(super) fn sets() -> Vec<Simulated<Set>> {
     vec![
         served(
             "set",
-            "a set at one place",
+            "a set on a single node",
             Promise::Honest("linearizable"),
             || (set::OnePlace::new(set::Honest), set::Callers::default()),
         ),
@@ -66,7 +66,7 @@ pub(super) fn sets() -> Vec<Simulated<Set>> {
 pub(super) fn counters() -> Vec<Simulated<Counter>> {
     vec![served(
         "counter",
-        "a counter at one place",
+        "a counter on a single node",
         Promise::Honest("linearizable"),
         || (counter::Sum::new(counter::Honest), counter::Callers),
     )]

@@ -165,7 +165,7 @@ _start: sub     sp, sp, #48
 
     #[test]
     #[expect(clippy::print_stdout, reason = "a test that does nothing says so")]
-    fn the_code_adds_what_it_is_told_under_an_emulator() {
+    fn the_shim_applies_the_skew_under_an_emulator() {
         let ten_minutes = 600_000_000_000;
         for skew in [
             Skew::new(3_600_000, 0.0, 0),

@@ -126,7 +126,7 @@ mod tests {
     }
 
     #[test]
-    fn the_bytes_of_others_are_no_state() {
+    fn foreign_bytes_do_not_decode_as_a_state() {
         assert_eq!(State::decode(&[0; STATE]), None);
         assert_eq!(State::decode(&MARK), None);
     }
