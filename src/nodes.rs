@@ -118,6 +118,18 @@ impl<'de> de::Visitor<'de> for Visitor {
             port,
             user,
         } = Parts::deserialize(de::value::MapAccessDeserializer::new(map))?;
+        // A map allows more characters than the text form does, for users such as `me@example.org`.
+        for (key, value) in [
+            ("host", Some(&host)),
+            ("name", name.as_ref()),
+            ("user", user.as_ref()),
+        ] {
+            if value.is_some_and(|value| value.is_empty() || value.starts_with('-')) {
+                return Err(de::Error::custom(format!(
+                    "the {key} of a node must not be empty or start with '-'"
+                )));
+            }
+        }
         Ok(NodeSpec {
             name,
             host,
@@ -264,5 +276,20 @@ mod tests {
             let why = NodeSpec::parse(bad).unwrap_err();
             assert!(why.contains("[NAME=][USER@]HOST[:PORT]"), "{bad}: {why}");
         }
+    }
+
+    #[test]
+    fn a_map_refuses_empty_parts_and_options() {
+        let read = |yaml| serde_yaml::from_str::<NodeSpec>(yaml);
+        for bad in [
+            "host: ''",
+            "host: -oProxyCommand=x",
+            "{ host: h, name: '' }",
+        ] {
+            let why = read(bad).unwrap_err().to_string();
+            assert!(why.contains("must not be empty"), "{bad}: {why}");
+        }
+        let good = read("{ host: h, user: me@example.org }").unwrap();
+        assert_eq!(good, spec(None, Some("me@example.org"), "h", None));
     }
 }

@@ -25,7 +25,7 @@ pub enum BadTime {
     #[error("a duration is missing: write, for example, 30s or 1m30s")]
     Empty,
     /// The number has no unit.
-    #[error("{0} has no unit: write {0}s, {0}ms or {0}m")]
+    #[error("{}", no_unit(.0))]
     NoUnit(String),
     /// The unit is unknown.
     #[error("{text}: {unit:?} is not a unit: use ms, s, m or h, as in 1m30s")]
@@ -44,6 +44,15 @@ pub enum BadTime {
     /// The range ends before it begins.
     #[error("the range {0} is reversed: write the shorter duration first")]
     Backwards(String),
+}
+
+/// Returns the message for a duration whose last number has no unit.
+fn no_unit(text: &str) -> String {
+    if text.contains(char::is_alphabetic) {
+        format!("the last number of {text} has no unit: write it as in 1m30s")
+    } else {
+        format!("{text} has no unit: write {text}s, {text}ms or {text}m")
+    }
 }
 
 const UNITS: [(&str, u64); 6] = [
@@ -226,7 +235,7 @@ mod tests {
         assert_eq!(said("90"), "90 has no unit: write 90s, 90ms or 90m");
         assert_eq!(
             said("1m30"),
-            "1m30 has no unit: write 1m30s, 1m30ms or 1m30m"
+            "the last number of 1m30 has no unit: write it as in 1m30s"
         );
         assert_eq!(
             said("5 parsecs"),

@@ -147,12 +147,13 @@ impl Must {
             around: findings
                 .map(|f| {
                     let (from, until) = (f.finding.from.0, f.finding.until.0);
-                    // Around a long finding, there are too many calls to keep them all. Keep only those that begin
-                    // exactly at its start.
-                    match until - from > 2 * AROUND {
-                        true => (from, from),
-                        false => (from.saturating_sub(AROUND), until + AROUND),
-                    }
+                    // Around a long finding, there are too many calls to keep them all. Keep only those near its start.
+                    let last = if until - from > 2 * AROUND {
+                        from
+                    } else {
+                        until
+                    };
+                    (from.saturating_sub(AROUND), last + AROUND)
                 })
                 .collect(),
         }

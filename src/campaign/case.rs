@@ -325,6 +325,6 @@ profiles:
         assert_eq!(different.len(), all.len());
         assert_eq!(all[4], 9);
         // The seed of a run must never change, or recorded campaigns could not be repeated.
-        assert_eq!(all[0], Draw::Nth(0).seed(Seed(5), "a/kill", 0).0);
+        assert_eq!(all[0], 7_445_578_409_844_799_497);
     }
 }

@@ -40,7 +40,7 @@ const FIELDS: [(&str, Field); 4] = [
 impl Expr {
     /// Parses an expression. `!` binds more tightly than `&`, and `&` more tightly than `|`.
     pub(crate) fn parse(text: &str) -> Result<Self, Failure> {
-        if text.len() > MOST {
+        if text.chars().count() > MOST {
             return Err(Failure::usage(format!(
                 "-E: the expression is longer than {MOST} characters"
             )));

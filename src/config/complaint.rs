@@ -10,7 +10,7 @@ pub(crate) fn explain(path: &Path, text: &str, error: &serde_yaml::Error) -> Str
     let Some(place) = error.location() else {
         return format!("{}: {}", path.display(), said(&message));
     };
-    let (line, column) = duplicate(&message, text)
+    let (line, column) = duplicate(&message, text, (place.line(), place.column()))
         .or_else(|| innermost(&message))
         .unwrap_or((place.line(), place.column()));
     let why = said(message.split(" at line ").next().unwrap_or(&message));
@@ -80,21 +80,21 @@ fn innermost(message: &str) -> Option<(usize, usize)> {
     Some((line.parse().ok()?, digits.parse().ok()?))
 }
 
-/// Returns the position of a duplicate key. The YAML library reports only the position of the enclosing map.
-fn duplicate(message: &str, text: &str) -> Option<(usize, usize)> {
+/// Returns the line and column of a duplicate key. The YAML library reports only `map`, the position of the enclosing map.
+fn duplicate(message: &str, text: &str, map: (usize, usize)) -> Option<(usize, usize)> {
     let (_, rest) = message.split_once("duplicate field `")?;
     let key = rest.split('`').next()?;
+    let (first, column) = map;
+    // All keys of the map start in the same column. In a list, the first key follows a dash.
     let is_key = |line: &str| {
-        line.trim_start()
-            .strip_prefix(key)
-            .is_some_and(|l| l.trim_start().starts_with(':'))
+        line.split_at_checked(column.saturating_sub(1))
+            .filter(|(indent, _)| indent.chars().all(|c| c == ' ' || c == '-'))
+            .and_then(|(_, entry)| entry.strip_prefix(key))
+            .is_some_and(|after| after.trim_start().starts_with(':'))
     };
-    let (at, line) = text
-        .lines()
-        .enumerate()
-        .filter(|(_, line)| is_key(line))
-        .nth(1)?;
-    Some((at + 1, line.len() - line.trim_start().len() + 1))
+    let lines = text.lines().enumerate().skip(first.saturating_sub(1));
+    let (at, _) = lines.filter(|(_, line)| is_key(line)).nth(1)?;
+    Some((at + 1, column))
 }
 
 /// Rewords an error about an unknown key or value. The new message suggests the closest known name and lists all known names.

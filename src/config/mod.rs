@@ -473,6 +473,9 @@ mod tests {
         let said = complaint("run: { time: 5s }\nrun: { time: 6s }\n");
         assert!(said.starts_with("DIR/x.yaml:2:1: "), "{said}");
         assert!(said.contains("duplicate"), "{said}");
+        // The same key in another map is not a duplicate.
+        let said = complaint("cluster:\n  nodes:\n    - host: a\n    - host: b\n      host: c\n");
+        assert!(said.starts_with("DIR/x.yaml:5:7: "), "{said}");
         assert!(complaint("run: [\n").starts_with("DIR/x.yaml:1:6: run: "));
     }
 

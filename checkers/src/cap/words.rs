@@ -134,6 +134,10 @@ fn back(of: Use, access: &Access) -> Option<String> {
     match access.recovery {
         Recovery::NotHealed => None,
         Recovery::NotTried => Some(format!("No {} were tried after healing.", what(of, 0))),
+        Recovery::Never { tried: 1 } => Some(format!(
+            "The only {} after healing was not answered.",
+            what(of, 1)
+        )),
         Recovery::Never { tried } => {
             let calls = what(of, tried);
             Some(format!(

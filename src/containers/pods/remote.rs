@@ -45,16 +45,14 @@ impl Remote for Pod {
         let pod = self.pods.known.pod(&self.node().name);
         let ask = ["logs", &pod, "-c", &self.pods.part, "--tail=100000"];
         let ask = self.pods.kubectl.command(ask);
-        let file = to.display().to_string();
+        // kubectl cannot print the last bytes of a log, only the last lines. So copy the end of a temporary file.
+        let file = format!("{}.whole", to.display());
         let write = "file=$1; shift; exec \"$@\" >\"$file\"";
         let write = Command::script(write, [file.clone()].into_iter().chain(ask.argv));
-        machine.run(&write.deadline(ask.deadline))?;
-        let size = std::fs::metadata(to).map(|file| file.len());
-        size.map_err(|e| Error::Io {
-            node: self.node().name.clone(),
-            what: format!("reading {file}"),
-            reason: e.to_string(),
-        })
+        let written = machine.run(&write.deadline(ask.deadline));
+        let size = written.and_then(|_| machine.download(&file, to, limit));
+        let _ = std::fs::remove_file(&file);
+        size
     }
 
     fn container(&self) -> Option<&Container> {

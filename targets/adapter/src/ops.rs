@@ -432,7 +432,7 @@ fn headers(said: &BTreeMap<String, String>) -> Result<HeaderMap, String> {
     said.iter().map(one).collect()
 }
 
-/// Replaces the first `${env:NAME}` in a text with the value of the environment variable `NAME`.
+/// Replaces each `${env:NAME}` in a text with the value of the environment variable `NAME`.
 fn secret(text: &str) -> Result<String, String> {
     let Some((before, rest)) = text.split_once("${env:") else {
         return Ok(text.to_owned());
@@ -441,7 +441,7 @@ fn secret(text: &str) -> Result<String, String> {
         .split_once('}')
         .ok_or("${env:NAME} lacks its closing brace")?;
     let value = std::env::var(name).map_err(|_| format!("the variable {name} is not set"))?;
-    Ok(format!("{before}{value}{after}"))
+    Ok(format!("{before}{value}{}", secret(after)?))
 }
 
 #[cfg(test)]
@@ -532,5 +532,20 @@ mod tests {
             let said = read(&yaml).unwrap_err();
             assert!(said.contains(told) && said.contains("line "), "{said}");
         }
+    }
+
+    #[test]
+    fn every_variable_in_a_header_is_replaced() {
+        let path = std::env::var("PATH").unwrap();
+        assert_eq!(
+            secret("a ${env:PATH}:${env:PATH}"),
+            Ok(format!("a {path}:{path}"))
+        );
+        let unset = secret("${env:PATH}:${env:SCHISM_NO_SUCH_VARIABLE}");
+        assert!(
+            unset
+                .unwrap_err()
+                .contains("SCHISM_NO_SUCH_VARIABLE is not set")
+        );
     }
 }

@@ -173,7 +173,8 @@ fn find(program: &str) -> Result<PathBuf, String> {
     };
     if program.contains('/') {
         let path = Path::new(program);
-        return match path.canonicalize() {
+        // Do not resolve symbolic links: `venv/bin/python` finds its packages only if it is started by that name.
+        return match path.metadata().and_then(|_| std::path::absolute(path)) {
             Err(e) => Err(format!("{program}: {e}")),
             Ok(_) if path.is_dir() => Err(format!("{program} is a folder, not a program")),
             Ok(whole) if runs(path) => Ok(whole),
@@ -223,5 +224,18 @@ impl Program {
             .promising::<ListAppend>("strict-serializable")
             .serves::<RwRegister, _, _>(opens::<Client>(&dir))
             .promising::<RwRegister>("strict-serializable")
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_symbolic_link_is_started_by_its_own_name() {
+        let dir = tempfile::tempdir().unwrap();
+        let link = dir.path().join("python");
+        std::os::unix::fs::symlink("/bin/sh", &link).unwrap();
+        assert_eq!(find(link.to_str().unwrap()), Ok(link));
     }
 }

@@ -39,7 +39,10 @@ impl Default for TransactionSettings {
 impl Settings for TransactionSettings {
     const KEYS: &'static [(&'static str, &'static str)] = &[
         ("keys", "keys in use at a time"),
-        ("steps", "the maximum number of steps in a transaction"),
+        (
+            "steps",
+            "the maximum number of steps in a transaction (one more in rw-register)",
+        ),
         (
             "writes",
             "the maximum number of writes to a key before a new key replaces it",

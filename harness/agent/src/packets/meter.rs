@@ -148,13 +148,7 @@ pub(super) fn measure(to: IpAddr, requests: Requests) -> io::Result<Seen> {
             listen(&socket, to, number, due, &mut came)?;
         }
     }
-    while came
-        .iter()
-        .filter(|(_, a)| usize::from(a.sequence) < sent.len())
-        .count()
-        < sent.len()
-        && Instant::now() < patience
-    {
+    while sum_up(&sent, &came, requests.size).answered < sent.len() && Instant::now() < patience {
         listen(&socket, to, number, patience, &mut came)?;
     }
     // Listen a little longer, because duplicates may arrive shortly after the first answer.

@@ -34,7 +34,11 @@ pub(super) fn named(request: &Request) -> Result<Vec<PathBuf>, Failure> {
 
 fn below(directory: &Path, ending: &str, found: &mut Vec<PathBuf>) -> Result<(), Failure> {
     let failed = || Failure::io("reading", directory);
-    for entry in fs::read_dir(directory).map_err(failed())? {
+    let entries = match fs::read_dir(directory) {
+        Err(error) if error.kind() == ErrorKind::NotFound => return Ok(()),
+        entries => entries.map_err(failed())?,
+    };
+    for entry in entries {
         let entry = entry.map_err(failed())?;
         let Ok(kind) = entry.file_type() else {
             continue;
