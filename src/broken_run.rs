@@ -96,7 +96,8 @@ pub(crate) fn names(config: &Config) -> Vec<String> {
 mod tests {
     use super::*;
 
-    /// The page chooses its advice by phrases of the error message. This test fails if a message loses its phrase.
+    /// The page chooses its advice by looking for certain phrases in the error message. This test fails if a message is reworded
+    /// and no longer contains its phrase.
     #[test]
     fn real_errors_get_the_advice_that_fits_them() {
         use std::time::Duration;

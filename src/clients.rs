@@ -58,7 +58,7 @@ pub(crate) struct Setup<'a> {
     pub(crate) service: &'a Service,
     /// The settings of the workload.
     pub(crate) settings: &'a Settings,
-    /// The functions of the workload that the target does not support.
+    /// The operations of the workload that the target does not support, such as `cas`.
     pub(crate) lacks: Lacks,
     /// The seed of all random choices.
     pub(crate) seed: Seed,
@@ -94,7 +94,7 @@ pub(crate) trait Driven: Send + Sync {
     fn is_driven(&self) -> bool;
     /// Returns true if a system serves the workload.
     fn is_served_by(&self, service: &Service) -> bool;
-    /// Prepares a system for the workload. Returns the functions of the workload that the system does not support.
+    /// Prepares a system for the workload. Returns the operations of the workload that the system does not support.
     fn prepare(
         &self,
         service: &Service,

@@ -83,7 +83,7 @@ fn news(directory: &Path, read: &mut BTreeMap<PathBuf, u64>) -> Vec<String> {
         let Ok(bytes) = grown(&path, *from) else {
             continue;
         };
-        // Wait for the end of an incomplete line. But if it already fills the whole buffer, show this part of it now.
+        // Wait for the end of an incomplete line. But if the line already fills the whole buffer, show what has been read so far.
         let whole = match bytes.iter().rposition(|b| *b == b'\n') {
             Some(last) => last + 1,
             None if bytes.len() as u64 == MOST => bytes.len(),
@@ -139,7 +139,7 @@ mod tests {
     }
 
     #[test]
-    fn a_program_that_complains_without_end_is_cut_short_and_says_so() {
+    fn long_output_is_truncated_with_a_note_of_how_many_lines_are_left() {
         let dir = tempfile::tempdir().unwrap();
         let mut read = BTreeMap::new();
         fs::write(dir.path().join("n2.log"), "again\n".repeat(LINES + 5)).unwrap();

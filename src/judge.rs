@@ -146,8 +146,8 @@ pub(crate) fn judge<O: Codec>(
             }
             let cap = cap.map(|cap| told(cap, &checks));
             let passed = matches!(coverage.verdict, Verdict::Pass(_));
-            // For an imported history, the coverage check is reported only if it did not pass, for example for lack of reads. A
-            // history with just one call is exempt, because there is no other call to contradict it.
+            // For an imported history, the coverage check is reported only if it did not pass, for example for lack of reads. If
+            // that history has just one call, the check is never reported, because no other call could contradict the one call.
             let enough = passed || history.spans().len() == 1;
             checks.extend((!(meta.imported && enough)).then_some(coverage));
             checks.extend(cap.as_ref().map(|cap| by(cap)));

@@ -260,7 +260,7 @@ mod tests {
     }
 
     #[test]
-    fn nonsense_is_refused_with_the_form_that_is_meant() {
+    fn an_invalid_node_is_refused_with_the_expected_syntax() {
         for bad in [
             "",
             "a=",

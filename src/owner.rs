@@ -1,5 +1,5 @@
-//! Gives the files in the folder of runs back to the user who called `sudo`. A run under `sudo` writes its files as root. If
-//! root kept them, the user's next run without `sudo` could not write to that folder.
+//! Makes the user who called `sudo` the owner of the files in the runs folder. A run under `sudo` writes its files as root. If
+//! root stayed their owner, the user's next run without `sudo` could not write to that folder.
 
 use std::{
     ffi::CStr,
@@ -34,7 +34,7 @@ impl Caller {
     }
 }
 
-/// Makes the caller of `sudo` the owner of root's files in the folder of runs, if the caller owns the parent of that folder.
+/// Transfers root's files in the runs folder to the caller of `sudo`, but only if the caller owns the parent of that folder.
 pub(crate) fn give_back(runs: &Path) {
     let Some(caller) = Caller::new() else { return };
     let around = match runs.parent() {

@@ -18,7 +18,7 @@ pub(crate) const ORDERS: &str = "orders.jsonl";
 /// The file that says how to reach the run's nodes.
 pub(crate) const ACCESS: &str = "cluster.json";
 
-/// Everything in a run directory besides the clients' calls.
+/// The faults and the description of a run, as read from its directory.
 pub(crate) struct Record {
     /// The faults that were injected.
     pub(crate) faults: Vec<FaultSpan>,

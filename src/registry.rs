@@ -88,7 +88,7 @@ impl Entry {
         entry
     }
 
-    /// Creates the system with these options on these nodes. Returns `None` for targets that are created in another way.
+    /// Creates the system with these options on these nodes. Returns `None` for the embedded target and for adapters.
     pub(crate) fn service(
         &self,
         options: &Mapping,
@@ -357,7 +357,7 @@ pub(crate) fn usual_options() -> Mapping {
     made.flatten().collect()
 }
 
-/// Returns the target with this name, or the target that this file describes.
+/// Returns the target called `name`. If `name` is the path of an adapter file, returns the entry for adapters.
 pub(crate) fn find(name: &str) -> Option<&'static Entry> {
     let named = targets().iter().find(|t| t.name == name);
     named.or_else(|| is_adapter(name).then(adapter))
@@ -371,7 +371,7 @@ pub(crate) fn is_yaml(path: &Path) -> bool {
         .any(|yaml| end.eq_ignore_ascii_case(yaml))
 }
 
-/// Returns true if this is the file of an adapter.
+/// Returns true if `name` is the path of an adapter file.
 pub(crate) fn is_adapter(name: &str) -> bool {
     let path = Path::new(name);
     is_yaml(path) && AdapterFile::is_meant_by(path)

@@ -1,6 +1,6 @@
-//! Repeats a run. If the user names a run, its configuration, its seed and its recorded faults are used again. If the user names
-//! a configuration file, the run follows that file. Each repetition is called a *try*. A try is a normal run on a fresh cluster,
-//! with a directory of its own.
+//! Repeats a run. If the user names an earlier run, schism reuses that run's configuration, seed and recorded faults. If the user
+//! names a configuration file, schism follows that file. Each repetition is called a *try*. A try is a normal run on a fresh
+//! cluster, with a directory of its own.
 
 use std::{
     path::{Path, PathBuf},

@@ -1,6 +1,6 @@
 //! Tracks and removes the data that a run stores on existing servers, which schism did not start. A run keeps all its data under
 //! one name. The name is recorded before anything is created, and the record is deleted only after the data has been removed. If
-//! a run was killed, `schism heal` or the next run against the same servers removes its data.
+//! a run was killed, `schism heal` or the next run against the same servers removes the data that was left behind.
 
 use std::{path::Path, sync::Arc};
 

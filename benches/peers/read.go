@@ -191,7 +191,7 @@ func parse(line string) (one op, log, ok bool) {
 	return op{process: words[0], kind: words[1][1:], f: words[2][1:], value: words[3]}, true, true
 }
 
-// Returns the text after a name, up to the comma or brace that ends it.
+// Returns the value of an EDN field: the text after name, up to the comma or brace that ends the field.
 func field(line, name string) string {
 	at := strings.Index(line, name)
 	if at < 0 {

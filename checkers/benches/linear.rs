@@ -112,7 +112,7 @@ fn peak() -> u64 {
     reason = "a benchmark for the command line"
 )]
 fn main() {
-    // `cargo test --benches` only checks that this program builds and starts.
+    // `cargo bench -- --test` only checks that this program builds and starts.
     if std::env::args().any(|a| a == "--test") {
         return;
     }

@@ -3,8 +3,10 @@
 //!
 //! **Sound** (all reported violations are real), whatever the outcomes of the transfers: each transfer moves money as a whole
 //! or not at all, so the total never changes. **Incomplete** for serializability: the checker misses every anomaly that leaves
-//! the total unchanged. O(r·a) for r reads of a bank with a accounts. The checker follows `bank` of Jepsen, by Kyle Kingsbury.
-//! Jepsen's checker reports only the first problem of a read, and notices a missing account only if the total is wrong.
+//! the total unchanged. The check takes O(reads × accounts) time.
+//!
+//! The checker follows `bank` of Jepsen, by Kyle Kingsbury. But Jepsen's checker reports only the first problem of a read, and
+//! notices a missing account only if the total is wrong.
 
 use std::collections::BTreeMap;
 
@@ -300,7 +302,7 @@ mod tests {
 
     /// Tests histories without known accounts, in which only transfers show which accounts exist.
     #[test]
-    fn accounts_that_money_was_moved_between_are_there_afterwards() {
+    fn accounts_of_an_acknowledged_transfer_must_appear_in_later_reads() {
         for (read, transfer, expected) in [
             (
                 "{}",

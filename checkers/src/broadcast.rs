@@ -10,8 +10,8 @@
 //!
 //! **Sound** (all reported violations are real) if messages spread within two seconds, and all faults were healed at least two
 //! seconds before the last reads. **Incomplete**: if a node is not read again at the end, its missing messages are not noticed.
-//! O(reads × messages). The workload follows `broadcast` of Maelstrom, by Kyle Kingsbury. Unlike this checker, Maelstrom's
-//! checker lets a node lack a message as long as another node has it.
+//! The check takes O(reads × messages) time. The workload is modelled on the `broadcast` workload of Kyle Kingsbury's Maelstrom.
+//! Unlike this checker, Maelstrom's checker lets a node lack a message as long as another node has it.
 
 use std::{
     collections::{BTreeMap, BTreeSet},

@@ -1,9 +1,9 @@
 //! The catalogue: the meaning of each code that a checker can give to a finding, or to the cause of an `unknown` verdict.
 //! `schism explain CODE` prints entries of the catalogue, and `docs/reference/anomalies.md` is generated from it.
 //!
-//! The rows for anomalies of transactions are in [`txn::Anomaly`](crate::txn::Anomaly), which also lists the isolation levels
-//! that exclude them. All other rows are here, grouped by topic. A code can have several rows. For example, a stale read of a
-//! register and a stale read of a set violate different properties.
+//! An entry for a finding is called a row. The rows for transaction anomalies are in [`txn::Anomaly`](crate::txn::Anomaly), which
+//! also lists the isolation levels that exclude each anomaly. All other rows are here, grouped by topic. A code can have several
+//! rows. For example, a stale read of a register and a stale read of a set violate different properties.
 
 mod agreements;
 mod collections;

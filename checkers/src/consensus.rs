@@ -273,7 +273,7 @@ mod tests {
     }
 
     #[test]
-    fn a_node_does_not_forget_and_another_may_not_have_heard() {
+    fn only_the_node_that_reported_a_decision_must_remember_it() {
         let drawing = |node: &str| {
             format!(
                 "p0@n1: |-propose x 1 -> 1-|\np1@{node}:                      |-learn x -> nil-|"

@@ -383,7 +383,7 @@ mod tests {
     }
 
     #[test]
-    fn additions_of_unknown_outcome_count_or_not() {
+    fn an_addition_of_unknown_outcome_may_or_may_not_count() {
         for (value, word) in [(1, "fail"), (2, "pass"), (5, "pass"), (6, "fail")] {
             let drawing = format!(
                 "
@@ -421,7 +421,7 @@ mod tests {
     }
 
     #[test]
-    fn a_counter_that_may_be_behind_has_everything_in_the_end_on_some_node() {
+    fn an_eventual_counter_must_end_with_all_additions_on_some_node() {
         for (late, other, word) in [
             (0, 2, "pass"),
             (0, 0, "fail"),
@@ -437,7 +437,7 @@ mod tests {
             let verdict = EventualBounds.check(&history, Budget::default());
             assert_eq!(verdict.word(), word, "{drawing}");
         }
-        // The addition may be stored only on n1, and no call read from n1 afterwards.
+        // Perhaps only n1 has the addition, and no call read from n1 afterwards.
         let drawing = "
             p0@n1: |-read 1 -> 0-| |-add 1 2-|
             p1@n2:                               |-read 1 -> 0-|";

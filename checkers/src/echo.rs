@@ -1,7 +1,7 @@
 //! The checker `echo`: every answer repeats the text of its call.
 //!
-//! The checker reports every wrong answer, and never a right one. O(n). The workload is the first exercise of Maelstrom, by
-//! Kyle Kingsbury.
+//! The checker reports every wrong answer, and has no false positives. It takes O(n) time for n calls. The echo workload is the
+//! first exercise of Maelstrom, by Kyle Kingsbury.
 
 use history::{
     History, Outcome,
@@ -73,7 +73,7 @@ mod tests {
     }
 
     #[test]
-    fn an_answer_must_be_that_of_its_call() {
+    fn an_answer_must_repeat_the_text_of_its_own_call() {
         let honest = r#"
             p0: |-echo "a" -> "a"-|   |-echo "b" info-|
             p1: |-echo "c" -> "c"-|"#;

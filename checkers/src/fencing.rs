@@ -2,7 +2,7 @@
 //!
 //! If a system revokes locks after some time, two clients can believe that they own the same lock: one that was paused, and one
 //! that acquired the lock in the meantime. Fencing tokens protect the resource in this case. Each client gets a token when it
-//! acquires the lock, and sends it with every write. The resource refuses a write if it has already seen a larger token.
+//! acquires the lock, and sends the token with every write. The resource refuses a write if it has already seen a larger token.
 //!
 //! The checker judges two things. First, each acquisition must return a larger token than all earlier ones, as in
 //! [`MutualExclusion`](crate::MutualExclusion). Second, a read of a resource returns the tokens of all writes to it, and no token
@@ -10,8 +10,8 @@
 //!
 //! **Sound** (all reported violations are real) if reads return the tokens in the order of the writes. **Incomplete**: two
 //! clients may own a lock at the same time. The checker notices this overlap only if the earlier owner writes after the later
-//! one; otherwise the overlap is harmless. O(n log n), where n counts all calls and all tokens that reads returned. The idea is
-//! from Martin Kleppmann, "How to do distributed locking", 2016.
+//! one; otherwise the overlap is harmless. The check takes O(n log n) time, where n is the number of calls plus the number of
+//! tokens that reads returned. The idea is from Martin Kleppmann, "How to do distributed locking", 2016.
 
 use std::collections::BTreeMap;
 

@@ -46,8 +46,8 @@ impl MutualExclusion {
         }
     }
 
-    /// Returns a checker that only judges fencing tokens, not the owners of a lock. With a lease of zero, no client ever counts
-    /// as an owner.
+    /// Returns a checker that only judges fencing tokens, not the owners of a lock. It uses a lease of zero, so that no client
+    /// ever counts as an owner.
     pub(crate) fn tokens_alone() -> Self {
         Self::lease(Duration::ZERO)
     }
@@ -339,7 +339,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_uncertain_is_not_held() {
+    fn a_lock_counts_as_held_only_where_that_is_certain() {
         for drawing in [
             "p0: |-acquire 1-| |-release 1 info-|\np1:                    |-acquire 1-|",
             "p0: |-acquire 1 info-|\np1:                       |-acquire 1-|",

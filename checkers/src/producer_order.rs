@@ -11,7 +11,7 @@
 //! if they lose the connection to its consumer. Such a queue may have delivered the first message in the right order to a call
 //! whose outcome is unknown, and then redelivered it after the second. If the history has such a call, the finding says so. Values
 //! that were put in more than once are ignored. **Incomplete**: if two calls overlap, other calls may still show which of the two
-//! took effect first. The checker does not use such indirect evidence. O(n log n).
+//! took effect first. The checker does not use such indirect evidence. The check takes O(n log n) time.
 
 use std::collections::BTreeMap;
 
@@ -138,9 +138,9 @@ fn split(history: &History<Queue>) -> BTreeMap<Option<&Key>, One> {
     queues
 }
 
-/// Checks whether a message of a producer overtook an earlier message of the same producer. Each message is compared only with
-/// the earlier message that came out last, judged by the start of the first call that received it. One comparison is enough: a
-/// message that overtook any earlier message also overtook the one that came out last.
+/// Checks whether a message of a producer overtook an earlier message of the same producer. Here, a message "comes out" at the
+/// start of the first call that received it. Each message is compared with only one of the messages sent before it: the one that
+/// came out last. This is enough, because a message that overtook any of the earlier messages also overtook that one.
 fn judge_calls(
     history: &History<Queue>,
     key: Option<&Key>,

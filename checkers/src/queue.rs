@@ -1,7 +1,8 @@
 //! The checker `total-queue`: every message that was put into a queue comes out, and no other message does.
 //!
 //! **Violations** are:
-//! - A message came out although no call enqueued it, every enqueue of it failed, or it was enqueued only later.
+//! - A message came out although no call tried to enqueue it, or although every attempt failed.
+//! - A message came out before the first attempt to enqueue it began.
 //! - An enqueue was acknowledged, and the message never came out, although the queue was later found empty.
 //! - With [`Delivery::exactly_once`], a message came out more often than it could have been enqueued. Without that setting, the
 //!   extra deliveries are only counted, as *redelivered*.

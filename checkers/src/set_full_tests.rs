@@ -17,7 +17,7 @@ use crate::{
 };
 
 fn verdict(checker: SetFull, drawing: &str) -> Verdict {
-    let history = dsl::parse::<Set>(drawing).expect("a drawing");
+    let history = dsl::parse::<Set>(drawing).expect("the drawing is valid");
     checker.check(&history, Budget::default())
 }
 
@@ -168,11 +168,11 @@ fn a_set_that_was_not_read_in_time_is_unknown() {
 }
 
 #[test]
-fn visibility_latency_is_what_a_reader_could_have_noticed() {
+fn visibility_latency_counts_only_delays_that_a_read_observed() {
     let drawing = "
         p0: |-add 1 1-|
         p1:             |--read 1 -> []--| |-read 1 -> [1]-|";
-    let history = dsl::parse::<Set>(drawing).expect("a drawing");
+    let history = dsl::parse::<Set>(drawing).expect("the drawing is valid");
     let (_, timeline) = SetFull::eventual().judge(&history);
     assert_eq!(timeline.latency(1.0), Some(Duration::from_nanos(2)));
     assert_eq!((timeline.stable, timeline.stale), (1, 1));

@@ -2,8 +2,8 @@
 //! The verdict is `unknown` if no call succeeded at all. It is also `unknown` if a kind had ten or more calls and none of them
 //! succeeded, because the run then shows nothing about this kind. The check takes O(n) time.
 //!
-//! The caller passes a function that returns the kind of a call. The encoded form of a call also contains its kind, but it would
-//! take too long to encode millions of calls.
+//! The caller passes a function that returns the kind of a call. The checker could instead serialize each call and read the kind
+//! from the result, but that would take too long for millions of calls.
 
 use std::{collections::BTreeMap, marker::PhantomData};
 

@@ -1,5 +1,5 @@
 //! The verdicts that checkers return. The whole program uses four words for results: `pass`, `fail`, `unknown` and `error`.
-//! `error` is not a verdict: it means that the test program or the cluster broke, so that nothing was judged.
+//! `error` is not a verdict: it means that schism itself or the cluster broke, so that nothing was judged.
 
 use std::time::Duration;
 
@@ -40,7 +40,7 @@ pub struct Finding {
     pub explanation: String,
     /// The object concerned, if there is one.
     pub key: Option<Key>,
-    /// A minimal set of calls that proves the violation: the positions of their invocations, in order.
+    /// The calls that prove the violation, as few as could be found: the positions of their invocations, in order.
     pub witness: Vec<Index>,
     /// The start of the first relevant call of the witness.
     pub from: Nanos,

@@ -87,7 +87,7 @@ fn a_run_whose_faults_were_not_healed_does_not_pass() {
 }
 
 #[test]
-fn a_run_without_reads_saw_nothing() {
+fn a_run_without_successful_reads_is_unknown() {
     unknown(
         &coverage(),
         "p0: |--write x 1--| |--read x fail--|",

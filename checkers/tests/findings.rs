@@ -218,7 +218,7 @@ fn lost_update() {
 }
 
 #[test]
-fn a_lost_call_may_have_happened_or_not_and_at_any_later_time() {
+fn a_call_of_unknown_outcome_may_take_effect_later_or_never() {
     legal(
         "
         p0: |--write x 1--| |--write x 2 info--|
@@ -234,7 +234,7 @@ fn a_lost_call_may_have_happened_or_not_and_at_any_later_time() {
 }
 
 #[test]
-fn a_lost_write_takes_effect_only_once() {
+fn a_write_of_unknown_outcome_takes_effect_at_most_once() {
     let finding = only_finding(
         "
         p0: |--write x 1--| |--write x 2 info--|

@@ -264,7 +264,7 @@ fn an_unwritten_value_may_be_initial_but_must_not_be_read_after_an_overwrite() {
 }
 
 #[test]
-fn of_two_values_that_nobody_wrote_only_one_was_there_first() {
+fn only_one_of_two_unwritten_values_can_be_the_initial_value() {
     let text = br#"[{"type":"invoke","f":"txn","value":[["r","x",null]],"process":0},
         {"type":"ok","f":"txn","value":[["r","x",7]],"process":0},
         {"type":"invoke","f":"txn","value":[["r","x",null]],"process":1},

@@ -1,9 +1,11 @@
 //! Tests that the isolation checker finds each transaction anomaly, and reports it under the right name. Each anomaly has a
 //! file with an example history and the exact text of the checker's findings for that history.
 //!
-//! The files are `tests/textbook/CODE.txt`. Each begins with a comment that explains and draws the events. The history comes
-//! next, then a line `---`, then the findings. `UPDATE_DOCS=1 cargo test -p schism-checkers --test textbook` replaces the
-//! findings with the checker's current output. Review the changes before you commit them.
+//! The files are `tests/textbook/CODE.txt`, where CODE is the code of the anomaly. Each file begins with a comment that explains
+//! and draws the events. The history comes next, then a line `---`, then the findings.
+//!
+//! `UPDATE_DOCS=1 cargo test -p schism-checkers --test textbook` replaces the findings with the checker's current output. Review
+//! the changes before you commit them.
 #![expect(
     clippy::disallowed_methods,
     reason = "with UPDATE_DOCS, the test rewrites its expected output"
@@ -21,7 +23,7 @@ fn judge(history: &History<Txn>) -> Judgement {
     Isolation::expecting(Level::StrictSerializable).judge(history, Budget::default())
 }
 
-/// Returns everything in a finding except its times, which depend on the columns of the diagram.
+/// Formats a finding as text, without its `order` and its times. The times depend on the columns of the diagram.
 fn told(finding: &Finding) -> String {
     let Finding {
         code,
@@ -94,7 +96,7 @@ fn read() -> Vec<(String, String, String)> {
 }
 
 #[test]
-fn each_is_found_by_its_name_and_told_word_for_word() {
+fn the_findings_for_each_example_match_the_expected_text() {
     for (name, drawing, expected) in all() {
         let judgement = judge(&dsl::parse::<Txn>(drawing).expect("a drawing"));
         assert_eq!(page(&judgement), *expected, "{name}");

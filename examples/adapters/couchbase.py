@@ -76,7 +76,7 @@ def ask(statement, *args, transaction=False):
 
 def register(f, name, value):
     if f == "prepare":
-        ask(WRITE, space, 0)  # no client reads this key; the write fails now if the bucket, the user or the replicas are missing
+        ask(WRITE, space, 0)  # a test write to an unused key, to fail early if the bucket, the user or the replicas are missing
     elif f == "read":
         return next(iter(ask(READ, name)), None)
     elif f == "write":

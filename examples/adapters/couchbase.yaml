@@ -6,4 +6,5 @@
 #   schism run examples/adapters/couchbase.yaml --at db1.example:8093 --at db2.example:8093 --workload counter
 adapter: couchbase
 port: 8093
-stdio: python3 couchbase.py     # HTTP requests under `ops:` would miss errors, which Couchbase returns with status 200
+# A script makes the calls. Couchbase returns errors with HTTP status 200, so plain requests under `ops:` would miss them.
+stdio: python3 couchbase.py

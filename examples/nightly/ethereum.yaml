@@ -1,6 +1,6 @@
 # Looks for lost payments on a private Ethereum chain of three geth nodes. In all cases but the last, the nodes pay from the same
 # account. A payment is lost if its block is replaced after a partition, and another payment has used the same nonce (sequence
-# number). If payments are acknowledged without confirmations, a run soon loses one. With four confirmations, no loss was seen.
+# number). If payments are acknowledged without confirmations, a payment is soon lost. With four confirmations, no loss was seen.
 #
 # The two `balances-` cases kill all nodes at once. With `gcmode: full` (geth's own default), a node writes balances to disk only on
 # a clean exit and about once an hour. So the killed nodes go back to an old block, and reuse the nonces of later payments.

@@ -34,5 +34,6 @@ cases:
     faults: [none, partition+kill+pause]
   - { name: cluster-queue, workload: queue, faults: [none, partition+kill+pause] }
   - { name: cluster-set, workload: set, faults: [none, partition+kill+pause] }
-  # All IDs come from one Kafka partition. In a shorter run, every fault might leave this partition without a leader.
+  # This case runs longer, because all IDs come from one Kafka partition. A short run has few faults, and all of them might
+  # leave this partition without a leader. In that case, no call would succeed during a fault.
   - { name: cluster-unique-ids, workload: unique-ids, faults: [none, partition+kill+pause], run: { time: 60s } }

@@ -5,7 +5,7 @@ cluster: { lab: 1 }
 run: { time: 15s, concurrency: 20 }
 workloads: { list-append: { keys: 6, writes: 8 } }
 fault_sets:
-  # The only server is down during this fault. The fault is kept so short that schism does not require any reads during it.
+  # The only server is down during this fault. The fault is so short that schism does not require a read to succeed while it lasts.
   crash: { kill: { every: 3s, for: 200ms } }
 cases:
   - name: repeatable-read

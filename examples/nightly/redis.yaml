@@ -5,7 +5,8 @@ target: redis
 cluster: { lab: 3 }
 run: { time: 20s }
 fault_sets:
-  # The only server is down during this fault. The outage is so short that schism does not expect any read to succeed during it.
+  # The cases that use this fault have a single server, so no read can succeed while the server is down. The outage is short
+  # enough that schism does not require a successful read during it.
   crash: { kill: { every: 3s, for: 200ms } }
 cases:
   - name: primary-cut-off

@@ -148,8 +148,8 @@ place!(Shape);
     expecting = "expected a word such as minority or leader, a node's name, or a list of them"
 )]
 pub(crate) enum OneOrMany<T> {
-    // Try lists first, because a single place can also be a list. So `[n1, n2]` is two places, and `[[n1, n2]]` is one place
-    // with two nodes.
+    // The order of the variants matters, because `[n1, n2]` could mean two places, or one place with two nodes. serde tries `Many`
+    // first, so `[n1, n2]` means two places. One place with two nodes is written `[[n1, n2]]`.
     Many(Vec<T>),
     One(T),
 }

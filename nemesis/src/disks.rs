@@ -1,5 +1,5 @@
-//! Mounts schism's own filesystem (`schism node fuse`) over the data directories of the system under test. Faults can then make
-//! the system's reads and writes there fail. The mounts are made before the system starts, and only if a fault needs them.
+//! Mounts schism's own filesystem (`schism node fuse`) over the data directories of the system under test. Faults can then inject
+//! read and write errors in these directories. The mounts are made before the system starts, and only if a fault needs them.
 //!
 //! All mounts are removed when the run ends, however it ends. Before anything is mounted, the command that removes a node's mounts
 //! is written to the ledger, which is the run's journal of undo commands. A timer on the node also gets the command, and runs it

@@ -51,7 +51,7 @@ pub enum LedgerError {
         /// The error of the operating system.
         reason: io::Error,
     },
-    /// A complete line is invalid. A last line without a newline is ignored instead.
+    /// A complete line is invalid. An incomplete last line (one without a newline) is ignored, and does not cause this error.
     #[error("{path}, line {line}: not a ledger entry: {reason}")]
     Malformed {
         /// The path of the ledger.

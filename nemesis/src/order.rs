@@ -75,8 +75,8 @@ impl Order {
     }
 }
 
-/// The state in which other active faults had left the cluster when a new fault was planned. The plan for the new fault depends
-/// only on this state, the seed and the leader.
+/// The effects of the other active faults at the time when a new fault was planned. The plan for the new fault depends only on
+/// these effects, the seed and the leader.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Among {

@@ -2,8 +2,8 @@
 //! order. Each fault marks everything that it creates on a node with its own name, so that undoing one fault never affects another.
 //!
 //! Two faults never affect the same process, because the second fault chooses other nodes (see the module `choice`). A node has
-//! other resources that faults cannot share, such as its clock. The plan of a fault lists those that it needs ([`Plan::sole`]).
-//! If one of them is in use, the fault is skipped, and the reason is reported.
+//! other resources that faults cannot share, such as its clock. A fault's plan lists which of these resources the fault needs
+//! ([`Plan::sole`]). If a listed resource is in use, the fault is skipped, and the reason is reported.
 
 use std::fmt;
 

@@ -31,8 +31,8 @@ pub struct Plan {
     /// The directed links on which packets are delayed, lost or corrupted.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub shaped: Vec<(String, String)>,
-    /// The resources that this fault needs exclusively, as `(node, resource)`. The list omits the processes whose state the fault
-    /// changes.
+    /// The resources that this fault needs exclusively, as `(node, resource)`. A fault that kills or pauses a process also needs
+    /// that process exclusively, but processes are not listed here: they are found through the probes of `actions`.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub sole: Vec<(String, Sole)>,
     /// The actions, at most one for each node.
@@ -139,8 +139,8 @@ pub enum Expect {
     Positive,
     /// The answer is a line that begins with a whole number in this range, including both ends: `51 ms`.
     Between(i64, i64),
-    /// Any answer. A probe that accepts any answer proves nothing, but it may send packets that a `Positive` probe counts. So it
-    /// only runs while a `Positive` probe is still waiting for its number.
+    /// Any answer. A probe that accepts any answer proves nothing, and is only useful for sending packets that a `Positive` probe
+    /// counts. So it runs only while some `Positive` probe has not yet seen a number above zero.
     Anything,
 }
 
@@ -152,7 +152,7 @@ pub struct View<'a> {
     pub nodes: &'a [Node],
     /// The addresses of our clients. Empty if they are unknown.
     pub control_addresses: &'a [String],
-    /// Returns the port at which a node serves clients.
+    /// A function that returns the port at which a node serves clients.
     pub client_port: &'a dyn Fn(&Node) -> u16,
     /// The means of cutting links.
     pub net: Option<&'a dyn Net>,
@@ -232,8 +232,8 @@ pub trait Fault {
     /// Returns the description for users.
     fn about(&self) -> About;
 
-    /// Refuses the fault if it is impossible on this cluster. Otherwise, finds the means for it, such as the packet filters of
-    /// the nodes.
+    /// Refuses the fault if it is impossible on this cluster. Otherwise, finds the tools that the fault needs, such as the packet
+    /// filters of the nodes.
     fn check(&self, case: &mut Case<'_>);
 
     /// Plans the fault. All choices depend only on the seed and the view, so the same seed and the same view give the same plan.

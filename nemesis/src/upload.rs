@@ -207,7 +207,7 @@ fn identity(exe: &Path) -> Option<String> {
     ))
 }
 
-/// Returns whether a node has this file at this path.
+/// Returns whether the file at `path` on a node has the given `identity`.
 fn is(remote: &dyn Remote, path: &str, identity: &str) -> bool {
     let look = Command::script(
         r#"cat "$2" && stat -L -c '%d %i %s %.9Y %.9Z' "$1""#,
@@ -233,7 +233,7 @@ fn runs(remote: &dyn Remote, path: &str) -> Result<(), Unfit> {
     }
 }
 
-/// Returns the command that removes a copy. Root wrote the copy, so in `/var/tmp` only root may remove it.
+/// Returns the command that removes a copy. The command runs as root, because root owns the copy and `/var/tmp` is sticky.
 fn remove(path: &str) -> Command {
     Command::new(["rm", "-f", path])
         .root()

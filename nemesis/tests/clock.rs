@@ -1,6 +1,9 @@
-//! Tests the plans of faults that make clocks wrong. Some systems can change their own clocks on request. For the other systems,
-//! schism changes the clocks of their processes. Also tests which requests are refused.
-#![expect(clippy::unwrap_used, reason = "a test that cannot go on has failed")]
+//! Tests how clock faults are planned, and when they are refused. Some systems under test can change their own clocks on request.
+//! For any other system, schism changes the time that the system's processes see.
+#![expect(
+    clippy::unwrap_used,
+    reason = "a panic is the right way to fail a test"
+)]
 
 mod support;
 
@@ -407,7 +410,7 @@ fn what_cannot_work_is_refused_with_the_reason() {
 }
 
 #[test]
-fn a_library_is_used_where_live_processes_cannot_be_reached_and_where_it_is_asked_for() {
+fn libfaketime_is_used_if_processes_cannot_be_traced_or_the_fault_asks_for_it() {
     let forced = "clock: { with: libfaketime }";
     let all = |why| {
         nodes(3)

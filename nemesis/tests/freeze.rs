@@ -3,7 +3,10 @@
 //!
 //! The test needs root and writable control groups. Without these, it prints a message and is skipped, or fails if
 //! `SCHISM_REQUIRE_ROOT=1`.
-#![expect(clippy::unwrap_used, reason = "a test that cannot go on has failed")]
+#![expect(
+    clippy::unwrap_used,
+    reason = "a panic is the right way to fail a test"
+)]
 
 mod support;
 

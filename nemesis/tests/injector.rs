@@ -1,6 +1,9 @@
 //! Tests the fault injector against a mock system whose state is a set of files. Checks that each fault is applied and undone,
 //! that every step is recorded, and that a failed undo stays pending.
-#![expect(clippy::unwrap_used, reason = "a test that cannot go on has failed")]
+#![expect(
+    clippy::unwrap_used,
+    reason = "a panic is the right way to fail a test"
+)]
 
 mod support;
 
@@ -206,7 +209,7 @@ fn no_process_is_the_target_of_two_faults() {
 }
 
 #[test]
-fn without_a_leader_the_fault_is_skipped_and_with_two_one_is_drawn() {
+fn a_leader_fault_is_skipped_without_a_leader_and_picks_one_of_two_leaders() {
     let b = bench();
     b.toy.leads("");
     let outcome = b.injector.carry_out(&inject(0, "kill@leader"));
@@ -344,7 +347,7 @@ fn a_fault_that_ends_early_is_noticed_when_it_is_healed() {
 }
 
 #[test]
-fn what_an_earlier_run_left_cut_is_cleared_before_the_first_order() {
+fn cuts_left_by_an_earlier_run_are_cleared() {
     let b = bench();
     std::fs::write(b.dir.path().join("n2.cut.f9"), "n1\n").unwrap();
     let cleared = b.injector.clear_leftovers().unwrap();
@@ -425,7 +428,7 @@ fn a_timer_that_is_told_to_stop_removes_its_files_and_undoes_nothing() {
 }
 
 #[test]
-fn the_lease_is_renewed_while_we_live() {
+fn the_lease_is_renewed_while_the_injector_exists() {
     let run = run_name("lives");
     let b = bench_with(DeadMan::new(cluster(5), &run, Duration::from_secs(2)));
     assert!(verified(&b.injector.carry_out(&inject(0, "kill@n1"))));

@@ -3,7 +3,10 @@
 //!
 //! The tests need root, `unshare`, `nsenter`, `ip`, `tc` and `ping`. Without these, they print a message and are skipped, or fail
 //! if `SCHISM_REQUIRE_ROOT=1`.
-#![expect(clippy::unwrap_used, reason = "a test that cannot go on has failed")]
+#![expect(
+    clippy::unwrap_used,
+    reason = "a panic is the right way to fail a test"
+)]
 
 mod support;
 

@@ -4,7 +4,10 @@
 //!
 //! The tests need root, `unshare`, `nsenter`, `ip`, `nft` and `iptables`. If any of these is missing, the tests print a message and
 //! are skipped. With `SCHISM_REQUIRE_ROOT=1`, they fail instead.
-#![expect(clippy::unwrap_used, reason = "a test that cannot go on has failed")]
+#![expect(
+    clippy::unwrap_used,
+    reason = "a panic is the right way to fail a test"
+)]
 
 mod support;
 
@@ -256,7 +259,8 @@ nft 'table ip published { chain in { type nat hook prerouting priority dstnat; t
         container.run("ip route add default via 10.88.0.1");
         let (n1, n2) = (world.node(1), world.node(2));
         let (ssh, store) = (world.net(filter, 22), world.net(filter, 7000));
-        // No server listens in the container. So the answer is a refused connection, and only the container can send it.
+        // No server listens in the container, so the container refuses each connection. The probes count a refusal as success:
+        // only the container can send the refusal, so the packet must have reached the container.
         let reaches = || world.reaches(&store, 2, 1) && world.clients_reach(&store, 1);
         eventually("the container answers", reaches);
 
@@ -271,8 +275,8 @@ nft 'table ip published { chain in { type nat hook prerouting priority dstnat; t
             ports: vec![7000],
             ..Manner::default()
         };
-        // On a real node, the kernel tracks at least one connection: the one over which schism sends the command for the cut. In
-        // this test, a ping replaces that connection.
+        // A cut adds its rules for published ports only if conntrack has at least one entry. On a real node, the connection that
+        // carries schism's command provides that entry. This test has no such connection, so it creates an entry with a ping.
         let track = || world.run(1, &Command::new(["ping", "-c1", "-W1", &four(100)]));
         track();
         world.run(1, &ssh.cut_as("f0", &n1, &from, &ports).unwrap());

@@ -3,8 +3,11 @@
 //!
 //! A fault puts its own name, such as `f1`, on everything that it creates on a node. This name is called a mark. Some things, such
 //! as a clock or the database process, cannot carry a mark, so only one fault may use them at a time. The test models a node as a
-//! set of marks and one process. Whichever fault is healed first, exactly what the other fault has created must remain.
-#![expect(clippy::unwrap_used, reason = "a test that cannot go on has failed")]
+//! set of marks and one process. Healing either fault must undo all of its own changes, and none of the other fault's changes.
+#![expect(
+    clippy::unwrap_used,
+    reason = "a panic is the right way to fail a test"
+)]
 
 mod support;
 
@@ -287,7 +290,7 @@ struct Bench {
 
 impl Bench {
     fn new(setting: Setting) -> Self {
-        // Use memory if possible: the test syncs thousands of ledgers, line by line.
+        // Use an in-memory file system if possible: the test writes thousands of ledger files, and syncs each line to disk.
         let memory = tempfile::tempdir_in("/dev/shm");
         let dir = memory.or_else(|_| tempfile::tempdir()).unwrap();
         let told = Told::default();

@@ -1,6 +1,9 @@
 //! Tests packet faults, such as delay and loss: their plans, their descriptions, and the cases in which they are refused. The
 //! tests need neither a network nor root.
-#![expect(clippy::unwrap_used, reason = "a test that cannot go on has failed")]
+#![expect(
+    clippy::unwrap_used,
+    reason = "a panic is the right way to fail a test"
+)]
 
 mod support;
 
@@ -26,7 +29,8 @@ fn a_seed_decides_the_effect_and_every_effect_is_measured() {
         for seed in 0..60 {
             let plan = planned(&spec, &nodes, &capabilities, 3, seed);
             assert_eq!(plan, planned(&spec, &nodes, &capabilities, 3, seed));
-            // A link is shaped at one of its ends, and all shaped links are measured.
+            // A link is shaped on one node only: the delayer acts on the receiver, and netem on the sender. A probe has the role
+            // `Effect` exactly if its link is shaped in at least one direction.
             let ends = |(from, to): &(String, String)| match means {
                 Means::Delayer => to.clone(),
                 Means::Netem => from.clone(),

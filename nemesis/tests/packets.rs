@@ -3,7 +3,10 @@
 //!
 //! The tests need root, `unshare`, `nsenter`, `ip`, `nft`, `iptables`, `tc` and `ping`. If any of these is missing, the tests print a
 //! message and are skipped. With `SCHISM_REQUIRE_ROOT=1`, they fail instead.
-#![expect(clippy::unwrap_used, reason = "a test that cannot go on has failed")]
+#![expect(
+    clippy::unwrap_used,
+    reason = "a panic is the right way to fail a test"
+)]
 
 mod support;
 

@@ -1,5 +1,8 @@
 //! Tests that impossible faults are refused before anything is deployed. All refusals are reported at once, each with advice.
-#![expect(clippy::unwrap_used, reason = "a test that cannot go on has failed")]
+#![expect(
+    clippy::unwrap_used,
+    reason = "a panic is the right way to fail a test"
+)]
 
 mod support;
 
@@ -136,7 +139,7 @@ fn refused(faults: &str, nodes: usize) -> Vec<(Kind, String, String)> {
 }
 
 #[test]
-fn what_is_possible_is_let_through() {
+fn possible_faults_are_accepted() {
     assert_eq!(refused("[partition, kill, pause]", 5), []);
     assert_eq!(refused("kill: { at: [minority, all, n2] }", 3), []);
     assert_eq!(refused("none", 1), []);

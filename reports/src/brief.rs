@@ -48,7 +48,7 @@ pub(crate) fn sure(r: &Report) -> String {
             };
             let proof = match first.rows.len() {
                 0 => String::new(),
-                n => format!("; {} prove it", count(n as u64, "call", "calls")),
+                n => format!("; {} it", count(n as u64, "call proves", "calls prove")),
             };
             let mut text = sentence(&format!("{certain}{proof}. "));
             text.push_str(&match (first.doubts.len(), open.as_slice()) {

@@ -23,7 +23,7 @@ const MAX_NODES: usize = 12;
 pub struct Aftermath {
     /// The description of the run.
     pub meta: RunMeta,
-    /// The phase in which the run broke: `deploy`, `ready`, `workload`.
+    /// The phase in which the run broke, such as `deploy`, `ready` or `workload`.
     pub phase: String,
     /// The error message, as the terminal showed it.
     pub message: String,
@@ -255,7 +255,7 @@ fn next(meta: &RunMeta, broken: &Aftermath) -> Vec<(String, String)> {
     next
 }
 
-/// Returns the command `schism doctor` for this target, with the options of the run that name nodes and logins.
+/// Returns the command `schism doctor` for this target. The command repeats the run's options for nodes and SSH logins.
 fn doctor(meta: &RunMeta) -> Option<String> {
     const ABOUT_NODES: [&str; 4] = ["--node", "--ssh-user", "--ssh-key", "--known-hosts"];
     let mut words = vec![

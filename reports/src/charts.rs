@@ -2,7 +2,8 @@
 //! [`lanes`](crate::lanes) draws its chart on the same time axis.
 //!
 //! The colours that plotters writes are only placeholders. [`themed`] replaces them by CSS variables, so that the light and dark
-//! palettes of the page apply. All dots of an outcome form one SVG path, which is fifty times smaller than one element per call.
+//! palettes of the page apply. The latency chart shows calls as dots. All dots with the same outcome are drawn as a single SVG
+//! path, which takes fifty times less space than a separate SVG element for each dot.
 
 use history::Nanos;
 use plotters::{

@@ -1,5 +1,6 @@
-//! Sanitizes text from a system under test, because that text may be hostile. The result is *inert*: it cannot move a cursor,
-//! reverse a line, be invisible, or fill a page. Each renderer still has to escape inert text for HTML, XML or Markdown.
+//! Sanitizes text from a system under test, because that text may be hostile. The result is *inert*: it cannot move a
+//! terminal's cursor, reverse the direction of text, hide characters, or flood a page. Each renderer still has to escape inert
+//! text for HTML, XML or Markdown.
 //!
 //! Sources: Unicode 16 §23.2 (layout controls), "Trojan Source" (Boucher & Anderson 2021) for the bidirectional
 //! controls, XML 1.0 §2.2 for the characters that XML cannot carry.
@@ -196,7 +197,7 @@ mod tests {
     }
 
     #[test]
-    fn workflow_commands_are_broken() {
+    fn ci_workflow_commands_are_neutralized() {
         assert_eq!(
             mute_commands("  ::error::x\na::b\n"),
             "  : :error::x\na::b\n"

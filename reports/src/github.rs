@@ -54,8 +54,8 @@ pub struct Place {
 pub struct Mark {
     /// The importance of the annotation.
     pub kind: Kind,
-    /// The identity of the subject. Annotations with the same fingerprint are about the same thing. Annotations without
-    /// a fingerprint are all different.
+    /// The key for removing duplicates: annotations with the same fingerprint are about the same thing. An annotation without a
+    /// fingerprint never counts as a duplicate.
     pub fingerprint: Option<String>,
     /// The title, in a few words.
     pub title: String,
@@ -228,7 +228,7 @@ mod tests {
     }
 
     #[test]
-    fn outputs_of_several_lines_cannot_define_others() {
+    fn a_multiline_value_cannot_inject_another_output() {
         let said = outputs(&[("verdict", "fail"), ("report", "a\nverdict=pass\nSCHISM\n")]);
         assert_eq!(
             said,

@@ -1,11 +1,12 @@
-//! The consistency matrix: a row for each consistency model, a column for each kind of fault, and in each cell what was
-//! found. It is an observation, not a proof.
+//! The consistency matrix of a report, with a row for each consistency model and a column for each kind of fault. Each cell says
+//! whether a violation of that model was found during that kind of fault. Finding none does not prove that the model holds.
 //!
-//! A violation counts for every kind of fault that may have been in force while it happened. It counts for "no fault" only if no
-//! fault was in force.
+//! A violation appears in the column of every kind of fault that may have been active when the violation happened. It appears in
+//! the column "no fault" only if no fault was active.
 //!
-//! A checker describes the clearest violation of each kind, and only counts the others. The times of the counted violations are
-//! unknown, so they could belong in any column. If a model has such violations, its otherwise clear cells show "unknown".
+//! For each type of anomaly, a checker describes only the clearest violation, and merely counts the others. The times of the
+//! counted violations are unknown, so these violations could belong in any column. If a model has counted violations, its cells
+//! therefore show "unknown" where they would otherwise show "no violation found".
 
 use std::collections::BTreeSet;
 
@@ -31,8 +32,8 @@ pub struct Matrix {
 pub struct Column {
     /// The name of the column: `no fault`, `partition`, `whole run`.
     pub name: String,
-    /// The number of calls that were open at some moment of this part of the run. In the column of a kind of fault, a fault
-    /// counts only if a probe saw it take effect. The column `no fault` counts only the calls that overlapped no fault at all.
+    /// The number of calls that overlapped this part of the run. For a kind of fault, the part consists only of the faults that a
+    /// probe saw take effect. The column `no fault` counts only the calls that overlapped no fault at all.
     pub calls: u64,
     /// Whether this part of the run existed. For a kind of fault, a probe must have seen at least one fault take
     /// effect.
@@ -313,8 +314,8 @@ impl<'a> Judged<'a> {
     }
 
     /// Returns the conclusion of the checks that say something about a model, or `None` if there are none. If the checks have
-    /// different conclusions, the best one counts. A failed check of linearizability says nothing about weaker models, because
-    /// that checker does not check them.
+    /// different conclusions, the most favourable one counts. A failed check of linearizability says nothing about weaker models,
+    /// because that checker does not check them.
     fn judging(&self, model: &str) -> Option<Conclusion> {
         let family = self.known.family;
         let speaks = |check: &CheckView| match (family, check.name.as_str()) {

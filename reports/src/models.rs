@@ -2,8 +2,8 @@
 //! show which other models the finding rules out, and which models may still hold.
 //!
 //! There are two lattices of models, and the crate `checkers` defines both: isolation levels for transactions, and
-//! linearizability with the session guarantees for registers. Checks of other things (queues, sets, locks) have
-//! properties that imply nothing.
+//! linearizability with the session guarantees for registers. The properties of other objects (queues, sets, locks) do not
+//! imply each other.
 
 use checkers::{
     Finding,
@@ -141,8 +141,8 @@ pub(crate) fn known(finding: &Finding) -> Option<(&'static str, &'static str)> {
     anomaly(finding).map(|a| (a.entry().words, a.entry().causes))
 }
 
-/// Returns the meaning of any other anomaly, and its usual causes. A code can have different meanings for different properties,
-/// so the row of the catalogue must name the property that the finding violates.
+/// Returns the meaning and the usual causes of a finding that is not a transaction anomaly. A code such as `stale-read` can have
+/// different meanings for different properties, so the lookup in the catalogue uses both the code and the violated property.
 pub(crate) fn catalogued(finding: &Finding) -> Option<(&'static str, &'static str)> {
     let mut rows = checkers::catalogue::rows().into_iter();
     let property = finding.property.as_str();

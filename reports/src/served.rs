@@ -2,8 +2,8 @@
 //! history.
 //!
 //! Each page has static markup and one script. The content security policy of the page names the script by its hash. The script
-//! may send requests only to the server that sent the page, and it inserts what it receives as text only. All links are relative,
-//! so the pages also work behind a proxy that adds a path prefix.
+//! may send requests only to the server that sent the page. It inserts the answers into the page as text, never as markup. All
+//! links are relative, so the pages also work behind a proxy that adds a path prefix.
 
 use askama::Template;
 use history::Nanos;
@@ -29,7 +29,7 @@ const HISTORY: &str = concat!(
 pub struct Run {
     /// The id of the run, which is the name of its directory.
     pub id: String,
-    /// The case, which is the name of the directory two levels above the run's directory.
+    /// The name of the test case, such as `register-etcd`. The directory two levels above the run's directory has this name.
     pub case: String,
     /// The kinds of fault, as in the name of the run's parent directory.
     pub faults: String,

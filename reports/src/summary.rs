@@ -95,8 +95,8 @@ impl Page {
         }
     }
 
-    /// Adds the last block of the page. If `keep` reserved room for the block, the block is always added, even if other sentences
-    /// have used up a part of `RESERVE`.
+    /// Adds the last block of the page. If `keep` reserved room for the block, the block is always added, even if notes about
+    /// omitted content have used up part of `RESERVE`.
     fn push_kept(&mut self, block: &str) {
         if std::mem::take(&mut self.kept) > 0 {
             self.text.push_str(&mute_commands(block));

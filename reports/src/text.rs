@@ -54,7 +54,8 @@ pub fn summary(report: &Report, style: Style, places: &[(&str, String)]) -> Stri
             row(&mut out, style, "note", note);
         }
     } else {
-        // A note that begins with "found" names an anomaly. In a run without findings, the target's promise allows that anomaly.
+        // A note that begins with "found" names an anomaly. If the run has no findings, the anomaly did not count as a
+        // violation, because the consistency level that the target promises allows it.
         let allowed = |note: &&String| note.starts_with("found ") && report.findings.is_empty();
         let notes = report.checks.iter().flat_map(|c| &c.evidence.notes);
         for note in notes.filter(allowed) {

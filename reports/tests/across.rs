@@ -61,7 +61,7 @@ fn run(n: i64, verdict: Value, bites: bool, version: &str) -> Entry {
         spans: &partition(bites),
         brief: None,
     })
-    .expect("a whole run")
+    .expect("the files of the run are complete")
 }
 
 fn pass(n: i64) -> Entry {
@@ -140,7 +140,7 @@ fn a_rate_counts_only_runs_that_could_have_shown_it() {
 }
 
 #[test]
-fn a_trend_is_told_only_where_it_is_more_than_chance() {
+fn a_trend_is_reported_only_if_it_is_statistically_significant() {
     let of = |runs: Vec<Entry>| Board::new(&Index::new(runs)).rows[0].trend;
     let appears = (0..8).map(pass).chain((8..16).map(|n| fail(n, "x")));
     assert_eq!(of(appears.collect()), Some(Trend::More));
@@ -175,7 +175,11 @@ fn harness_errors_are_counted_separately_and_grouped() {
 #[test]
 fn the_index_survives_a_round_trip_and_counts_torn_lines() {
     let index = Index::new([fail(1, "x"), pass(0)]);
-    assert_eq!(index.entries[0].verdict, Ending::Pass, "the oldest first");
+    assert_eq!(
+        index.entries[0].verdict,
+        Ending::Pass,
+        "the oldest run must be first"
+    );
     let text = index.to_jsonl();
     assert_eq!(Index::parse(&text), index);
     let again = Index::parse(&format!("{text}{text}{{\"id\":\"torn"));
@@ -226,7 +230,7 @@ fn no_attack_comes_through_the_index_or_the_track_record() {
 }
 
 #[test]
-fn the_page_is_inert_runs_nothing_and_says_what_there_is() {
+fn the_index_page_escapes_hostile_text_and_shows_the_findings() {
     let index = hostile_index(HOSTILE);
     let page = index_page(&index, &|_: &Row| Some(HOSTILE.to_owned()));
     for bad in [
@@ -308,7 +312,10 @@ fn runs_that_were_made_together_are_one_row_that_links_to_each() {
         .filter_map(|e| section.find(&format!("href=\"{}/report.html\"", e.path())))
         .collect();
     assert_eq!(links.len(), 2, "{section}");
-    assert!(links[1] < links[0], "the worst first: {section}");
+    assert!(
+        links[1] < links[0],
+        "the failed run must be first: {section}"
+    );
 }
 
 #[test]

@@ -12,7 +12,7 @@ Examples:
     schism demo quorum --sweep    which quorums give stale reads, in a minute
     schism demo --all             what each design guarantees during a partition, in a minute")]
 pub(crate) struct DemoArgs {
-    /// Topic to show, in about ten seconds. Default: the three runs.
+    /// Topic to show, in about ten seconds. Without a topic, the demo shows three introductory runs.
     #[arg(value_enum)]
     pub(crate) topic: Option<Topic>,
     /// Compare all designs of the built-in store during a network partition, as a table and as a page.

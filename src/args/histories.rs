@@ -23,8 +23,8 @@ pub(crate) struct CheckArgs {
         allow_negative_numbers = true
     )]
     pub(crate) what: Vec<String>,
-    /// Model for checking linearizability: a name, or your own program, such as ./model.py. auto detects it from the
-    /// files; help lists all names.
+    /// Model for checking linearizability: a name, or your own program, such as ./model.py. Use 'auto' to detect the
+    /// model from the files, or 'help' to list all names.
     #[arg(
         long,
         value_name = "MODEL",

@@ -92,8 +92,8 @@ pub(crate) struct RunArgs {
     /// which works only for sets (embedded store in quorum mode).
     #[arg(long, value_name = "last-write-wins|keep", help_heading = "Target")]
     pub(crate) conflicts: Option<String>,
-    /// Which nodes count for --read-quorum and --write-quorum: all, or three for each key, with other nodes standing in for those
-    /// that do not answer (embedded store in quorum mode).
+    /// Which nodes count for --read-quorum and --write-quorum. With strict, all nodes count. With sloppy, each key has three
+    /// replicas, and other nodes stand in for replicas that do not answer (embedded store in quorum mode).
     #[arg(long, value_name = "strict|sloppy", help_heading = "Target")]
     pub(crate) quorums: Option<String>,
     /// Delivery guarantee for the messages of a queue (embedded store in consensus mode).

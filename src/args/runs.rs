@@ -124,7 +124,7 @@ pub(crate) struct GcArgs {
     /// Only show what would be deleted; the default without a terminal, unless --yes is given.
     #[arg(long, conflicts_with = "yes")]
     pub(crate) dry_run: bool,
-    /// Delete without asking, even without a terminal.
+    /// Delete even if standard input is not a terminal. Without --yes, gc in a script only lists the runs.
     #[arg(long)]
     pub(crate) yes: bool,
 }

@@ -281,7 +281,7 @@ profiles:
     }
 
     #[test]
-    fn without_cases_the_configuration_is_the_only_one() {
+    fn a_configuration_without_cases_is_a_single_case() {
         let cases = cases("target: { mode: quorum }\nfaults: kill\n").unwrap();
         assert_eq!(names(&cases), ["register-embedded-quorum/kill"]);
     }

@@ -1,4 +1,4 @@
-//! Runs a campaign, which is a set of test runs. Each run is a child process (`schism case`).
+//! Runs a campaign, which is a set of test runs. Each run executes one test case in a child process (`schism case`).
 //!
 //! There are three reasons for separate processes. A run may enter the network namespace of its own lab (a local cluster), and
 //! only a whole process can do that. A crash or a lack of memory in one run does not affect the others. And runs need no

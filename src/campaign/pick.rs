@@ -119,8 +119,8 @@ impl Suite {
         format!("{:#x}", draw.seed(read(&self.seed), &case.name(), repeat).0)
     }
 
-    /// Ends the campaign. Runs that did not start are marked as skipped. With `--until-fail`, the rounds after the first only run
-    /// as needed, so their unstarted runs are removed instead.
+    /// Ends the campaign. Runs that did not start are marked as skipped. With `--until-fail`, only the first round is
+    /// required, so the unstarted runs of later rounds are removed instead.
     pub(crate) fn close(&mut self) {
         let hunt = self.options.until_fail;
         self.cases.retain(|case| {
@@ -200,7 +200,7 @@ mod tests {
     }
 
     #[test]
-    fn what_the_infrastructure_broke_is_run_again_and_nothing_else_is() {
+    fn only_runs_with_infrastructure_errors_are_retried() {
         let mut one = suite(1, None);
         one.options.retry_errors = 2;
         let runs = all(&mut one, |n| match n {
@@ -225,7 +225,7 @@ mod tests {
     }
 
     #[test]
-    fn a_hunt_ends_at_the_first_violation_and_not_before() {
+    fn until_fail_ends_at_the_first_violation_and_not_before() {
         let mut suite = hunt();
         let mut n = 0;
         loop {

@@ -215,8 +215,8 @@ impl Suite {
         }
     }
 
-    /// Prepares a suite to be continued: runs with a verdict stay, all others are planned again. Refuses a suite that
-    /// is still running.
+    /// Prepares a suite to be continued. Keeps each run that has a final verdict, and plans all other runs again. Refuses a suite
+    /// that is still running.
     pub(crate) fn resumed(mut self) -> Result<Self, Failure> {
         let runners = self
             .cases

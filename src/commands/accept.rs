@@ -75,7 +75,7 @@ fn chosen<'a>(
     let rows: Vec<&Row> = found.filter_map(|f| board.find(&f.fingerprint)).collect();
     if rows.is_empty() {
         return Err(Failure::usage(format!(
-            "{what} does not exist; findings of {}: {}",
+            "{what} names no finding; the number of findings in {} is {}",
             entry.id,
             entry.findings.len()
         )));
@@ -107,6 +107,8 @@ fn told(row: &Row) -> String {
 }
 
 /// Asks whether to accept each open finding that is not yet accepted, then whether to remove each outdated entry of the baseline.
+/// A finding is open if it appeared in the newest run that could have shown it.
+///
 /// Each answer is saved at once. The end of the input counts as `q` (quit).
 fn review(
     args: &AcceptArgs,

@@ -10,7 +10,7 @@ use crate::{
     terminal::Terminal,
 };
 
-/// Writes the page and prints its path. With `--track-record`, writes a table of what each test case has found instead.
+/// Writes the page and prints its path. With `--track-record`, instead writes a table of what each test case has found.
 pub(crate) fn index(args: &IndexArgs, terminal: &Terminal) -> Result<Exit, Failure> {
     let store = terminal.store()?;
     let index = match args.rebuild {

@@ -105,8 +105,8 @@ fn node_in_go(name: &str) -> Result<Written, Failure> {
     })
 }
 
-/// Writes a Rust package. A single file is not enough, because Rust's standard library cannot read JSON, so the program needs a
-/// dependency.
+/// Writes a Rust package. A single source file is not enough: the program needs a dependency to read JSON, which Rust's standard
+/// library does not support.
 fn node_in_rust(name: &str) -> Result<Written, Failure> {
     let folder = Path::new(name);
     let own = folder.file_name().unwrap_or_default().to_string_lossy();

@@ -1,11 +1,11 @@
 //! `schism shrink`: finds the fewest faults, keys, clients and calls that still show a run's violation.
 //!
-//! A faulty system fails only with some probability. So each smaller run (a candidate) is tried several times, and is kept if it
-//! shows the violation at least half as often as the whole run did.
+//! A faulty system fails only with some probability. So the search runs each smaller configuration (a candidate) several times;
+//! each of these runs is a try. A candidate is kept if it shows the violation at least half as often as the original configuration.
 //!
-//! The search starts with the faults. It first removes all faults that were not active when the violation happened, then halves of
-//! the rest, then single faults (see `smallest`). Each run ends shortly after its last fault is healed. The directories of
-//! unsuccessful tries are deleted.
+//! The search starts with the faults. It first drops all faults that were not active when the violation happened. Then it drops
+//! half of the remaining faults at a time, and finally single faults (see `smallest`). Each try ends shortly after its last fault
+//! is healed. The search keeps the directory of one try that shows the violation, and deletes the directories of the other tries.
 
 use std::{
     path::Path,
@@ -174,7 +174,7 @@ impl Search<'_> {
         self.test(part, &faults(lines.len()), false)
     }
 
-    /// Tries fewer keys or accounts, and fewer clients. Keeps a lower number if the run shows the violation as often as before.
+    /// Tries fewer keys or accounts, and fewer clients. Keeps each reduction if the run shows the violation as often as before.
     fn settings(&mut self) -> Result<(), Stop> {
         let Some(best) = &self.best else {
             return Ok(());

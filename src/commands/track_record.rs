@@ -58,7 +58,8 @@ pub(super) fn write(
         .map_err(|e| Failure::infrastructure(format!("{}: {e}", file.display())))?;
     terminal.print(&format!("{}\n", file.display()));
     if never > 0 {
-        terminal.say(&format!("{never} cases have never been run\n"));
+        let cases = if never == 1 { "case has" } else { "cases have" };
+        terminal.say(&format!("{never} {cases} never been run\n"));
     }
     if news.is_empty() {
         return Ok(Exit::Pass);

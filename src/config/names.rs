@@ -41,8 +41,8 @@ impl Layers {
             }
             return Err(Failure::usage(if registry::ATTACHED.contains(&option) {
                 format!(
-                    "{origin}: target.{option} does not apply to {}, because schism always starts it itself; {} and systems with an \
-                     adapter file support it",
+                    "{origin}: target.{option} does not apply to {}, because schism always starts that target itself; {} and systems with an \
+                     adapter file support this option",
                     entry.name, owner.name
                 )
             } else {

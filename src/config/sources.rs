@@ -1,7 +1,7 @@
 //! Determines where a configuration comes from, and builds its layers.
 //!
-//! Later layers override earlier ones. The order is: built-in defaults, the configuration file, the entry of `cases`, the
-//! profile, environment variables, flags.
+//! Later layers override earlier ones. The order is: built-in defaults, the configuration file, the current entry of the file's
+//! `cases` list, the profile, environment variables, flags.
 
 use std::path::{Path, PathBuf};
 
@@ -25,7 +25,7 @@ pub(crate) struct Sources<'a> {
 pub(crate) struct EntryOf<'a> {
     /// The position of the entry, from 1.
     pub(crate) number: usize,
-    /// The text of the entry.
+    /// The entry as parsed YAML.
     pub(crate) said: &'a Value,
 }
 

@@ -245,7 +245,7 @@ async fn drive(
     let leftovers = Arc::clone(&injector);
     for (node, fault) in blocking(move || leftovers.clear_leftovers()).await? {
         ui.warn(&format!(
-            "healed {node}, which {fault} of an earlier run had left cut off"
+            "healed {node}: it was still cut off by {fault} of an earlier run"
         ));
     }
     let until = history::Nanos(time.as_nanos() as u64);

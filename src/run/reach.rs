@@ -292,8 +292,8 @@ fn contained(entry: &Entry, config: &Config, ui: &Ui) -> Result<Reached, Failure
             let service = space.service()?;
             let around = found.around(service.system(), space.each()?);
             if let Some(pods) = &found.pods {
-                // Clients reach pods at temporary addresses that exist only while this process runs. The record of where the run
-                // stored its data is used for cleanup after the process has ended, so it must hold the pods' own addresses.
+                // Clients reach pods at temporary addresses that exist only while this process runs. But cleanup may happen after
+                // this process has ended, and uses `space` to find the run's data. So `space` must hold the pods' own addresses.
                 let own = pods.addresses().into_iter().map(|at| Address {
                     host: at.ip().to_string(),
                     port: at.port(),

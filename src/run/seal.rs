@@ -1,5 +1,5 @@
-//! Step 7 of a run: writes the verdict of a run that ended with an error or was stopped before its first call. A run's directory
-//! counts as complete once it contains the verdict. For all other runs, see [`pages::publish`].
+//! Step 7 of a run: writes the verdict of a run that ended with an error or was stopped before its first call. For all other
+//! runs, see [`pages::publish`]. A run's directory counts as complete once it contains the verdict.
 
 use std::sync::Arc;
 

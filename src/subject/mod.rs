@@ -1,4 +1,4 @@
-//! Lists the subjects: the kinds of history that schism can check. A subject is a workload or a model that `--model` selects.
+//! Lists the subjects: the kinds of history that schism can check. A subject is a workload (`--workload`) or a model (`--model`).
 //! The operations of different subjects have different types. [`Typed`] hides these types from the rest of the program.
 
 mod models;

@@ -81,7 +81,7 @@ fn the_adapter_passes_its_checks() {
     assert_eq!(checks.len(), 18, "{page}");
 }
 
-/// A run: its workload, a change to the adapter, the options of the mock, and the exit code.
+/// A run: its workload, a change to the adapter, the options of the mock, and the expected exit code.
 type Run = (
     &'static str,
     Option<(&'static str, &'static str)>,

@@ -100,7 +100,7 @@ const MISTAKES: [Mistake; 12] = [
         "reads what it wrote",
     ),
     (
-        "what is not there is zero",
+        "a missing key is read as zero",
         &[(
             "ok=None if value is None else int(value)",
             "ok=int(value or 0)",
@@ -118,7 +118,7 @@ const MISTAKES: [Mistake; 12] = [
         "unknown calls refused",
     ),
     (
-        "it chats",
+        "the adapter prints other text to standard output",
         &[(
             "redis.ask(\"SET\", m[\"key\"], m[\"value\"])",
             "redis.ask(\"SET\", m[\"key\"], m[\"value\"]); print(\"wrote\", flush=True)",
@@ -212,7 +212,7 @@ fn wrong_outcome_rules_are_caught() {
 }
 
 #[test]
-fn where_there_is_no_node_it_says_what_to_do_and_ends_with_4() {
+fn a_missing_server_exits_with_4_and_bad_arguments_exit_with_2() {
     let shell = Shell::new();
     with(&shell, &[]);
     let port = std::net::TcpListener::bind("127.0.0.1:0")

@@ -27,7 +27,7 @@ fn with(shell: &Shell, changes: &[(&str, &str, &str)]) {
         let name = entry.file_name().into_string().expect("UTF-8");
         let mut text = std::fs::read_to_string(entry.path()).expect("readable");
         for (_, from, to) in changes.iter().filter(|(file, ..)| *file == name) {
-            assert!(text.contains(from), "{name} does not say {from:?}");
+            assert!(text.contains(from), "{name} does not contain {from:?}");
             text = text.replace(from, to);
         }
         shell.write(&name, &text);

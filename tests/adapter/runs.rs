@@ -1,5 +1,5 @@
-//! Tests runs against a user's own database. In some tests, the database is already running. In others, schism starts it on
-//! nodes that it creates on this machine (a lab), and injects faults.
+//! Tests runs against a user's own database, which schism calls through an adapter. Each test supplies the database itself.
+//! Schism injects no faults into a database that it did not start.
 
 use std::{
     net::TcpListener,

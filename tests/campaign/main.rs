@@ -131,7 +131,7 @@ fn conforms<'a>(shell: &Shell, kind: &str, said: impl IntoIterator<Item = &'a Va
 
 #[test]
 #[ignore = "long"]
-fn a_nightly_over_two_shards_merged_is_the_nightly_of_one_machine() {
+fn two_merged_shards_give_the_same_results_as_an_unsharded_campaign() {
     let shell = shell(NIGHTLY);
     let all = ["--seed", "0x5eed", "--jobs", "4"];
     run(&shell, &[&all[..], &["--runs", "one"]].concat())
@@ -192,7 +192,7 @@ fn a_nightly_over_two_shards_merged_is_the_nightly_of_one_machine() {
 }
 
 #[test]
-fn cases_are_chosen_by_name_and_expression_and_every_shard_has_its_own() {
+fn cases_are_selected_by_name_or_expression_and_shards_do_not_overlap() {
     let shell = shell(NIGHTLY);
     let plan = |args: &[&str]| {
         let ended = run(&shell, &[&["--dry-run"], args].concat()).code(0);

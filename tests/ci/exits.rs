@@ -1,4 +1,5 @@
-//! Tests how the program ends: every exit code, checks with several different results, signals, and bugs in schism.
+//! Tests how schism exits. The tests cover every exit code, `schism check` on several histories with different verdicts,
+//! interruption by signals, and panics in schism itself.
 
 use super::{
     LONG, NOTHING, PATIENCE, STALE, Shell, file, finish, nothing_left, schemas, signal, stale,
@@ -138,7 +139,7 @@ fn a_violation_is_not_masked_by_a_disk_that_is_full_after_it() {
 
 #[test]
 #[ignore = "long"]
-fn one_interrupt_heals_and_judges_and_a_second_does_without_the_judging() {
+fn one_interrupt_heals_and_judges_and_a_second_skips_the_judging() {
     for (name, code) in [("-INT", 130), ("-TERM", 143)] {
         let shell = Shell::new();
         let child = start(&shell, &LONG);
@@ -252,7 +253,7 @@ fn repro_uses_the_same_exit_codes_as_run() {
 }
 
 #[test]
-fn a_gate_that_is_broken_ends_with_1_and_one_that_holds_with_0() {
+fn compare_exits_with_1_if_a_gate_is_exceeded_and_with_0_otherwise() {
     let shell = Shell::new();
     // Create the records of two runs. In the second run, calls take ten times as long. The records are written by the test, so
     // the result does not depend on the speed of this machine.

@@ -145,7 +145,7 @@ fn the_ci_flag_turns_annotations_off_or_forces_them_on() {
 }
 
 #[test]
-fn secrets_are_masked_before_anything_is_said_and_only_on_a_runner() {
+fn secrets_are_masked_before_any_other_output_and_only_on_a_runner() {
     let shell = Shell::new();
     shell.write("word", "first 50%\nsecond\n");
     shell.write(

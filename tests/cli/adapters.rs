@@ -1,6 +1,6 @@
-//! Tests runs with an adapter, the program through which schism calls a database. Here the adapter is a script of a few lines,
-//! without a database. The tests check which of the adapter's files and messages a run keeps, and what happens if the database
-//! never answers.
+//! Tests `schism run` with an adapter, the program through which schism calls a database. Here the adapter is a script of a few
+//! lines, without a database. The tests check which of the adapter's files and messages a run keeps, and what happens if the
+//! database never answers.
 
 use std::{path::Path, process::Stdio, time::Duration};
 

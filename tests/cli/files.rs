@@ -104,7 +104,7 @@ const CONFIGURATIONS: &[Row] = &[
 ];
 
 #[test]
-fn a_configuration_is_read_however_it_was_saved_or_its_fault_is_named() {
+fn unusual_configuration_files_are_read_or_rejected_with_a_clear_error() {
     let shell = Shell::new();
     for (file, bytes, command, code, says) in CONFIGURATIONS {
         fs::write(shell.path().join(file), bytes).expect("writable");
@@ -310,7 +310,7 @@ fn runs_belong_to_the_user_who_called_sudo() {
     // Run the program as if the user `nobody` had called sudo, in a folder that belongs to `nobody`.
     const NOBODY: u32 = 65534;
     let shell = Shell::new();
-    std::os::unix::fs::chown(shell.path(), Some(NOBODY), Some(NOBODY)).expect("root may");
+    std::os::unix::fs::chown(shell.path(), Some(NOBODY), Some(NOBODY)).expect("root may chown");
     let args = "run embedded --nodes 3 --mode quorum --faults none --time 1s --progress none";
     let args: Vec<&str> = args.split(' ').collect();
     let mut command = shell.command(&args);

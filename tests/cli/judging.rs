@@ -1,4 +1,4 @@
-//! Tests `schism check` with histories of every workload, in every notation.
+//! Tests `schism check` with small histories of many workloads, written in Jepsen's EDN format. Also tests `schism explain`.
 
 use crate::support::Shell;
 
@@ -274,7 +274,7 @@ fn each_kind_of_history_is_recognized_and_judged() {
             line.starts_with(&format!("{verdict}  {name}  {workload}, ")) && line.contains(about),
             "{workload}: {line}"
         );
-        // If the workload is not given, the program says which one it assumed. The verdict is the same.
+        // When a file is checked alone, the program also explains how it detected the workload. The verdict is the same.
         let alone = shell.schism(&["check", name]);
         let code = match *verdict {
             "✗ fail" => 1,
@@ -435,7 +435,7 @@ fn each_history_gets_a_line_and_the_worst_verdict_sets_the_exit_code() {
 }
 
 #[test]
-fn a_run_is_not_judged_as_something_else() {
+fn the_workload_of_a_recorded_run_cannot_be_overridden() {
     let shell = Shell::new();
     shell
         .schism(&["check", "latest", "--workload", "bank"])
@@ -443,7 +443,7 @@ fn a_run_is_not_judged_as_something_else() {
 }
 
 #[test]
-fn the_commands_that_a_finding_names_show_it_again() {
+fn the_suggested_commands_show_the_finding_again() {
     let shell = Shell::new();
     let two = edn(&[("add", "1", "1"), ("read", "nil", "[]"), ("add", "2", "2")]);
     shell.write("it is mine.edn", &two);
@@ -493,7 +493,7 @@ fn a_pass_is_certified_and_the_order_is_replayed() {
             3,
             "proves nothing: the model does not allow the call at event 2",
         ),
-        ("[0,2]", "[0]", 3, "ended, but is missing"),
+        ("[0,2]", "[0]", 3, "succeeded, but is missing"),
         ("mutex", "stack", 3, "is for a stack"),
         ("[0,2]", "[0,", 2, "good.edn.cert.json:"),
     ] {

@@ -119,7 +119,7 @@ cases:
     shell
         .schism(&record)
         .code(0)
-        .says("1 cases have never been run");
+        .says("1 case has never been run");
     let page = std::fs::read_to_string(shell.path().join("record.md")).expect("written");
     let row = |name: &str| {
         page.lines()
@@ -141,8 +141,8 @@ cases:
     );
     assert_eq!(row("never"), None);
 
-    // Updating the track record keeps the existing table of a system that has no runs on this machine. The command refuses to
-    // overwrite a file that is not a track record.
+    // The track record is a Markdown page with a table of results for each system. If a system has no runs on this machine, an
+    // update keeps that system's table. The command refuses to overwrite a file that is not a track record.
     let elsewhere = "\n## other 1.2\n\n| Case |\n|---|\n| theirs |\n";
     shell.write("record.md", &format!("{page}{elsewhere}"));
     shell.schism(&record).code(0);

@@ -63,7 +63,7 @@ fn a_history_without_a_violation_passes_and_says_on_what_evidence() {
 }
 
 #[test]
-fn a_stale_read_fails_in_words_with_value_key_and_nodes() {
+fn a_stale_read_fails_and_the_report_names_its_value_key_and_node() {
     let shell = Shell::new();
     shell.write("h.jsonl", STALE);
     let said = shell.schism(&["check", "h.jsonl"]).code(1);
@@ -81,7 +81,7 @@ fn the_json_verdict_is_one_of_four_words() {
 }
 
 #[test]
-fn jepsens_own_history_is_judged_and_its_assumptions_are_said() {
+fn a_jepsen_edn_history_is_checked_and_the_assumptions_are_printed() {
     let shell = Shell::new();
     let edn = "{:type :invoke, :f :write, :value 1, :process 0}\n{:type :ok, :f :write, :value 1, :process 0}\n\
                {:type :invoke, :f :read, :value nil, :process 1}\n{:type :ok, :f :read, :value 1, :process 1}\n";

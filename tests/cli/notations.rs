@@ -145,7 +145,7 @@ fn each_kind_of_history_becomes_edn_and_comes_back_as_it_was() {
 }
 
 #[test]
-fn keys_and_values_are_written_as_jepsens_independent_has_them() {
+fn export_writes_key_value_pairs_like_jepsen_independent() {
     let shell = Shell::new();
     shell.write("h.jsonl", JOURNALS[0].1);
     let said = shell.schism(&["export", "h.jsonl", "--to", "edn"]).code(0);

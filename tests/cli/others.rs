@@ -330,7 +330,7 @@ const ROWS: &[Row] = &[
 ];
 
 #[test]
-fn each_is_read_and_judged() {
+fn histories_of_other_tools_get_the_expected_verdict() {
     let shell = Shell::new();
     for (what, text, options, code, says) in ROWS {
         let file = format!("{}.edn", what.replace(' ', "-"));

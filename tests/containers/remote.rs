@@ -24,7 +24,7 @@ fn an_engine_host_needs_containers_and_is_overridden_by_lab() {
 }
 
 #[test]
-fn a_password_does_not_leave_the_machine_unless_the_user_chooses_how() {
+fn a_password_is_not_sent_to_a_remote_engine_by_default() {
     let host = TcpListener::bind("127.0.0.1:0").expect("a port");
     host.set_nonblocking(true).expect("a socket");
     let at = host.local_addr().expect("bound").to_string();

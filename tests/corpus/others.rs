@@ -48,7 +48,7 @@ fn questions(path: &str, model: &str, expected: &str) -> Vec<Question> {
             };
             STRONGER.iter().enumerate().map(level).collect()
         }
-        // The elements of these histories are pairs of numbers.
+        // The set elements in these histories are pairs of numbers. `--keys none` keeps schism from reading them as key-value pairs.
         ["set-full"] => vec![asked(&["--workload", "set-full", "--keys", "none"], passes)],
         ["list-append" | "rw-register" | "bank" | "counter"] => {
             vec![asked(&["--workload", words[0]], passes)]
@@ -104,7 +104,7 @@ fn a_row_is_checked_with_the_options_of_its_source() {
 }
 
 #[test]
-fn every_history_of_others_gets_the_verdict_of_its_source() {
+fn every_history_from_another_project_gets_that_projects_verdict() {
     let Some(root) = env::var_os("SCHISM_CORPORA").map(PathBuf::from) else {
         eprintln!("\n*** NOT TESTED: SCHISM_CORPORA does not say where the corpora are ***\n");
         return;

@@ -1,10 +1,10 @@
 //! Tests `schism check` on the example histories that were written for schism. Each example consists of a text drawing of its
 //! calls, the journal that the drawing describes, and the complete verdict.
 //!
-//! The file `tests/histories/WORKLOAD/NAME.txt` has up to three parts: a comment about the history, then the options for `schism
-//! check`, if it needs any, and then the drawing. Each column of the drawing stands for ten milliseconds. In the same folder,
-//! `NAME.jsonl` is the journal that the drawing describes, and `NAME.json` is the output of `schism check --json`. With
-//! `UPDATE_HISTORIES=1`, the test writes these two files again. Review them before you commit them.
+//! The file `tests/histories/WORKLOAD/NAME.txt` has up to three parts: a comment about the history, an optional line with options
+//! for `schism check`, and the drawing. Each column of the drawing stands for ten milliseconds. In the same folder, `NAME.jsonl` is
+//! the journal that the drawing describes, and `NAME.json` is the output of `schism check --json`. With `UPDATE_HISTORIES=1`, the
+//! test writes these two files again. Review them before you commit them.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -144,7 +144,7 @@ fn each_example_history_gets_exactly_its_recorded_verdict() {
 }
 
 #[test]
-fn each_history_of_ours_is_judged_alike_in_edn() {
+fn each_example_history_gets_the_same_verdict_after_export_to_edn() {
     for ours in all() {
         let shell = Shell::new();
         shell.write("h.jsonl", &ours.journal());

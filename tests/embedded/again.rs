@@ -23,7 +23,7 @@ fn json(text: &str) -> serde_json::Value {
 
 #[test]
 #[ignore = "long"]
-fn a_violation_is_reproduced_with_the_recorded_faults_and_its_rate_is_told() {
+fn repro_repeats_the_recorded_faults_and_reports_the_violation_rate() {
     let shell = Shell::new();
     let args = [
         "run",
@@ -82,7 +82,7 @@ fn a_violation_is_reproduced_with_the_recorded_faults_and_its_rate_is_told() {
 
 #[test]
 #[ignore = "long"]
-fn of_four_faults_the_one_that_matters_is_left() {
+fn shrink_keeps_only_the_necessary_fault_out_of_four() {
     let shell = Shell::new();
     shell.write("four.yaml", FOUR_FAULTS);
     shell.schism(&["run", "four.yaml"]).code(1);

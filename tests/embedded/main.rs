@@ -219,7 +219,7 @@ fn one_interrupt_stops_heals_and_judges_what_there_is() {
 
 #[test]
 #[ignore = "long"]
-fn a_killed_run_leaves_no_process_a_readable_history_and_something_to_heal() {
+fn after_a_run_is_killed_its_processes_end_and_check_and_heal_still_work() {
     let shell = Shell::new();
     let mut child = shell
         .command(&["run", "embedded", "--faults", "pause", "--time", "60s"])

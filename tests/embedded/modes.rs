@@ -184,7 +184,7 @@ fn gossip_elects_two_leaders_in_a_partition() {
 
 #[test]
 #[ignore = "long"]
-fn money_vanishes_between_shards_that_commit_alone() {
+fn the_bank_total_changes_if_shards_commit_independently() {
     // The first wrong total can be too low or too high.
     breaks_in_a_way(
         "--mode sharded --workload bank --faults none --time 10s",

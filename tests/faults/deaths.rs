@@ -290,8 +290,8 @@ fn a_program_that_was_sent_to_the_nodes_is_gone_whenever_schism_dies() {
     }
 }
 
-/// Disk faults start the nodes' timers before the database starts. The lease is too long to expire during this test, so only
-/// schism can end the timers.
+/// Each node has a timer that heals its faults when the lease expires. With disk faults, these timers start before the database
+/// does. The lease is too long to expire during this test, so only schism can end the timers.
 #[test]
 #[ignore = "long"]
 fn a_run_that_fails_before_its_first_call_ends_its_timers() {

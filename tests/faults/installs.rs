@@ -30,11 +30,11 @@ pub(crate) fn leave_nothing<S: System + Processes + 'static>(world: &World<S>) {
     world.on("n1", PACKAGES);
     let install = kit::install("Stray", "stray", &["stray"]);
     let remote = world.cluster.remote("n1");
-    remote.run(&install).expect("it installs");
+    remote.run(&install).expect("the installation succeeds");
     assert_eq!(world.on("n1", "command -v stray"), "/usr/local/bin/stray");
     assert_eq!(world.on("n1", LEFT), "101", "no service may start");
 
-    let line = quote(&install.argv).expect("a line");
+    let line = quote(&install.argv).expect("the command can be quoted");
     let killed = format!(
         "rm /usr/local/bin/stray /var/tmp/policy; : >/var/tmp/slow
          {line} >/dev/null 2>&1 &
@@ -43,5 +43,8 @@ pub(crate) fn leave_nothing<S: System + Processes + 'static>(world: &World<S>) {
     );
     let during = world.on("n1", &killed);
     assert_eq!(during, "101", "no service may start while apt-get runs");
-    soon("the node has cleared up", || world.on("n1", LEFT) == "101");
+    soon(
+        "the node has removed the leftovers of the installation",
+        || world.on("n1", LEFT) == "101",
+    );
 }

@@ -132,7 +132,7 @@ fn with_library(world: &World<Postgres>, node: &str) -> usize {
 
 #[test]
 #[ignore = "long"]
-fn a_database_that_was_started_with_libfaketime_goes_by_a_wrong_clock() {
+fn a_database_started_with_libfaketime_shows_the_wrong_time() {
     let Some(_alone) = root::or_skip() else {
         return;
     };

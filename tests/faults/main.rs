@@ -7,7 +7,10 @@
 )]
 
 mod busybox;
-#[expect(clippy::unwrap_used, reason = "a test that cannot go on has failed")]
+#[expect(
+    clippy::unwrap_used,
+    reason = "a panic is the right way to fail a test"
+)]
 mod databases;
 mod deaths;
 mod doctor;

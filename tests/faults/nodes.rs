@@ -314,7 +314,7 @@ fn processes_end_crash_and_restart_only_where_they_shall_in_a_lab() {
     world.healthy();
     let after = world.etcd_on("n2");
     std::thread::sleep(Duration::from_secs(1));
-    assert_eq!(world.etcd_on("n2"), after, "the loop has ended");
+    assert_eq!(world.etcd_on("n2"), after, "the crash loop must have ended");
 
     let before = world.numbers();
     world.inject(2);

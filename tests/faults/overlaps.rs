@@ -85,7 +85,7 @@ impl World {
 
 #[test]
 #[ignore = "long"]
-fn faults_of_different_sorts_on_one_node_heal_alone_and_in_either_order() {
+fn different_faults_on_one_node_heal_independently_in_either_order() {
     let Some(_alone) = root::or_skip() else {
         return;
     };

@@ -91,7 +91,7 @@ fn untrusted_inaccessible_or_unusable_hosts_are_refused_and_named() {
         .code(4)
         .says("HAS CHANGED");
 
-    // Test a key that the hosts do not accept.
+    // Test a client key that the hosts do not accept.
     let stranger = shell.path().join("stranger").display().to_string();
     let made = Command::new("ssh-keygen")
         .args(["-q", "-t", "ed25519", "-N", "", "-f", &stranger])

@@ -24,7 +24,7 @@ node=$1; shift
 case $node in
   # The server is a child of this script. If the script is told to end, it ends without telling the server.
   n1) "$@" & wait ;;
-  # The server is no child of this script, and has a session of its own.
+  # The server is not a child of this script, and runs in its own session.
   n2) (setsid "$@" &); while :; do sleep 1; done ;;
   # The server is in a network of its own. The node forwards its port 7000 to the server.
   n3)

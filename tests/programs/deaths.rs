@@ -23,13 +23,13 @@ fn no_node_outlives_a_run_that_is_killed() {
     shell.write("wrapped.sh", &format!("python3 {python}\n"));
     let program = format!("sh {}", program.display());
     let args = ["run", "--program", &program, "--workload", "unique-ids"];
-    let mut run = shell.command(&args).spawn().expect("it starts");
+    let mut run = shell.command(&args).spawn().expect("schism starts");
     let begun = eventually(Duration::from_secs(20), || processes(python) >= 5);
     let answered = eventually(Duration::from_secs(20), || {
         shell.path().join("runs/latest").exists()
     });
-    run.kill().expect("it runs");
-    run.wait().expect("it ended");
+    run.kill().expect("schism can be killed");
+    run.wait().expect("schism exits");
     assert!(begun && answered);
     let gone = eventually(Duration::from_secs(10), || processes(python) == 0);
     assert!(gone, "{} nodes are left", processes(python));

@@ -1,5 +1,5 @@
 //! Tests mistakes that beginners make when they write a node program for the target `program`. For each mistake, schism's error
-//! message must quote the output of the program.
+//! message must say what is wrong. If the program printed something wrong, the message must quote that output.
 
 use crate::{run, shell, support::Shell};
 

@@ -57,7 +57,7 @@ fn all_commands_can_read_a_run_of_the_first_release() {
 }
 
 #[test]
-fn a_run_is_made_again_from_its_record() {
+fn a_run_of_the_first_release_can_be_reproduced() {
     let shell = with_run();
     shell
         .schism(&["repro", RUN, "--tries", "1"])

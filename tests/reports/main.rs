@@ -174,7 +174,7 @@ fn the_report_of_a_consensus_run_shows_its_leaders() {
 }
 
 #[test]
-fn a_cluster_that_cannot_be_reached_leaves_a_run_that_says_so() {
+fn an_unreachable_cluster_is_recorded_as_a_run_with_an_error_page() {
     // Use one port on which no process listens, and one on which a process closes every connection.
     let free = TcpListener::bind("127.0.0.1:0").expect("a port");
     let nobody = free.local_addr().expect("bound").port();

@@ -77,7 +77,7 @@ fn a_window_of_a_large_history_is_exact_and_takes_little_memory() {
         }
     }
     let peak = server.peak();
-    assert!(peak < 64_000, "{peak} kB for windows of {size} bytes");
+    assert!(peak < 64_000, "{peak} kB for a history of {size} bytes");
     let archive = server.get(&format!("/download/{RUN}.tar.gz"));
     assert_eq!(archive.status, 200);
     let raw = server.get(&format!("/{PLACE}/history.jsonl"));

@@ -16,7 +16,7 @@ schedule:
 
 #[test]
 #[ignore = "long"]
-fn files_that_were_closed_but_not_synced_are_lost_with_the_power_of_all_datanodes() {
+fn closed_but_unsynced_files_are_lost_when_all_datanodes_lose_power() {
     let Some(_alone) = root::or_skip() else {
         return;
     };

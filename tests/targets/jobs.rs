@@ -1,5 +1,5 @@
 //! Tests the default settings of Spark, MapReduce and Storm, and runs Spark jobs in a lab. A lab is a cluster that schism creates
-//! on this machine, and needs root. Schism downloads what Spark needs.
+//! on this machine. Creating a lab needs root. Schism downloads what Spark needs.
 
 use crate::{root, support::Shell};
 

@@ -209,7 +209,8 @@ fn etcds_serializable_reads_are_caught_as_stale_and_explained() {
     let finding = &verdict["findings"][0];
     assert_eq!(finding["property"], "linearizable");
     let text = finding["explanation"].as_str().expect("words");
-    assert!(text.contains("key") && text.contains("n"), "{text}");
+    let names_a_node = (1..=5).any(|n| text.contains(&format!("n{n}")));
+    assert!(text.contains("key") && names_a_node, "{text}");
     assert!(
         finding["witness"].as_array().is_some_and(|w| w.len() <= 4),
         "{finding:#}"

@@ -1,5 +1,6 @@
 //! Tests MariaDB in a lab, both as a single server and as a Galera cluster. Also tests a server that schism did not start. A lab
-//! is a set of nodes that schism creates on this machine, and needs root. The tests need Debian's mariadb-server and galera-4.
+//! is a set of nodes that schism creates on this machine. Creating a lab requires root. The tests need Debian's mariadb-server and
+//! galera-4.
 
 use std::{
     net::TcpListener,

@@ -30,7 +30,7 @@ fn a_killed_server_keeps_flushed_writes_and_loses_unflushed_ones() {
         .code(1)
         .says("lost element");
     let kept = run(&["--workload", "list-append"]).says("isolation pass");
-    // While the only server is down, no client can read. So the run may end without a pass, but only for this reason.
+    // While the only server is down, no client can read. So the verdict may be `unknown`, but only for lack of reads.
     if kept.code != Some(0) {
         kept.code(3).says("no-reads-during-fault");
     }
@@ -142,7 +142,7 @@ const PASSWORD: &str = "sesame";
 
 impl Server {
     fn start() -> Self {
-        let listener = TcpListener::bind("127.0.0.1:0").expect("a port");
+        let listener = TcpListener::bind("127.0.0.1:0").expect("a port is free");
         let port = listener.local_addr().expect("the socket is bound").port();
         drop(listener);
         let process = Command::new("setpriv")

@@ -110,7 +110,7 @@ impl<O: Operation> Cap<O> {
         self
     }
 
-    /// Sets the longest pause that does not count as an outage. The default is one second.
+    /// Sets how long a side can go without accepting a call and still count as available. The default is one second.
     pub fn tolerance(mut self, tolerance: Duration) -> Self {
         self.tolerance = tolerance;
         self

@@ -185,7 +185,7 @@ fn a_side_without_clients_is_not_tried_and_never_unavailable() {
 }
 
 #[test]
-fn the_ends_of_outages_say_whether_a_side_stopped_or_was_interrupted() {
+fn a_side_is_interrupted_if_it_answers_again_and_stopped_if_it_does_not() {
     // The partition lasts from column 10 to column 130. Only the answers in this time count.
     let of = |line: &str| {
         let history = drawn(&format!("p0@n1: {line}"));
@@ -318,7 +318,7 @@ fn a_cut_in_one_direction_has_targets_and_others() {
 }
 
 #[test]
-fn without_a_partition_that_took_effect_it_is_unknown() {
+fn the_verdict_is_unknown_if_no_partition_took_effect() {
     let history = drawn("p0@n1: |-write x 1-| |-read x -> 1-|");
     let mut unseen = cut(1, "n1|n2", 0, Some(50));
     unseen.verified = Some((false, "all probes crossed".to_owned()));

@@ -20,7 +20,7 @@ pub(super) fn rows() -> Vec<Row> {
         row(
             "own-write-missed",
             "own write not read",
-            "a session read what was there before its own last write",
+            "a session read a value that is older than its own last write",
             "process 1: write 1, then read → nothing",
             &["read-your-writes"],
             REPLICAS,
@@ -46,7 +46,7 @@ pub(super) fn rows() -> Vec<Row> {
         ),
         row(
             "write-before-its-cause",
-            "write seen before what it follows",
+            "write seen before its cause",
             "a session read a value and then an older one, although the newer value was written after its writer had read the older one",
             "process 1: write 1 · process 2: read → 1, then write 2 · process 3: read → 2, then read → 1",
             &["writes-follow-reads"],

@@ -27,8 +27,8 @@ pub(super) enum Judged {
     GaveUp(Cause),
 }
 
-/// Returns a finding about an object whose calls up to the event `until` have no legal order. `ordered` is the number of calls
-/// that succeeded before this event; up to that point, a legal order still exists. If the oracle finds a legal order of the
+/// Returns a finding about an object whose calls have no legal order. `until` is the first event that makes a legal order
+/// impossible, and `ordered` is the number of calls that succeeded before this event. If the oracle finds a legal order of the
 /// witness, returns [`contradicted`] instead.
 pub(super) fn accuse<M: Object>(
     history: &History<M::Recorded>,

@@ -87,7 +87,7 @@ fn leader(leaders: &mut [u32], mut number: u32) -> u32 {
     number
 }
 
-/// A call of the model. A recorded call can stand for several calls of the model: for example, a drain of a queue stands for
+/// A call as the model sees it. A recorded call can stand for several such calls: for example, a drain of a queue stands for
 /// several dequeues. `span` is the position of the recorded call among the calls on the object. `part` says which of the
 /// model's calls this is: in the example, 0 is the first dequeue of the drain.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

@@ -8,12 +8,13 @@
 //! The format is versioned JSON:
 //!
 //! ```text
-//! {"version":1,"model":"fifo-queue","initial":null,"objects":[{"keys":[7],"calls":[0,2,[5,0],[5,1]]}]}
+//! {"version":1,"model":"fifo-queue","initial":null,"objects":[{"keys":[7],"calls":[0,2,5,[5,1]]}]}
 //! ```
 //!
 //! Each number in `calls` is the position of an invocation in the history. A recorded call can stand for several calls of the
-//! model, its *parts*: for example, a drain of a queue stands for several dequeues. `[5,1]` is the second part of the recorded
-//! call at position 5. A call of unknown outcome took effect if and only if it is listed in `calls`.
+//! model, its *parts*: for example, a drain of a queue stands for several dequeues. Above, `5` is the first part of the recorded
+//! call at position 5, and `[5,1]` is its second part. A call of unknown outcome took effect if and only if it is listed in
+//! `calls`.
 
 use history::{History, Index, Key, Outcome};
 use serde::{Deserialize, Serialize};

@@ -147,7 +147,7 @@ fn zones_and_search_agree_with_the_oracle_on_distinct_values() {
     }
     assert!(
         (n / 10..n * 9 / 10).contains(&legal),
-        "{legal} of {n} are legal: a poor mixture"
+        "{legal} of {n} histories are legal, but the test needs between 10% and 90%"
     );
 }
 
@@ -169,7 +169,7 @@ fn search_agrees_with_the_oracle_on_repeated_values() {
     }
     assert!(
         (n / 10..n * 9 / 10).contains(&legal),
-        "{legal} of {n} are legal: a poor mixture"
+        "{legal} of {n} histories are legal, but the test needs between 10% and 90%"
     );
 }
 
@@ -259,7 +259,7 @@ fn a_search_that_gives_up_early_says_nothing_false() {
     }
     assert!(
         gave_up > n / 50 && decided > n / 50,
-        "{gave_up} gave up, {decided} decided: a poor mixture"
+        "{gave_up} searches gave up and {decided} decided, but each count must be more than 2% of the total"
     );
 }
 
@@ -352,7 +352,7 @@ fn search_agrees_with_the_oracle_on_queues() {
     }
     assert!(
         (n / 20..n * 19 / 20).contains(&legal),
-        "{legal} of {n} are legal: a poor mixture"
+        "{legal} of {n} histories are legal, but the test needs between 5% and 95%"
     );
 }
 
@@ -391,7 +391,7 @@ fn recorded(register: &Register1) -> History<Register> {
 }
 
 #[test]
-fn the_checker_agrees_with_the_oracle_and_its_witnesses_do_too() {
+fn the_oracle_confirms_the_checkers_verdicts_and_witnesses() {
     let mut rng = Pcg64Mcg::seed_from_u64(8);
     for case in 0..cases(50_000) {
         let register = random(&mut rng, case % 2 == 0);
@@ -444,7 +444,8 @@ fn a_witness_is_called_minimal_only_if_it_is() {
             minimal += 1;
             let shown = |op: &&Op| finding.witness.contains(&Index(op.start - 1));
             let witness: Vec<Op> = register.ops.iter().filter(shown).copied().collect();
-            // Skip witnesses with a compare-and-set, since a compare-and-set may count as a write in a witness.
+            // Skip witnesses with a compare-and-set. The checker may have treated it as a write when it shrank the witness, and
+            // the test below would then judge different calls than the checker did.
             if witness.iter().any(|op| matches!(op.kind, Kind::Cas(_))) {
                 continue;
             }

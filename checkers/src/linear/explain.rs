@@ -20,7 +20,7 @@ const WRITES_BEFORE: usize = 3;
 pub(super) struct Told {
     pub(super) finding: Finding,
     pub(super) lapse: Duration,
-    /// Whether all earlier values of the register were gone for good. It is set only if a read found the register empty after
+    /// Whether all earlier values of the register were gone for good. `None` unless a read found the register empty after
     /// several writes.
     pub(super) wiped: Option<bool>,
 }
@@ -203,7 +203,7 @@ impl Teller<'_> {
         let source = |v: u32| witness.iter().find(|op| op.produces() == Some(v));
         match story {
             Story::FromNowhere { seen, failed } => {
-                let value = self.value(seen.observes().expect("it observed something"));
+                let value = self.value(seen.observes().expect("`seen` observed a value"));
                 let what = capital(&format!("at {} {}", start(seen), self.observation(seen)));
                 match failed {
                     Some(failed) => {
@@ -260,7 +260,7 @@ impl Teller<'_> {
                 )
             }
             Story::Forked { first, second } => {
-                let from = self.value(first.observes().expect("it expects something"));
+                let from = self.value(first.observes().expect("a cas has an expected value"));
                 (
                     "forked-cas",
                     "two compare-and-sets from one value",
@@ -274,7 +274,7 @@ impl Teller<'_> {
             }
             Story::Stale { by, seen, lost } => {
                 let later = duration(start(seen).since(end(by)));
-                let v = seen.observes().expect("it observed something");
+                let v = seen.observes().expect("`seen` observed a value");
                 let old = match source(v) {
                     None => ", as if nothing had been written",
                     Some(source) if self.directly(witness, source, by) => ", the value before it",
@@ -329,7 +329,7 @@ impl Teller<'_> {
                     format!("{}, at {}.", capital(&self.observation(newer)), end(newer)),
                     format!("{later} later {}.", self.observation(older)),
                 ];
-                let v = older.observes().expect("it observed something");
+                let v = older.observes().expect("`older` observed a value");
                 sentences.push(match self.register.values[v as usize] {
                     None => "But once a key has been written, it is never empty again.".to_owned(),
                     Some(older) => format!(

@@ -23,9 +23,9 @@ use super::{
 };
 use crate::{Budget, Cause, Checker, Evidence, Finding, Verdict, findings::evidence};
 
-/// The maximum number of calls on an object for which the search still runs after the shortcut has found a violation. Only the
-/// search finds the moment at which the calls cease to have a legal order. This search gets the usual number of steps divided by
-/// `LOOKING`.
+/// The size limit for searching an object after the shortcut has found a violation. If the object has at most this many calls,
+/// the search runs anyway, because only the search finds the moment at which the calls cease to have a legal order. This search
+/// gets the usual number of steps divided by `LOOKING`.
 const SEARCHED: usize = 1000;
 const LOOKING: u64 = 100;
 

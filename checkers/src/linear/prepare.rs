@@ -185,7 +185,8 @@ pub(super) fn prepare(
             made[v as usize] = true;
         }
     }
-    // A compare-and-set from a value to itself writes this value a second time, wherever the first write is.
+    // A compare-and-set from a value to itself always counts as a second write of that value. The loop above misses this case if
+    // the first write comes later in `ops`.
     distinct &= ops.iter().all(|op| op.produces() == op.brings());
     Register1 {
         key: key.clone(),

@@ -14,8 +14,8 @@ type Return<M> = <<M as Model>::Op as Operation>::Return;
 /// The value of `end` for a call whose outcome is unknown. Such a call may take effect at any time after its start, or never.
 pub const NEVER: u32 = u32::MAX;
 
-/// The number of recent classes that a new call is compared with. If an equal class is older, the call gets a new class: the
-/// search is then slower, but still correct.
+/// The number of recent classes that a new call is compared with. If none of them matches, the call gets a new class, even if an
+/// older class would match. Such a duplicate class makes the search slower, but the result is still correct.
 const LOOK_BACK: usize = 64;
 
 /// The calls on one object, in the order in which they were made.

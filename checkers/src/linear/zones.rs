@@ -99,8 +99,8 @@ impl Happened {
         Self { kept, because }
     }
 
-    /// Adds to a conflict the observers that show that its ops of unknown outcome happened. Without these observers, the conflict
-    /// would prove nothing.
+    /// Adds an observer to the conflict for each of its ops of unknown outcome. The observer shows that the op happened. Without
+    /// these observers, the conflict would prove nothing.
     fn prove(&self, conflict: &mut Conflict) {
         let mut at = 0;
         while let Some(op) = conflict.ops.get(at) {

@@ -1,6 +1,6 @@
-//! Measures how far the consumers of a log lag behind. The lag of a poll is the time from the moment when a message beyond
-//! the consumer's position was first known to exist until the start of the poll. For example, if offset 8 was acknowledged at
-//! 10 s, and a poll that begins at 13 s only reaches offset 7, the lag is 3 s.
+//! Measures how far the consumers of a log lag behind. A poll lags if it stops short of a message that was already known to
+//! exist. The lag is how long the oldest such message had been known when the poll began. For example, if offset 8 was
+//! acknowledged at 10 s, and a poll that begins at 13 s only reaches offset 7, the lag is 3 s.
 
 use std::collections::BTreeMap;
 

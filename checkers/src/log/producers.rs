@@ -81,7 +81,7 @@ fn precommitted(at: usize, words: &Words<'_, Log>, findings: &mut Findings<'_, L
                 findings.add("precommitted-read", &[at], || Told {
                     title: format!("transaction polled its own send to log {key}"),
                     explanation: format!(
-                        "{} It polled {} before it was committed.",
+                        "{} The transaction polled its own message {} before committing it.",
                         words.call(at),
                         own.value
                     ),

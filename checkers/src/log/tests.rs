@@ -57,7 +57,7 @@ fn a_lost_message_gets_a_complete_finding() {
 }
 
 #[test]
-fn what_nobody_has_polled_past_is_unseen_and_not_lost() {
+fn a_message_beyond_the_last_polled_offset_is_unseen_but_not_lost() {
     let drawing = r#"
         p0: |-send [["send",1,7]] -> [["send",1,[3,7]]]-| |-send [["send",1,8]] -> [["send",1,[4,8]]]-|
         p1:                                                  |-assign [1]-| |-poll [["poll"]] -> [["poll",{"1":[[3,7]]}]]-|"#;
@@ -196,7 +196,7 @@ fn an_allowed_anomaly_passes_with_a_note() {
 }
 
 #[test]
-fn lag_is_how_long_there_was_something_newer() {
+fn lag_is_the_time_from_an_unpolled_send_to_the_poll_that_missed_it() {
     let drawing = r#"
         p0: |-send [["send",1,7]] -> [["send",1,[0,7]]]-||-send [["send",1,8]] -> [["send",1,[1,8]]]-|
         p1: |-assign [1]-|                                 |-poll [["poll"]] -> [["poll",{"1":[[0,7]]}]]-|     |-poll [["poll"]] -> [["poll",{}]]-|"#;

@@ -1,7 +1,7 @@
-//! A watch (a checker that judges during the run) that applies ordinary checkers to the events recorded so far. Ordinary checkers
-//! otherwise judge only the whole record, after the run.
+//! Finds violations during a run, by applying ordinary checkers to the events recorded so far. Normally, these checkers judge only
+//! the whole record, after the run. A checker that judges during the run is called a watch.
 //!
-//! This watch is used for objects that have no faster watch. It judges the record again whenever the record has grown by half.
+//! This watch is used for data types that have no faster watch. It judges the record again whenever the record has grown by half.
 //! So if a check takes linear time, all checks together take about three times as long as the last one. The watch is **sound** if
 //! its checkers treat an open call as a call whose outcome is unknown. An alarm can be late: the record may grow by half between a
 //! violation and its alarm. The watch stores the whole record, and stops when the record is [too long](MOST).

@@ -12,7 +12,7 @@ use crate::{
 };
 
 fn verdict(checker: &dyn Checker<Snapshot>, drawing: &str) -> Verdict {
-    let history = dsl::parse::<Snapshot>(drawing).expect("a drawing");
+    let history = dsl::parse::<Snapshot>(drawing).expect("the drawing is valid");
     checker.check(&history, Budget::default())
 }
 

@@ -4,7 +4,7 @@
 //! The algorithm is limited backtracking, from Golab, Hurwitz & Li, "On the k-atomicity-verification problem" (ICDCS 2013),
 //! section III. It builds the order of the writes from the end to the beginning:
 //! - It guesses which of the remaining writes is the last one. A write can be the last one if no other remaining write began
-//!   after it had certainly happened.
+//!   after it had certainly happened. (A write has certainly happened once it has ended, or once a read of its value has ended.)
 //! - Reads that began after this write had certainly happened come after it in the order. Each of these reads must therefore
 //!   return the value of this write, or the value of the write before it.
 //! - If some of these reads return another value, the write of that value must come directly before the guessed one. The same

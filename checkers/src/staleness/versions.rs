@@ -1,5 +1,5 @@
-//! Measures the staleness of a register's reads in versions, by finding bounds on the smallest k for which the register is
-//! k-atomic. If k is 1 or 2, the result is exact. The cost is O(n log n), plus the time that the module `two` needs to decide
+//! Measures by how many versions the reads of a register are stale. The module finds bounds on the smallest k for which the register
+//! is k-atomic. If k is 1 or 2, the result is exact. The cost is O(n log n), plus the time that the module `two` needs to decide
 //! whether k is 2.
 //!
 //! A history is k-atomic if its calls have an order that respects real time, and in which every read returns one of the last k
@@ -10,7 +10,7 @@
 //!   read. So k is larger than the number of these writes.
 //! - *At most*: take an order of the writes that respects real time. Put each read as early as possible: after the write of its
 //!   value, and after all writes that had certainly happened before the read began. The result is an order of all calls, so its
-//!   k is an upper bound. The writes are sorted once by start and once by end, and the smaller of the two bounds is used.
+//!   k is an upper bound. Two orders of the writes are tried, by start time and by end time, and the smaller bound is used.
 
 use super::{clusters::Cluster, seconds::is_atomic, two::is_two_atomic};
 

@@ -44,7 +44,7 @@ pub enum Anomaly {
     NoOrder(Rule, Tier),
 }
 
-/// The kind of events that the checker puts in order to explain all reads.
+/// The events that the checker tries to arrange in an order that explains all reads.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Rule {
     /// The beginnings and the commits of transactions. This is for levels at which a transaction reads from a snapshot, and may

@@ -91,7 +91,7 @@ pub(super) fn violates(judgement: &Judgement, level: Level) -> bool {
         .any(|found| found.anomaly.excluded_by(level))
 }
 
-/// Returns a short text of a history, for people who investigate why the checker and the search disagree.
+/// Formats a history with one line per transaction, to help debug a disagreement between the checker and the search.
 pub(super) fn shown(history: &History<Txn>) -> String {
     let line = |span: &history::Span<Txn>| {
         let what = match &span.outcome {

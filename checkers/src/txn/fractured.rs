@@ -43,8 +43,8 @@ impl Versions {
         Some(self.sources[step as usize]).filter(|s| *s != NOBODY)
     }
 
-    /// Returns whether the step `read` certainly saw an older version than the step `write` created. Both steps are on the same
-    /// key, and `write` belongs to the transaction `writer`.
+    /// Returns whether the version seen by the step `read` is certainly older than the version created by the step `write`. Both
+    /// steps are on the same key, and `write` belongs to the transaction `writer`.
     pub(super) fn replaced(&self, table: &Table<'_>, read: u32, writer: u32, write: u32) -> bool {
         let key = table.step(read).key;
         let (Some(old), Some(new)) = (self.version(read), self.version(write)) else {
@@ -119,7 +119,7 @@ fn among(table: &Table<'_>, versions: &Versions, txns: &[u32]) -> Incidents {
                     }
                     let anomaly = match *read > seen {
                         true => Anomaly::NonMonotonicView,
-                        // Two different reads of the same key are reported as a non-repeatable read.
+                        // Two reads of one key returned different values. Another check reports this as a non-repeatable read.
                         false if table.step(seen).key == effect.key => continue,
                         false => Anomaly::FracturedRead,
                     };

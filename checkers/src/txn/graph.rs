@@ -30,10 +30,10 @@ pub enum Label {
     Process,
     /// The first transaction ended before the second began.
     Realtime,
-    /// Like [`Ww`](Self::Ww), but only certain if no transaction replaces a version that it did not see. Snapshot isolation and
-    /// all stronger levels guarantee this.
+    /// Like [`Ww`](Self::Ww), but only certain if every transaction has seen the version that it replaces. Snapshot isolation
+    /// and all stronger levels guarantee this.
     WwNext,
-    /// Like [`Rw`](Self::Rw), but only certain if no transaction replaces a version that it did not see.
+    /// Like [`Rw`](Self::Rw), but only certain if every transaction has seen the version that it replaces.
     RwNext,
     /// Like [`WwNext`](Self::WwNext), but the order of the versions follows from the order of a session.
     WwSession,

@@ -23,11 +23,11 @@
 //!
 //! Two orders are not known: the order of a register's versions, and the order of appends that no read saw. In these two cases,
 //! `orders` searches for an order of transactions. The search decides snapshot isolation, serializability and their variants,
-//! unless it exceeds its budget. Parallel snapshot isolation and prefix consistency are judged only by what is certain, so some
-//! of their violations are missed.
+//! unless it exceeds its budget. Parallel snapshot isolation and prefix consistency are judged without this search, from the known
+//! dependencies alone, so some of their violations are missed.
 //!
-//! If there is no violation, the check takes O(n log n) time for n steps. The search for the shortest cycles takes longer, and
-//! the budget limits it.
+//! If there is no violation, the check takes O(n log n) time for n reads and writes. The search for the shortest cycles takes
+//! longer, and the budget limits it.
 
 mod append;
 mod catalogue;

@@ -1,7 +1,7 @@
 //! Finds two kinds of edges for the dependency graph of transactions: the order of each process's transactions, and real-time
 //! order. Both follow from the recorded history alone, without the values that were read or written.
 //!
-//! In real time, a transaction comes before every transaction that began after it had ended. There may be n² such pairs. To keep
+//! In real-time order, transaction A comes before transaction B if A ended before B began. There may be n² such pairs. To keep
 //! the number of edges linear, the graph gets additional nodes, called hubs, which stand for moments in time. Each hub has an edge
 //! to the next hub. A transaction has an edge to the first hub after its end. A hub has edges to the transactions that began
 //! between that hub and the next. When a transaction begins, a new hub is created only if some transaction has ended since the

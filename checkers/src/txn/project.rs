@@ -6,9 +6,11 @@
 //! more than once are removed everywhere: otherwise, if one of two writers were removed, the other would look wrong. If a read
 //! returned a value that nobody wrote, the value stays.
 //!
-//! **A legal history stays legal** at every level that is defined by an order of events. For lists, monotonic atomic view and
-//! read atomic are exceptions (see below). Proof: take the order that explains the history. Depending on the level, it orders
-//! the transactions, their beginnings and commits, or the blocks of a key. A block is what one transaction appended to the key.
+//! **A legal history stays legal** at every isolation level that is defined by an order of events. The levels *monotonic atomic
+//! view* and *read atomic* are exceptions if the keys hold lists (see below).
+//!
+//! Proof: take the order that explains the history. Depending on the level, this is an order of the transactions, of their
+//! beginnings and commits, or of the blocks of a key. A block is what one transaction appended to the key.
 //! Delete the removed transactions from this order. The resulting order explains the reduced history:
 //! - Without the blocks of the removed transactions, a list has exactly the elements of the remaining transactions. So every read
 //!   of the list still sees all elements that were appended before the read.
@@ -18,7 +20,7 @@
 //! So any set of transactions may be removed. If the reduced history is illegal, it proves on its own that the whole history is
 //! illegal. The reduction takes O(steps on the keys that the remaining transactions use).
 //!
-//! The exceptions: for a read of a list, monotonic atomic view and read atomic only consider the transaction T that appended the
+//! The exceptions: *monotonic atomic view* and *read atomic* check a list read only against the transaction T that appended the
 //! last element. If T is removed, the list ends with an element of some other transaction U. If the reader missed another write
 //! of U, the reduced history violates these levels. The reader missed that write in the whole history, too, but there the levels
 //! did not consider U.

@@ -5,16 +5,16 @@
 //! - The initial version, which is usually the absent value, comes first.
 //! - The version that a transaction read comes before the version that it then wrote.
 //!
-//! If the order of sessions or real time is part of the level, there are two more facts:
+//! If the isolation level also guarantees session order or real-time order, there are two more facts:
 //! - The versions that a process wrote or saw come before the versions that it writes later.
 //! - If a version was acknowledged or read before a write began, it comes before the version of that write.
 //!
 //! A value that was read but never written may be the initial value, if the caller allows this ([`Start::Unknown`]). A second
 //! value of this kind is a garbage read.
 //!
-//! The four facts above add only edges from readers to later writers (rw) to the graph of transactions. Edges between writers (ww)
-//! would be redundant. At a level where a fact is certain, the writer of the older version already has a path to the writer of the
-//! newer one. This path consists of edges for reads, for the order of sessions, or for real time.
+//! In the graph of transactions, the four facts above become rw edges, which lead from a reader to a later writer. Edges between
+//! writers (ww) would be redundant: at a level where a fact holds, the graph already has a path from the writer of the older version
+//! to the writer of the newer one. This path consists of edges for reads, for session order, or for real time.
 //!
 //! At snapshot isolation and stronger levels, more is known; see `chains`. The check takes O(n log n) time, plus one step for each
 //! pair of a read and a writer that overlap in time.
@@ -345,9 +345,9 @@ impl Registers {
 
     /// Adds edges for real time: if a version was acknowledged or read before a write began, that write made a newer version.
     ///
-    /// A reader of the older version needs edges to only some of the later writers. It needs one to each writer that overlaps it
-    /// in time. Of the writers that ended before the reader began, one is enough. Writers that began after the reader ended need
-    /// no edge, because they follow the reader in real time anyway.
+    /// A reader of the older version needs edges to only some of the later writers. Each writer that overlaps the reader in time
+    /// gets an edge. Of the writers that ended before the reader began, only one needs an edge. Writers that began after the reader
+    /// ended need no edge, because they follow the reader in real time anyway.
     fn realtime(&self, table: &Table<'_>, accesses: &[Access], label: Label, part: &mut Part) {
         let mut all: Vec<u32> = writes(table, accesses).collect();
         all.dedup();

@@ -189,7 +189,7 @@ fn lists(
 
 /// Adds the transactions that prove the order of a register's versions. For each version that `core` read, these are:
 /// - the writer of the version;
-/// - of all transactions that read or wrote the version, the first that was known to have committed;
+/// - the first transaction that was known to have committed, among those that read or wrote the version;
 /// - for each transaction in `core`, the last earlier transaction of the same process that read or wrote the version.
 fn registers(
     table: &Table<'_>,

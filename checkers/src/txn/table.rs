@@ -61,8 +61,8 @@ pub(super) struct Table<'h> {
     pub(super) keys: Vec<&'h Key>,
     pub(super) kinds: Vec<Kind>,
     pub(super) fates: Vec<Fate>,
-    /// The process of each transaction. The per-key checks look up processes in random order, which is faster in this compact
-    /// copy than in the large spans of the history.
+    /// The process of each transaction. The per-key checks look up processes in random order. These lookups are faster in this
+    /// compact copy than in the large spans of the history.
     pub(super) processes: Vec<u32>,
     /// For each transaction, the index of the event that reported its commit, or [`NEVER`].
     committed: Vec<u32>,

@@ -51,14 +51,14 @@ fn a_serial_history_passes_with_its_evidence() {
     );
     assert_eq!(
         evidence.notes,
-        ["the strongest with no violation found: strict serializable"]
+        ["strongest level with no violation found: strict serializable"]
     );
 }
 
 #[test]
 fn a_dirty_write_is_not_reported_if_one_writer_may_have_aborted() {
     // If T1 did not commit, T2 saw an aborted value, which read uncommitted allows. If T1 committed, the writes of T1 and T3 are
-    // interleaved: T1 wrote y first, but T3 wrote x first.
+    // interleaved: T2's read shows that T1 wrote y before T3 did, but T4's read shows that T3 wrote x before T1 did.
     expect(
         r#"p0: |-txn [["append","x",1],["append","y",1]] info-|
            p1: |-txn [["r","y"]] -> [["r","y",[1]]] -|
@@ -213,7 +213,7 @@ fn what_was_read_before_a_write_gives_the_order_of_versions() {
            p2: |-txn [["r","x"],["r","y"]] -> [["r","x",1],["r","y",1]]-|"#,
         Level::SnapshotIsolation,
     );
-    // T2 wrote later than T1, and T3 began after both had ended.
+    // T1 found no value in x, so T2 wrote x later than T1. T3 began after both had ended, but still read T1's value.
     let judgement = violated(
         r#"p0: |-txn [["r","x"],["w","x",1]] -> [["r","x",null],["w","x",1]]-|
            p1:   |-txn [["w","x",2]]-|

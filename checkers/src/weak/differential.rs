@@ -196,7 +196,7 @@ fn a_guarantee_is_violated_exactly_if_no_order_keeps_it() {
     }
     assert!(
         illegal.iter().all(|n| *n > cases(4_000) / 100),
-        "too few random histories violate some guarantee: {illegal:?}"
+        "each guarantee should be violated by more than 1% of the histories: {illegal:?}"
     );
 }
 
@@ -229,7 +229,7 @@ fn each_witness_fails_alone_and_needs_all_its_calls() {
             });
             let mut events: Vec<Event<Register>> = events.flatten().collect();
             events.sort_by_key(|event| event.index);
-            History::new(Nodes::default(), events).expect("a part")
+            History::new(Nodes::default(), events).expect("a valid sub-history")
         };
         let Verdict::Fail(findings) = Sessions::all().check(&history, Budget::default()) else {
             continue;

@@ -1,10 +1,12 @@
 //! Judges the guarantees that a system gives to each session: read your writes, monotonic reads, monotonic writes, writes follow
 //! reads, PRAM, causal consistency, and sequential consistency of each single key.
 //!
-//! [`Sessions`] is the checker. It works on histories of registers, and each guarantee has its own file. The module `ops` defines
-//! sessions, and which reads count. A session consists of the calls of one process, up to its first call of unknown outcome.
-//! Real time is ignored: a session that receives no updates may read old values forever. A read shows which write it saw only if
-//! its value was written to the key exactly once. Reads of other values are left out of the check, and their number is recorded.
+//! [`Sessions`] is the checker. It works on histories of registers, and each guarantee has its own file. The module `ops` splits
+//! a history into sessions and selects the reads to check. A session consists of the calls of one process, up to its first call
+//! of unknown outcome. Real time is ignored: a session that receives no updates may read old values forever.
+//!
+//! The checker must know which write each read saw. That is possible only if the value read was written to the key exactly
+//! once. All other reads, except those of the initial value, are counted but left out of the check.
 //!
 //! PRAM implies the first three guarantees in the list above, and causal consistency implies the first four. Sequential
 //! consistency of each key also implies the first four, but only among the calls on a single key.

@@ -6,7 +6,7 @@
 //! another write to the same key must come before R, then it must also come before W. No order exists if the constraints have a
 //! cycle, or if a write must come before a read of the initial value. Otherwise an order exists (Bouajjani et al., "On verifying
 //! causal consistency", POPL 2017, theorem 5, for causal memory). The order is stored as one vector clock per op, which holds
-//! only the latest preceding op of each session. O(rounds · n · k) for each of k sessions.
+//! only the latest preceding op of each session. With n ops and k sessions, the search takes O(rounds · n · k) per session.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 

@@ -1,4 +1,4 @@
-//! The checker `sessions`: decides whether a system gives each session the guarantees that it promises, such as monotonic reads.
+//! The checker `sessions`: decides whether a system gives each session the promised guarantees, such as monotonic reads.
 
 use std::{fmt, str::FromStr};
 
@@ -25,7 +25,7 @@ pub enum Guarantee {
     MonotonicReads,
     /// The writes of a session are seen in the order in which the session made them.
     MonotonicWrites,
-    /// A write of a session is seen after the values that the session had read before it.
+    /// If a session reads a value and then writes, its write is seen after the value that it read.
     WritesFollowReads,
     /// Each session sees all writes in an order that respects the order of every session.
     Pram,
@@ -120,7 +120,7 @@ impl Guarantee {
             ),
             WritesFollowReads => (
                 "write-before-its-cause",
-                "write seen before what it follows",
+                "write seen before its cause",
                 "The session first read a value and then wrote its own. The value that it read is older, so it must not be read after that write.",
             ),
             Pram => (
@@ -345,8 +345,8 @@ fn story(history: &History<Register>, calls: &[usize]) -> String {
     told.collect::<Vec<String>>().join(" ")
 }
 
-/// Adds reads to `calls`: for each write of unknown outcome, a call that read the written value. The read proves that the write
-/// happened. A check of these calls alone would otherwise ignore the write.
+/// Adds to `calls` a read of the written value for each write of unknown outcome. The read proves that the write happened.
+/// Without that read, a checker that is given only `calls` would ignore the write.
 fn observe(history: &History<Register>, known: &Known<'_>, calls: &mut Vec<usize>) {
     let unknown = |at: usize| matches!(history.spans()[at].outcome, Outcome::Info(_));
     let at = |op: usize| known.ops[op].at as usize;

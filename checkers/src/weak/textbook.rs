@@ -39,7 +39,7 @@ fn a_session_that_does_not_read_what_it_wrote() {
 }
 
 #[test]
-fn a_session_that_goes_back() {
+fn a_session_that_reads_an_older_value_again() {
     expect(
         "p0: |--write x 1--|
          p1: |--write x 2--|

@@ -12,11 +12,11 @@ use super::{
     versions::{Edge, Key, acyclic, cycle},
 };
 
-/// Returns the ops that contradict the guarantee: a cycle of reads and the writes that follow them. The reads of another session
-/// can close the cycle.
+/// Returns the ops of each violation. For each key, a graph leads from the values that a session read to the session's later
+/// writes. A violation is a cycle in this graph, either as it is or after adding the order of one session's reads.
 pub(super) fn find(known: &Known<'_>) -> Vec<Vec<u32>> {
     let mut found: Vec<Vec<u32>> = Vec::new();
-    // Hubs are additional nodes of the graph. Their numbers begin after those of the ops.
+    // Besides the ops, the graph has auxiliary nodes, called hubs. Their numbers begin after those of the ops.
     let mut hubs = known.ops.len() as u32;
     for key in Key::all(known) {
         let mut edges = Vec::new();

@@ -20,7 +20,7 @@ pub struct Case {
     pub keys: i64,
     /// The number of values that a key can have; `None` if all values are distinct.
     pub values: Option<i64>,
-    /// The number of writes and compare-and-sets per thousand that have an unknown outcome.
+    /// The share of writes and compare-and-sets that have an unknown outcome, in thousandths.
     pub info: u32,
     /// Whether one read near the end is stale.
     pub stale: bool,

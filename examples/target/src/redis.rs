@@ -23,7 +23,7 @@ const PORT: u16 = 6379;
 const HOME: &str = "/var/lib/schism-redis";
 const LOG: &str = "/var/log/schism-redis.log";
 
-/// The entry point of `tickets run dispenser`.
+/// The target `dispenser`. This example builds a program named `tickets`, so the command to run it is `tickets run dispenser`.
 pub(crate) struct Product;
 
 /// The settings under `target:` in a configuration, or after `--set target.` on the command line.

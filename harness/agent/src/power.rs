@@ -64,7 +64,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_a_labs_init_in_a_namespace_of_its_own_is_believed() {
+    fn a_lab_node_needs_its_own_pid_namespace_and_schisms_init() {
         let init = b"/proc/self/exe\0node\0lab-init\0run\0/run/x\x001\0";
         assert!(is_lab("pid:[4026532500]", init));
         assert!(!is_lab(MACHINE, init));

@@ -1,6 +1,9 @@
 //! Tests the helper that makes a node short of memory, processor time or open files. The effect is measured in `/proc`, and each
 //! test uses its own directory and processes.
-#![expect(clippy::unwrap_used, reason = "a test that cannot go on has failed")]
+#![expect(
+    clippy::unwrap_used,
+    reason = "a panic is the right way to fail a test"
+)]
 
 use std::{
     fs,
@@ -101,7 +104,7 @@ fn gone(pid: u32) -> bool {
 }
 
 #[test]
-fn processor_time_is_burnt_until_it_is_stopped() {
+fn a_cpu_load_runs_until_it_is_stopped() {
     let place = Place::new();
     assert_eq!(place.state("f1"), 0);
     let load = json!({"cpu": {"threads": 2, "nice": 19}});

@@ -1,5 +1,11 @@
 //! Tests `schism node spoil`, the helper that damages files and restores them. The tests compare every byte.
-#![expect(clippy::unwrap_used, reason = "a test that cannot go on has failed")]
+//!
+//! The helper divides a file into chunks. A node may only damage the chunks of its own *stripe*: with `"index": 1, "of": 3`, these
+//! are the chunks 1, 4, 7, and so on.
+#![expect(
+    clippy::unwrap_used,
+    reason = "a panic is the right way to fail a test"
+)]
 
 use std::{
     fs,
@@ -123,7 +129,7 @@ fn bits_are_flipped_in_the_chunks_of_one_stripe_and_flipped_back() {
 }
 
 #[test]
-fn no_chunk_is_damaged_on_all_nodes_and_the_same_seed_damages_the_same() {
+fn nodes_damage_disjoint_chunks_and_the_seed_determines_which() {
     let mut damaged: Vec<Vec<usize>> = Vec::new();
     for node in [0, 1, 2, 2] {
         let disk = Disk::new();

@@ -1,5 +1,5 @@
 //! The capabilities of a system under test: traits for actions such as killing a process or finding the leader. The code that
-//! supports a particular system is called a *target*. Targets implement the traits and faults call them, so targets and faults
+//! supports a particular system is called a *target*. Targets implement the traits, and faults call them. So targets and faults
 //! need not know each other. Most methods return [`Command`]s. Commands are data, so they can be shown, tested, and recorded on
 //! disk before they run.
 

@@ -147,7 +147,8 @@ pub trait Daemons: Send + Sync {
     fn ends_by(&self) -> &str {
         "TERM"
     }
-    /// Returns a command that removes the files that a killed daemon leaves outside its directory; `None` if it leaves none.
+    /// Returns a command that removes a killed daemon's leftover files outside the daemon's directory. Returns `None` if the
+    /// daemon leaves no files there.
     fn remove_strays(&self) -> Option<Command> {
         None
     }

@@ -1,6 +1,9 @@
 //! Tests how daemons are managed without an init system: starting, pausing, terminating and killing them, together with all their
 //! child processes.
-#![expect(clippy::unwrap_used, reason = "a test that cannot go on has failed")]
+#![expect(
+    clippy::unwrap_used,
+    reason = "a panic is the right way to fail a test"
+)]
 
 use std::process::Command as Process;
 

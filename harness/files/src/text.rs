@@ -109,7 +109,7 @@ mod tests {
     }
 
     #[test]
-    fn a_map_takes_over_the_keys_of_another() {
+    fn a_merge_key_copies_the_keys_of_another_map() {
         type Maps = std::collections::BTreeMap<String, std::collections::BTreeMap<String, u8>>;
         let maps: Maps = from_yaml("a: &a { x: 1, y: 2 }\nb: { <<: *a, y: 3 }\n").unwrap();
         assert_eq!((maps["b"]["x"], maps["b"]["y"]), (1, 3));

@@ -249,7 +249,7 @@ mod tests {
     }
 
     #[test]
-    fn what_touches_is_concurrent_and_what_has_a_gap_is_not() {
+    fn calls_that_share_a_column_are_concurrent_and_calls_with_a_gap_are_not() {
         assert_eq!(
             shown("p0: |-write x -1-|\np1:              |-read x -> nil-|"),
             ["p0 ? 0..2 write x=-1", "p1 ? 1..3 read x → nothing"]

@@ -192,7 +192,7 @@ mod tests {
     }
 
     #[test]
-    fn a_whole_life_is_one_span_and_says_what_was_done_not_what_was_planned() {
+    fn all_steps_of_a_fault_form_one_span_that_describes_the_injection_not_the_plan() {
         let life = [
             event(1, 0, FaultStep::Plan, true, ""),
             event(1, 10, FaultStep::Inject, true, ""),

@@ -349,7 +349,7 @@ mod tests {
     }
 
     #[test]
-    fn orphan_a_completion_without_a_call() {
+    fn a_completion_without_a_call_is_refused() {
         let (index, process) = (Index(2), Process(0));
         assert_eq!(
             refused([event(0, 0, call()), event(1, 0, ok()), event(2, 0, ok())]),
@@ -358,7 +358,7 @@ mod tests {
     }
 
     #[test]
-    fn overlap_a_call_while_another_is_open() {
+    fn a_call_while_another_is_open_is_refused() {
         let (index, process, open) = (Index(5), Process(9), Index(4));
         assert_eq!(
             refused([event(4, 9, call()), event(5, 9, call())]),
@@ -384,7 +384,7 @@ mod tests {
     }
 
     #[test]
-    fn order_indices_that_do_not_grow() {
+    fn indices_that_do_not_increase_are_refused() {
         let (index, previous) = (Index(3), Index(3));
         assert_eq!(
             refused([event(3, 0, call()), event(3, 0, ok())]),

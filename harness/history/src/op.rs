@@ -53,9 +53,9 @@ impl fmt::Display for Nanos {
     }
 }
 
-/// A logical caller that makes one call at a time. A process ends when the outcome of one of its calls is unknown
-/// ([`Outcome::Info`]). The *worker* that made its calls then continues as a process with a new number. With `n` workers,
-/// process `p` belongs to worker `p % n`.
+/// A logical caller that makes one call at a time. Each process runs on a *worker*: with `n` workers, process `p` runs on worker
+/// `p % n`. If the outcome of a call is unknown ([`Outcome::Info`]), the process ends, and its worker continues as a process with
+/// a new number.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(transparent)]
 pub struct Process(pub u32);

@@ -450,7 +450,7 @@ proptest! {
     }
 
     #[test]
-    fn what_the_journal_has_is_read_as_json(events in events()) {
+    fn a_journal_survives_a_round_trip_through_the_foreign_reader(events in events()) {
         let mut writer = schism_history::journal::Writer::new(Vec::new(), Nodes::default());
         for event in &events {
             writer.write(event).unwrap();

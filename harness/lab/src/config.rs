@@ -139,7 +139,8 @@ impl LabConfig {
             ("store", &self.store),
             ("exe", &self.exe),
         ] {
-            // The kernel takes the directories of an overlay as one string, separated by commas and colons.
+            // A lab mounts overlay file systems. Their directories are passed to the kernel in one string of mount options, in
+            // which commas and colons are separators.
             let plain = path
                 .to_str()
                 .is_some_and(|p| !p.contains([',', ':', '\\', '\n']));

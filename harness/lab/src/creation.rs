@@ -38,7 +38,7 @@ pub(crate) struct Created {
     pub(crate) dir: RunDir,
     pub(crate) charter: Charter,
     pub(crate) supervisor: Identity,
-    /// The pipe to the supervisor, if the lab is to end with its owner. Closing the pipe ends the lab.
+    /// The pipe to the supervisor, if the lab is to end with the process that created it. Closing the pipe ends the lab.
     pub(crate) lifeline: Option<ChildStdin>,
 }
 

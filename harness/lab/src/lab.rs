@@ -274,8 +274,8 @@ impl Lab {
         }
         let path = format!("/proc/{}/ns/net", self.supervisor.pid);
         let namespace = File::open(&path).map_err(LabError::io("opening", path))?;
-        // Check that the supervisor is alive only after opening its namespace. If the supervisor had ended before the open, its
-        // PID could have been reused, and the namespace could belong to another process.
+        // This check must come after the namespace is opened. If the supervisor had ended before the open, its PID could have been
+        // reused, and the namespace could belong to another process.
         if !self.supervisor.is_alive() {
             return Err(LabError::NotUp {
                 name: self.config().name.clone(),

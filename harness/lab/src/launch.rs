@@ -88,8 +88,8 @@ pub(crate) fn close_inherited_on_exec() -> io::Result<()> {
             .to_str()
             .and_then(|name| name.parse::<RawFd>().ok());
         if let Some(number) = number.filter(|&number| number > 2) {
-            // SAFETY: the descriptor is open. It was just listed, no other thread could close it since, and the listing's own
-            // descriptor is closed only after the loop.
+            // SAFETY: the descriptor is open. It was just listed, and there is no other thread that could have closed it. The
+            // descriptor of the directory listing itself stays open until the loop ends.
             let fd = unsafe { BorrowedFd::borrow_raw(number) };
             fcntl_setfd(fd, FdFlags::CLOEXEC)?;
         }

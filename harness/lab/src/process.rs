@@ -22,8 +22,8 @@ pub(crate) struct Identity {
 }
 
 impl Identity {
-    /// Returns the identity of the calling process, with the PID that the mounted `/proc` shows. So the first process of a new PID
-    /// namespace gets its PID on the host, as long as it has not mounted its own `/proc`.
+    /// Returns the identity of the calling process, with the PID that the mounted `/proc` shows. The first process of a new PID
+    /// namespace still sees the host's `/proc` until it mounts its own. Until then, the result is its PID on the host, not PID 1.
     pub(crate) fn of_this_process() -> io::Result<Self> {
         let pid = fs::read_link("/proc/self")?;
         let pid = pid

@@ -1,6 +1,6 @@
 //! The messages between the processes of a lab, which is a cluster of namespaces on this machine. Each message is one line of
-//! JSON. The lab's supervisor process reports its start on its standard output, and answers requests on a Unix socket in the run
-//! directory.
+//! JSON. The lab's supervisor process reports its start on its standard output, and answers requests on a Unix socket in the
+//! lab's *run directory*, which holds the lab's state, keys and logs.
 
 use std::{
     io::{self, Read},
@@ -14,7 +14,7 @@ use rustix::{
 };
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
 
-/// A message that the supervisor sends during startup to the process that created it.
+/// A message that the supervisor sends during startup to the creator of the lab.
 #[derive(Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub(crate) enum Report {

@@ -39,7 +39,7 @@ const PRIVATE: [(&str, u32); 8] = [
 const DEVICES: [&str; 8] = [
     "null", "zero", "full", "random", "urandom", "tty", "fuse", "net/tun",
 ];
-/// The path of this program on a node. Some faults run the program there. `nemesis/src/upload.rs` must have the same path.
+/// The path of this program on a node. Some faults run the program there. It must match the path in `nemesis/src/upload.rs`.
 const PROGRAM: &str = "usr/lib/schism/schism";
 /// The files in `/proc` that would affect the host's kernel.
 const MASKED: [&str; 3] = ["sysrq-trigger", "kmsg", "kcore"];

@@ -23,7 +23,7 @@ pub(crate) const CHARTER: &str = "charter.json";
 /// The number of log lines that an error message quotes.
 const TAIL: usize = 5;
 
-/// The configuration of a lab, and the changes that were made to it.
+/// The configuration of a lab, with notes on the settings that had to be replaced.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub(crate) struct Charter {
     /// The configuration, with impossible settings replaced.
@@ -64,7 +64,7 @@ impl RunDir {
     pub(crate) fn known_hosts(&self) -> PathBuf {
         self.0.join("known_hosts")
     }
-    /// Returns the log of a process of the lab: `supervisor`, `n1`.
+    /// Returns the log file of one of the lab's processes. `who` is `supervisor` or the name of a node, such as `n1`.
     pub(crate) fn log(&self, who: &str) -> PathBuf {
         self.0.join(format!("{who}.log"))
     }
@@ -150,7 +150,7 @@ pub(crate) fn write_new(path: &Path, contents: &[u8], mode: u32) -> Result<(), L
 }
 
 fn to_json(value: &impl Serialize) -> Vec<u8> {
-    serde_json::to_vec_pretty(value).expect("plain data with paths that were checked to be text")
+    serde_json::to_vec_pretty(value).expect("the paths were already checked to be valid UTF-8")
 }
 
 pub(crate) fn make_private(path: &Path) -> Result<(), LabError> {
@@ -198,7 +198,7 @@ mod tests {
     }
 
     #[test]
-    fn nodes_are_where_their_storage_is() {
+    fn the_directory_of_a_node_depends_on_the_storage_setting() {
         let dir = RunDir::new("/run/labs/t");
         let config = LabConfig::new("t", 1, "/bin/true");
         assert_eq!(dir.node(&config, "n1"), Path::new("/run/labs/t/memory/n1"));

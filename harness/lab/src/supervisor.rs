@@ -129,8 +129,8 @@ fn report(report: &Report) {
         .and_then(|()| io::stdout().flush());
 }
 
-/// Waits until our standard input closes. Returns whether the lab must end now. If the creator has sent [`KEEP`], the lab
-/// continues.
+/// Waits until the process that created the lab closes our standard input. Returns whether the lab must end now. The lab continues
+/// only if that process has sent [`KEEP`].
 fn owner_is_gone(mut input: impl Read) -> bool {
     let mut said = Vec::new();
     let ended = input.read_to_end(&mut said);

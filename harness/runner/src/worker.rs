@@ -100,7 +100,8 @@ impl Backoff {
 }
 
 impl<O: Operation, T: Target<O>> Worker<O, T> {
-    /// Makes calls until there are no more, or until the driver abandons the worker.
+    /// Makes calls until there are no more, or until the worker is abandoned. The driver, which hands out the calls, abandons a
+    /// worker whose client blocks its thread past the deadline.
     pub(crate) async fn work(mut self, mut jobs: mpsc::Receiver<Job<O>>) {
         while let Some(job) = jobs.recv().await {
             let process = job.process;

@@ -8,8 +8,8 @@
 //!   other site. So when the server listens on a loopback address, the `Host` header of each request must name this machine.
 //! - The page could request hundreds of archives or streams. So the server refuses all requests from other sites, except when the
 //!   user follows a link to a page (`Sec-Fetch-Site`; W3C, "Fetch Metadata Request Headers").
-//! - The page could show a page of this server in a frame, and trick the user into clicking there. So no page of this
-//!   server can be shown in a frame.
+//! - The page could show a page of this server in a frame, and trick the user into clicking there. So the server tells browsers
+//!   never to show its pages in a frame.
 //!
 //! If the server requires an access token, a browser sends it once, as `?token=` in the URL. The server stores it in a cookie
 //! that no script can read, and redirects to the URL without the token. So the token does not stay in the address bar and the
@@ -250,7 +250,7 @@ mod tests {
     }
 
     #[test]
-    fn a_server_for_this_machine_answers_to_its_names_only() {
+    fn a_loopback_server_accepts_only_local_host_names() {
         for (host, code) in [
             ("127.0.0.1:8080", 200),
             ("127.0.0.1", 200),
@@ -338,7 +338,7 @@ mod tests {
     }
 
     #[test]
-    fn a_token_is_asked_for_once_and_shown_in_a_cookie_after() {
+    fn a_request_needs_the_token_in_its_url_or_in_a_cookie() {
         for (uri, cookie, code) in [
             ("/", "", 401),
             ("/?token=", "", 401),

@@ -115,7 +115,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_path_is_plain_names_or_nothing() {
+    fn a_path_is_refused_unless_all_its_names_are_plain() {
         let names = |path| parse(path).map(|names| names.join("|"));
         for (path, wanted) in [
             ("/a", "a"),

@@ -222,7 +222,7 @@ mod tests {
     }
 
     #[test]
-    fn numbers_stay_when_the_clients_are_done() {
+    fn progress_counts_are_kept_after_the_workload_ends() {
         let mut picture = Picture::default();
         let now = chrono::DateTime::UNIX_EPOCH;
         let progress = Progress {

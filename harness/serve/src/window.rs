@@ -98,7 +98,7 @@ pub(crate) async fn window(
     }
 }
 
-/// Sends the page that requests the parts.
+/// Sends the HTML page whose script fetches parts of the history.
 pub(crate) async fn page(State(server): State<Arc<Server>>, Path(id): Path<String>) -> Response {
     let found = blocking(move || {
         let run = server.run(&id)?;

@@ -1,6 +1,6 @@
 # The loop of the dead-man's timer, which undoes the faults on a node if schism dies. The loop runs on the node as
-# `sh -c THIS schism-deadman DIR LEASE`, detached from any session. While schism is alive, schism regularly writes the time to
-# DIR/beat. Once LEASE seconds pass without an update, the loop runs the scripts in DIR/undo, newest first. It tries each script
+# `sh -c TEXT_OF_THIS_FILE schism-deadman DIR LEASE`, detached from any session. While schism is alive, it regularly writes the time
+# to DIR/beat. Once LEASE seconds pass without an update, the loop runs the scripts in DIR/undo, newest first. It tries each script
 # until the script succeeds, at most 100 times. When all scripts have succeeded, the loop removes DIR.
 #
 # The loop ends without undoing anything if DIR/stop appears or if DIR is gone. All times are uptimes of the node, because a

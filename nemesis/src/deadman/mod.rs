@@ -86,7 +86,7 @@ impl DeadMan {
         })))
     }
 
-    /// Returns a handle that can end the timers after this value was given away or dropped.
+    /// Returns a handle that can end the timers even after this `DeadMan` has been moved or dropped.
     pub fn unused(&self) -> UnusedTimers {
         UnusedTimers(self.0.clone())
     }
@@ -185,8 +185,8 @@ impl DeadMan {
 }
 
 impl UnusedTimers {
-    /// Ends the timers, unless a timer has received the undo of a fault. Remove the run's filesystems and environment files
-    /// first, because the timers would otherwise do that.
+    /// Ends the timers, unless a timer has received the undo of a fault. Call this only after the run's filesystems and
+    /// environment files have been removed. Until then, the timers must stay, so that they can do this cleanup if schism dies.
     pub fn end(self) {
         if let Some(timers) = self.0.filter(|timers| !timers.state().used) {
             timers.stop(&BTreeSet::new());

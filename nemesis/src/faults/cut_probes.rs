@@ -34,7 +34,7 @@ pub(super) fn needs(view: &View<'_>, nodes: &[&Node]) -> Vec<String> {
 ///
 /// In three cases, such an attempt does not prove a cut:
 /// - Across a one-way cut, the attempt fails in both directions, since either the packets or the answers are lost.
-/// - If the cut rejects packets instead of dropping them, the refusal counts as an answer.
+/// - If the cut rejects packets instead of dropping them, the sender takes the refusal for an answer from the receiver.
 /// - For protocols other than TCP, the receiver need not answer.
 ///
 /// In these cases, the attempt only serves to send packets, and the proof is the number of packets that the receiver has dropped.

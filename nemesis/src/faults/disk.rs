@@ -59,7 +59,7 @@ pub struct Disk {
     pub delay: Option<Time>,
     /// Whether changes are kept after their fsync has failed, so that the next fsync writes them. If false, later fsyncs succeed
     /// without writing these changes. This option matters only if `how` is set. Without `how`, the changes are always kept,
-    /// because etcd cannot restart after losing acknowledged data.
+    /// because dropping them can break a system for good. For example, etcd cannot restart after losing acknowledged data.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub keep_unsynced: bool,
 }

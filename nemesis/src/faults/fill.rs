@@ -122,7 +122,7 @@ impl Fault for Fill {
                 node: node.name.clone(),
                 apply: script(APPLY, &[mark, self.most().to_string()])
                     .deadline(Duration::from_secs(60)),
-                // The process may have crashed because of the full disk.
+                // Also start the process, in case the full disk made it crash.
                 undo: chain(&[&undo, &processes.start(node)])?,
                 probe: process::state(processes, node, Expect::Anything),
             })

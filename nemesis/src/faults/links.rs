@@ -202,7 +202,7 @@ mod tests {
     }
 
     #[test]
-    fn one_way_is_one_way() {
+    fn a_one_way_partition_cuts_links_in_only_one_direction() {
         let deaf = Links::one_way(3, 1, false);
         assert_eq!(deaf.cut().collect::<Vec<_>>(), [(1, 0), (2, 0)]);
         let mute = Links::one_way(3, 1, true);

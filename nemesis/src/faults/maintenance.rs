@@ -17,8 +17,8 @@ use crate::{
     plan::{About, Action, Expect, Fault, Plan, Skip, View},
 };
 
-/// Records what the command `LOOK` prints before the maintenance, and then runs the command `RUN`, which does the maintenance.
-/// Arguments: `MARK LOOK RUN`. `MARK` is the name of the fault on the node.
+/// A script that does the maintenance. Its arguments are `MARK LOOK RUN`. `MARK` is the name of the fault on the node, and `LOOK` is
+/// a command whose output the maintenance should change. The script saves this output, and then runs the maintenance command `RUN`.
 const APPLY: &str = r#"
 dir=/run/schism/maintenance
 mkdir -p "$dir" || exit 1

@@ -4,7 +4,8 @@
 //! A change of membership may take effect although its request timed out. (Jepsen's `nemesis/membership.clj` remembers such
 //! changes until their result is visible.) So the fault first records the planned removal in a file on the node, and only then
 //! requests the removal. If the file exists, healing completes the removal, even if the request seemed to fail. Healing then adds
-//! the node as a new member. If the node kept its old identity but lost its data, it could break promises that it had made.
+//! the node as a new member. The node must not keep its old identity: without its data, it would have forgotten the promises that
+//! it made under that identity, such as its votes, and could break them.
 
 use std::time::Duration;
 

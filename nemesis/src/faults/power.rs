@@ -1,5 +1,5 @@
 //! The fault that cuts the power of a node: all its processes end at once, the contents of memory are lost, and the node boots
-//! again with its old disk. The system stays down until the fault is healed.
+//! again with its old disk. The system under test is not restarted on that node until the fault is healed.
 //!
 //! A lab is a cluster of namespaces on this machine. A lab node cuts its own power with `schism node power`, and the lab's
 //! supervisor boots it again. The node's unsynced data survives, because it is in the page cache of the host, which keeps running.
@@ -34,7 +34,8 @@ boot=$(cat /proc/sys/kernel/random/boot_id; sed 's/.*) //' /proc/1/stat | cut -d
 echo "$boot" >"$dir/$1" && sync -f "$dir/$1" || exit 1
 setsid /bin/sh -c 'sleep 0.3; eval "$1"' schism-power "$2" </dev/null >/dev/null 2>&1 &
 "#;
-/// Checks whether the node has booted again and the process is gone. Arguments: `MARK STATE`.
+/// Checks whether the node has booted again and the process is gone. Arguments: `MARK STATE`. `STATE` is a command that prints the
+/// state of the process.
 const LOOK: &str = r#"
 note=/var/lib/schism-power/$1
 state=$(sh -c "$2") || exit 1

@@ -1,6 +1,6 @@
-//! Makes data directories read-only, as after a disk error. Each directory is mounted over itself, read-only. Only the processes
-//! of its node see this mount. Creating a file or opening one for writing fails with EROFS. Files that a process already has open
-//! for writing stay writable, since the mount only affects paths.
+//! Makes data directories read-only, as after a disk error. Each directory is mounted over itself, read-only. Only processes on
+//! the affected node see this mount. Creating a file or opening one for writing fails with EROFS. Files that a process already has
+//! open for writing stay writable, since the mount only affects paths.
 
 use control::{Command, Node};
 use serde::{Deserialize, Serialize};

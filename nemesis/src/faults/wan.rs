@@ -1,8 +1,8 @@
 //! A fault that simulates a wide-area network. Each node is assigned to a region of the world, and packets between regions take
 //! as long as they do in reality.
 //!
-//! The nodes are assigned to the regions round-robin. Distances are given as round-trip times. A time comes from the user's own
-//! table if the table has it, and otherwise from a preset. Each direction of a link is delayed by half the round-trip time, with
+//! The nodes are assigned to the regions round-robin. The distance between two regions is given as a round-trip time, which comes
+//! from a preset unless the user sets it in `round-trips`. Each direction of a link is delayed by half the round-trip time, with
 //! a few percent of jitter.
 
 use std::{collections::BTreeMap, time::Duration};

@@ -43,13 +43,13 @@ use crate::{
 /// The time limits of the steps.
 #[derive(Debug, Clone, Copy)]
 pub struct Limits {
-    /// The longest time to find the leader.
+    /// The time limit for finding the leader.
     pub leader: Duration,
-    /// The longest time until a fault is seen to take effect.
+    /// The time limit for verifying that a fault has taken effect.
     pub verify: Duration,
-    /// The longest time to undo a fault.
+    /// The time limit for undoing a fault.
     pub heal: Duration,
-    /// The longest time until the effect is seen to be gone.
+    /// The time limit for verifying that the effect is gone.
     pub heal_verify: Duration,
 }
 

@@ -50,8 +50,9 @@ impl State {
             .iter()
             .find_map(|(fault, active)| Some((*fault, plan.both_want(&active.plan)?)))
     }
-    /// Returns the nodes that active partitions have cut off from a majority. The second value is true if a partition cuts off no
-    /// node, but lets each node reach only a bare majority. In that case, no fault may impair another node.
+    /// Returns the nodes that active partitions have cut off from a majority. The second value is true if a partition does not
+    /// simply cut off a minority. An example is a ring, in which each node reaches only a bare majority. In that case, the cluster
+    /// has no node to spare for another fault.
     pub(super) fn apart(&self, size: usize) -> (BTreeSet<String>, bool) {
         let (mut apart, mut tight) = (BTreeSet::new(), false);
         let partitions = self

@@ -1,7 +1,8 @@
 //! Heals all faults that a run has left behind because schism died. Each run keeps a ledger, which is a journal of the commands
-//! that undo its faults. This module runs the pending undos, newest first, and then stops the timers on the nodes. These timers
-//! run the same undos if schism dies, so the faults may already be healed. Running an undo twice does no harm, so healing can
-//! safely be repeated.
+//! that undo its faults. These commands are called undos. This module runs the pending undos, newest first.
+//!
+//! Each node also has a dead-man's timer, which runs the same undos if schism dies, so the faults may already be healed. Running an
+//! undo twice does no harm, so healing can safely be repeated. After the undos, this module stops the timers.
 
 use std::{
     collections::{BTreeMap, BTreeSet},

@@ -1,9 +1,9 @@
 //! Checks that a fault is in force after its injection, and that it is gone after healing. Each check is called a probe. Every
 //! probe is repeated until it gives the expected answer or the time is up.
 //!
-//! A probe only proves something if no other fault can explain its answer. So a link is left out if another fault also cuts it.
-//! Some probes need an answer from the system under test itself. For those probes, a link is also left out if another fault has
-//! killed or paused a process at one end. If no probe remains, the fault counts as not verified.
+//! A probe only proves something if no other fault can explain its answer. So the probe of a network link is ignored if another
+//! fault also cuts that link. Some probes need an answer from the system under test itself. These probes are also ignored if
+//! another fault has killed or paused a process at either end of the link. If no probe remains, the fault counts as not verified.
 
 use std::{
     collections::BTreeMap,
@@ -41,7 +41,8 @@ enum Judged {
     Moot,
 }
 
-/// The largest number of probes that run on one node at the same time. sshd allows ten sessions in each connection.
+/// The largest number of probes that run on one node at the same time. It stays below sshd's default limit of ten sessions per
+/// connection.
 const LANES: usize = 5;
 const ONE_PROBE: Duration = Duration::from_secs(5);
 const ROUND: Duration = Duration::from_millis(100);

@@ -170,7 +170,7 @@ impl PacketFilter {
         }
     }
 
-    /// Returns the same filters for this cluster, in which some nodes may be containers.
+    /// Records which nodes of the cluster are containers.
     fn of(mut self, cluster: &Cluster) -> Self {
         self.containers = Containers::of(cluster);
         self

@@ -1,5 +1,7 @@
-//! Cuts network links between nodes with nftables. Each fault has its own table. Deleting a missing table is an error, so this
-//! module first adds a table and then deletes it, in one transaction. (`nft destroy` would do the same, but nft 1.0.6 lacks it.)
+//! Cuts network links between nodes with nftables. Each fault has its own table.
+//!
+//! Removing a table must succeed even if the table does not exist, but nft's `delete` fails in that case. So this module first adds
+//! the table and then deletes it, in one transaction. (`nft destroy` would do the same, but nft 1.0.6 lacks it.)
 
 use std::{fmt::Write as _, net::IpAddr};
 

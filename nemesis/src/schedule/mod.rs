@@ -1,5 +1,5 @@
-//! Decides when faults start and end. The schedule is a normal [`Generator`], so the scheduler of the clients also drives it, in
-//! real or in virtual time.
+//! Decides when faults start and end. The schedule is a normal [`Generator`], so it is driven by the same scheduler as the
+//! clients' calls, in real or in virtual time.
 //!
 //! A schedule consists of tracks (module `track`). A track is a series of faults that never overlap. By default, each kind of
 //! fault has its own track, with the timing `every X for Y`. The track injects a fault and heals it after the time Y. It injects
@@ -271,8 +271,8 @@ impl Generator<Nemesis> for Schedule {
                 },
                 // The fault was skipped. Wait as long as it would have been in force. If the track has an `every`, clamp the wait
                 // to between `every / 4` and `every`. Without this wait, a track whose faults are all skipped would retry in a
-                // busy loop. The wait also gives conflicting faults time to end, so that the attempts do not collide with them
-                // every time.
+                // busy loop. The wait also gives conflicting faults time to end, so that the same conflict does not block every
+                // attempt.
                 Outcome::Fail(_) => match draw.follow {
                     Follow::Healed(rest) => State::Resting {
                         until: after(after(began, draw.lasting).max(now), rest),

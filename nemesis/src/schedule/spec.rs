@@ -164,8 +164,8 @@ impl ScheduleSpec {
         }
     }
 
-    /// Gives the faults of a sequence or a script the options from `faults`. Afterwards, `faults` lists exactly the faults that
-    /// the schedule injects, because the preflight must check these and no others.
+    /// Copies options from `faults` to each fault that a sequence or a script names without options. Then replaces the list in
+    /// `faults` with the faults that the schedule injects, because the preflight checks must cover these faults and no others.
     pub fn settle(&mut self, faults: &mut Faults) {
         let (Arrangement::Sequence { steps: lines, .. } | Arrangement::Script(lines)) =
             &mut self.arrangement
@@ -325,6 +325,11 @@ fn sequence(lines: &[Line], repeat: bool) -> Result<(Source, Nanos), BadSchedule
                 let before = steps.last_mut().map_or(&mut first, |step| &mut step.rest);
                 *before = sum(before, rest);
             }
+            Line {
+                inject: Some(_),
+                rest: Some(_),
+                ..
+            } => return Err(bad("`rest` needs a line of its own")),
             Line {
                 inject: Some(_), ..
             } => return Err(bad("the duration is missing: add `for: 5s`")),

@@ -189,7 +189,7 @@ pub fn possible() -> bool {
         std::env::var_os("SCHISM_REQUIRE_ROOT").is_none_or(|v| v != "1"),
         "{why}, and SCHISM_REQUIRE_ROOT=1"
     );
-    // The test runner would hide the output of `eprintln!`, but a skipped test must not look like a passed one.
+    // A skipped test must not look like a passed one. Write directly to stderr, because the test runner would hide `eprintln!`.
     let _ = writeln!(
         std::io::stderr(),
         "SKIPPED: real packet filters were not tested: {why}"

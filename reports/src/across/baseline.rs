@@ -1,6 +1,6 @@
 //! The baseline: a list of findings that are known and accepted for now. Any other finding counts as new.
 //!
-//! An accepted finding is still a violation, on every page and in the verdict. Only the exit code is different: it is 0
+//! Reports and the verdict still show an accepted finding as a violation. Only the exit code is different: it is 0
 //! if all findings of a run are accepted. A finding is no longer accepted once its entry has expired, or if the finding
 //! is seen more often than the entry allows.
 
@@ -190,7 +190,7 @@ mod tests {
     }
 
     #[test]
-    fn a_rate_is_too_high_only_when_that_is_sure() {
+    fn a_rate_is_too_high_only_if_its_whole_confidence_interval_is() {
         let (baseline, print) = accepted(None, Some(0.1));
         let at = |seen, of| baseline.standing(&print, day(1), Some(wilson(seen, of)));
         assert_eq!(at(1, 3), Standing::Known, "the rate may still be 1 in 10");

@@ -1,9 +1,9 @@
 //! The board: a table of the findings of all runs, with one row for each fingerprint (the id by which a finding is recognized
 //! across runs). It shows the rate at which each finding occurs, and whether this rate changes.
 //!
-//! The rate is the number of runs that show the finding, divided by the number of runs that could have shown it. The divisor
-//! counts the completed runs of the same test case that had the faults under which the finding occurred. A fault counts only if a
-//! probe saw it take effect. The board also says how many runs could not have shown the finding.
+//! The rate is the number of runs that show the finding, divided by the number of runs that could have shown it. Suppose that the
+//! finding occurred during a partition. Then the divisor counts the completed runs of the same test case that had a partition. A
+//! fault counts only if a probe saw it take effect. The board also says how many runs could not have shown the finding.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -1,5 +1,5 @@
 //! Builds the table of campaigns on the index page. A campaign is a set of runs that one command started. Each campaign has one
-//! row, however many cases it has.
+//! row, even if its runs test several configurations.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -18,7 +18,7 @@ pub const MAX_CAMPAIGNS: usize = 50;
 /// The largest number of runs that are shown for one campaign.
 const MAX_CELLS: usize = 100;
 
-/// A campaign, according to its own record. Its texts are already free of invisible and control characters.
+/// A campaign, as read from the file that records it. The strings are already free of invisible and control characters.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Campaign {
     /// The name of the campaign.

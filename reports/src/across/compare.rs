@@ -1,8 +1,8 @@
 //! Compares two runs: which findings only one of them has, and which numbers differ by more than noise.
 //!
-//! The noise is measured in the runs themselves. Blocks of several seconds are drawn at random from each run, with
-//! replacement, until their total length is that of the run. This is repeated many times. The difference between the two
-//! runs varies from draw to draw, and this variation is the noise. Whole blocks are drawn because consecutive seconds of
+//! The noise is estimated from the runs themselves, with a block bootstrap. Many random samples (draws) are taken from each run.
+//! A draw picks blocks of several seconds, with replacement, until their total length is that of the run. The difference between
+//! the two runs varies from draw to draw, and this variation is the noise. Whole blocks are picked because consecutive seconds of
 //! a run are correlated: a fault lasts many seconds.
 //!
 //! - H. R. Künsch, "The jackknife and the bootstrap for general stationary observations", Ann. Stat. 17 (1989).
@@ -203,7 +203,7 @@ mod tests {
     use super::*;
 
     /// Returns a run with faults. After every 20 s without a fault, there are 10 s with a fault. During a fault, a third of the
-    /// calls fail, and others are slow. The latency also changes slowly over the whole run.
+    /// calls fail, and a quarter of the rest are slow. The latency also changes slowly over the whole run.
     fn long_run(random: &mut SplitMix) -> Vec<Second> {
         let mut wander: f64 = 0.0;
         (0..1200)

@@ -1,7 +1,7 @@
 //! The entry of a run in the index `runs/index.jsonl`: one line, computed only from the files of the run's directory.
 //!
-//! The index is append-only. A run that is judged again gets another line, and its last line counts. Unreadable lines
-//! are only counted. They never cause an error, because the index can be rebuilt from the directories of the runs.
+//! The index is append-only. A run that is judged again gets a new line, which supersedes its earlier lines. Unreadable lines
+//! are skipped and counted. They never cause an error, because the index can be rebuilt from the directories of the runs.
 
 use std::collections::BTreeMap;
 
@@ -147,7 +147,7 @@ pub struct Entry {
 pub struct RunFiles<'a> {
     /// The name of the directory, which is the id of the run.
     pub id: &'a str,
-    /// The name of the directory two levels above, which is the case.
+    /// The name of the test case, taken from the directory two levels above.
     pub case: &'a str,
     /// The name of the directory above, which lists the kinds of fault.
     pub faults: &'a str,
@@ -316,12 +316,12 @@ fn class_of_error(text: &str) -> String {
     class
 }
 
-/// The runs of a store.
+/// The index of all runs in a folder of runs.
 #[derive(Debug, Clone, Default, PartialEq)]
 pub struct Index {
     /// The entries, one for each run, the oldest first.
     pub entries: Vec<Entry>,
-    /// The number of lines that could not be read, because schism did not write them or they are not complete.
+    /// The number of lines that could not be read: they are incomplete, were not written by schism, or have a newer format.
     pub unreadable: usize,
     /// The campaigns, which say which runs were made together. They are not in the text of the index, because campaigns
     /// have records of their own.

@@ -130,7 +130,7 @@ mod tests {
     }
 
     #[test]
-    fn only_its_own_form_is_read_back() {
+    fn only_twelve_lowercase_hex_digits_parse_as_a_fingerprint() {
         assert_eq!(of(&[]).as_str().parse(), Ok(of(&[])));
         for odd in ["", "abc", "ABCDEF012345", "../../../etc", "0123456789abc"] {
             assert!(odd.parse::<Fingerprint>().is_err(), "{odd}");

@@ -50,7 +50,7 @@ pub fn wilson(seen: u64, of: u64) -> Interval {
         let scale = 1.0 + Z * Z / n;
         let center = (p + Z * Z / (2.0 * n)) / scale;
         let half = Z / scale * (p * (1.0 - p) / n + Z * Z / (4.0 * n * n)).sqrt();
-        // At 0 and at 1, rounding would leave a small error.
+        // Use exactly 0 if no trial succeeded, and exactly 1 if all did. The formula would have a rounding error in these cases.
         let low = if seen == 0 { 0.0 } else { center - half };
         let high = if seen >= of { 1.0 } else { center + half };
         (low.max(0.0), high.min(1.0))

@@ -115,7 +115,7 @@ pub struct NodeLines {
     pub lines: u64,
     /// The number of bytes that were not read.
     pub left_out: u64,
-    /// The number of lines that are shown, including hidden repeats of a shown line.
+    /// The number of lines that the table accounts for: the lines that it shows, plus their omitted repeats.
     pub shown: u64,
     /// The number of lines of each kind except [`LogKind::Plain`].
     pub counts: BTreeMap<LogKind, u64>,

@@ -89,7 +89,7 @@ function explorer(d) {
     clearTimeout(timer);
     timer = setTimeout(() => {
       const s = new URLSearchParams(), { filter, view } = x;
-      if (view.from > 0 || view.until < d.until) s.set("t", (view.from / 1e6).toFixed(6) + "-" + (view.until / 1e6).toFixed(6));
+      if (view.from > 0 || view.until < d.until) s.set("t", (Math.max(0, view.from) / 1e6).toFixed(6) + "-" + (view.until / 1e6).toFixed(6));
       if (x.lanes.by !== "node") s.set("by", x.lanes.by);
       if (filter.q) s.set("q", filter.q);
       if (filter.f !== "") s.set("call", filter.f);

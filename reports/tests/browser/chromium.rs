@@ -130,7 +130,7 @@ impl Browser {
             .unwrap_or_else(|_| panic!("no answer to {waiting_for} within {PATIENCE:?}"))
     }
 
-    /// Opens a file, and waits until it is loaded. The page's script may still be unpacking the calls when this returns.
+    /// Opens a file, and waits until it is loaded. On return, a report's script may still be unpacking the embedded history.
     pub(crate) fn open(&mut self, file: &Path) {
         self.open_at(file, "");
     }

@@ -364,7 +364,7 @@ fn index(browser: &mut Browser) -> u32 {
 }
 
 #[test]
-fn filters_choose_what_they_say() {
+fn search_filters_select_the_matching_calls() {
     let Some(mut browser) = browser() else { return };
     let pages = Pages::new();
     let report = fixture::failing(3_000);

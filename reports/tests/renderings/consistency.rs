@@ -11,7 +11,8 @@ use super::{fixture, page_elements, transactions};
 
 fn row<'a>(report: &'a Report, model: &str) -> &'a Row {
     let mut rows = report.matrix.rows.iter();
-    rows.find(|r| r.model == model).expect("a model")
+    rows.find(|r| r.model == model)
+        .expect("the model has a row")
 }
 
 /// Returns the cells of a model in the columns `no fault`, `kill`, `partition` and `whole run`.
@@ -60,7 +61,7 @@ fn a_finding_appears_in_the_column_of_the_fault_during_which_it_occurred() {
 }
 
 #[test]
-fn nothing_is_called_clear_while_violations_were_only_counted() {
+fn no_cell_is_clear_if_some_violations_were_counted_but_not_listed() {
     let report = failing(11);
     let cells = cells(&report, "linearizable");
     assert_eq!(cells[..2], [Cell::Untold, Cell::Untold]);
@@ -135,7 +136,7 @@ fn the_cap_card_shows_the_availability_of_each_side() {
 }
 
 #[test]
-fn what_was_not_exercised_is_said_with_why_it_matters() {
+fn the_page_says_what_was_not_exercised_and_why_it_matters() {
     let page = html::page(&fixture::undecided());
     assert!(page.contains("What was tested"));
     assert!(page.contains(

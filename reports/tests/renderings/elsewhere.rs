@@ -115,7 +115,7 @@ fn a_passing_transaction_report_names_the_strongest_level() {
     for line in [
         "✓ PASS  list-append   no violation found in 2 ops",
         "  expected  serializable\n",
-        "  note      the strongest with no violation found: strict serializable\n",
+        "  note      strongest level with no violation found: strict serializable\n",
     ] {
         assert!(summary.contains(line), "{line}\n{summary}");
     }

@@ -96,7 +96,7 @@ fn recovery_is_the_first_good_answer_of_a_node_that_was_cut_off() {
 }
 
 #[test]
-fn a_fault_that_never_came_is_not_given_effects() {
+fn a_fault_that_was_never_injected_has_no_reported_effects() {
     let report = report(|f| {
         f.injected = None;
         f.verified = None;

@@ -274,7 +274,7 @@ fn junit_counts_each_outcome_as_failure_error_or_skip() {
 }
 
 #[test]
-fn system_out_stays_in_its_bounds_with_its_attachments_whole() {
+fn system_out_fits_its_limit_and_keeps_all_attachments() {
     let report = hostile::report(&"é".repeat(1 << 20));
     let paths: Vec<String> = (0..40).map(|n| format!("runs/{n}/report.html")).collect();
     let paths: Vec<&str> = paths.iter().map(String::as_str).collect();
@@ -309,7 +309,8 @@ fn whole(what: &str, page: &str) {
     }
 }
 
-/// The length of the story decides how much room is left after the last finding that fits.
+/// Checks that the configuration fits into the summary, however little room the findings leave. To vary that room, the test
+/// varies the length of `story`, the text that describes the run.
 #[test]
 fn a_full_summary_always_ends_with_the_configuration() {
     let mut report = many_findings(500);
@@ -322,7 +323,7 @@ fn a_full_summary_always_ends_with_the_configuration() {
 }
 
 #[test]
-fn a_summary_of_500_findings_is_small_and_cut_nowhere() {
+fn a_summary_of_500_findings_fits_its_limit_without_broken_markup() {
     let report = many_findings(500);
     let page = summary::page(&report);
     whole("500 findings", &page);

@@ -136,7 +136,7 @@ fn a_pass_speaks_of_what_was_not_found() {
 }
 
 #[test]
-fn every_kind_of_run_renders_well_formed_and_without_slips() {
+fn every_kind_of_run_renders_well_formed_and_without_forbidden_text() {
     let runs = [
         fixture::failing(600),
         fixture::passing(),
@@ -288,7 +288,7 @@ fn the_meta_file_can_be_read_back_and_may_lack_what_is_not_known() {
 }
 
 #[test]
-fn a_refused_value_that_was_returned_points_at_the_adapter() {
+fn a_read_of_a_failed_write_casts_doubt_on_the_adapter() {
     let (_, finding) = fixture::stale(0);
     let run = |read: i64| {
         let mut calls = fixture::Calls::new();

@@ -29,7 +29,7 @@ pub(super) fn written(call: &Call) -> Option<i64> {
     }
 }
 
-/// Returns what a successful read returned: a value, or `None` for nothing.
+/// Returns the result of a successful read, which is `Some(None)` if the register was absent. Returns `None` for any other call.
 pub(super) fn returned(call: &Call) -> Option<Option<i64>> {
     match (call.call.op, &call.outcome) {
         (RegisterOp::Read, Outcome::Ok(RegisterReturn::Value(value))) => Some(*value),

@@ -28,7 +28,7 @@ pub(super) const LESSON: Lesson = Lesson {
            future, and until that time all other writes to the same key look older.",
     scenes: &[
         Scene {
-            says: "1. Five nodes, and all clocks are correct. Each read and each write reaches three of them.",
+            says: "1. Five nodes, and all clocks are correct. Each read and each write reaches three nodes.",
             run: |stage| RunArgs {
                 faults: Some("none".to_owned()),
                 ..majorities(stage)

@@ -20,7 +20,7 @@ pub(super) struct Design {
     pub(super) name: &'static str,
     /// A description of how the design works.
     pub(super) how: &'static str,
-    /// Returns the arguments that start the store with this design.
+    /// A function that returns the arguments that start the store with this design.
     pub(super) run: fn() -> RunArgs,
     /// The fault that partitions the network. The part after the `@` says which nodes are on the small side.
     pub(super) cut: &'static str,

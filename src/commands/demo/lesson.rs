@@ -31,7 +31,7 @@ pub(super) struct Lesson {
 pub(super) struct Scene {
     /// The text that is printed before the run.
     pub(super) says: &'static str,
-    /// The function that returns the arguments in which this run differs from a usual demo run.
+    /// The function that returns the arguments of this run. It sets only those that differ from a usual demo run.
     pub(super) run: fn(&Stage<'_>) -> RunArgs,
     /// The conclusion that the run must reach.
     pub(super) ends: Conclusion,

@@ -9,7 +9,7 @@ const PARTS: [(&str, &str, &str); 7] = [
         "Each call becomes one request. schism replaces {key}, {value}, {from} and {to}, and escapes them in paths. In json, a \
          string that consists of a single placeholder stays a number. value is a JSONPath (RFC 9535) to an integer, to a string \
          that contains one, or to null, which means absent; without value, the whole answer is the number. absent lists the statuses \
-         that mean that the key does not exist, and mismatch those that mean that a cas found another value. headers may contain ${env:NAME} for secrets. cas is optional.",
+         that mean that the key does not exist, and mismatch lists the statuses for a cas that found another value. headers may contain ${env:NAME} for secrets. cas is optional.",
         "adapter: mydb\nport: 7000\nops:\n  read:  { get: \"/kv/{key}\", value: \"$.value\", absent: 404 }\n  write: { put: \
          \"/kv/{key}\", json: { value: \"{value}\" } }\n  cas:   { post: \"/kv/{key}/cas\", json: { from: \"{from}\", to: \
          \"{to}\" }, mismatch: 409 }",
@@ -63,7 +63,7 @@ const PARTS: [(&str, &str, &str); 7] = [
         "schism sends  {\"hello\":{\"v\":1,\"versions\":[1,2],\"workload\":\"bank\",\"space\":\"s4f2a91c07b3e\",\"addr\":\"10.0.0.1:7000\",…}}\n\
          program says  {\"ready\":{\"v\":2,\"ops\":[\"bank\",\"list-append\"]}}\n\
          schism sends  {\"id\":1,\"f\":\"prepare\",\"value\":{\"accounts\":8,\"balance\":100,\"transfer\":5},\"deadline_ms\":10000}\n\
-         program says  {\"id\":1,\"ok\":null}       or {\"lacks\":[\"cas\"]}: functions that nobody should ask for\n\
+         program says  {\"id\":1,\"ok\":null}       or {\"lacks\":[\"cas\"]}: functions that the program does not support\n\
          schism sends  {\"id\":2,\"f\":\"transfer\",\"value\":{\"from\":0,\"to\":1,\"amount\":5},\"deadline_ms\":5000}\n\
          program says  {\"id\":2,\"ok\":null}       or \"fail\": \"no money\"\n\
          schism sends  {\"id\":3,\"f\":\"read\",\"deadline_ms\":5000}\n\
@@ -83,7 +83,7 @@ const PARTS: [(&str, &str, &str); 7] = [
          otherwise disturb it. Afterwards it removes the data in /var/lib/schism-NAME. The placeholders are {node}, the node's \
          name; {address} and {port}, where it serves; {peer}, the next port, for traffic between the nodes; {data}, a directory for \
          its data; {all} and {others}, lists of all nodes and of the other nodes, separated by commas, with each node in the format \
-         that the key each specifies. The command does not run in a shell. primary says how to find the leader, so that faults can \
+         given by launch.each. The command does not run in a shell. primary says how to find the leader, so that faults can \
          target it. Without launch, or without a cluster, schism only calls the nodes at --at HOST:PORT, with previously unused \
          keys, and injects no faults.",
         "primary: { get: /status, when: \"$.role == 'leader'\" }\nlaunch:\n  command: mydb --id {node} --listen {address}:{port} --data {data} --peers {others}\n  each: \

@@ -60,11 +60,11 @@ const WITHOUT_DEFAULT: [(&str, &str); 21] = [
     ),
     (
         "cluster.ssh.password",
-        "password for logging in, in the same form",
+        "password for logging in, as ${env:NAME} or ${file:PATH}",
     ),
     (
         "cluster.ssh.sudo_password",
-        "password for sudo, in the same form",
+        "password for sudo, as ${env:NAME} or ${file:PATH}",
     ),
     ("cluster.ssh.known_hosts", "file of trusted host keys"),
     (

@@ -154,7 +154,7 @@ mod tests {
     }
 
     #[test]
-    fn a_pod_that_is_made_anew_has_another_address() {
+    fn a_recreated_pod_has_a_new_address() {
         let mut away = recorded(&[]);
         away.remove(1);
         let gone = second(&recorded(&[]), &away);

@@ -99,8 +99,8 @@ pub(super) fn told(said: &Output) -> String {
 }
 
 /// Returns a command prefix that passes this process's `KUBECONFIG` to `kubectl`, if the variable is set. The prefix is needed
-/// after the run, when `schism heal` may have a different environment. Paths become absolute, because the timers that undo faults
-/// run in another directory.
+/// because `schism heal` may run the saved undo commands later, in a different environment. The paths are made absolute, because
+/// the timers that undo faults run in another directory.
 fn configuration() -> Result<Vec<String>, Failure> {
     let Some(files) = std::env::var_os("KUBECONFIG").filter(|files| !files.is_empty()) else {
         return Ok(Vec::new());

@@ -118,7 +118,7 @@ impl Wish<'_> {
             reasons.push((
                 format!(
                     "the container {} of {} writes to no volume that outlives the pod, so the pod would lose its data, and \
-                     the system would seem to have lost it",
+                     the run would wrongly blame the system for the loss",
                     self.part.name,
                     bare.name()
                 ),

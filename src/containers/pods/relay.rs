@@ -41,7 +41,7 @@ struct Way {
 }
 
 impl Relays {
-    /// Opens relays to the same port of `nodes` pods.
+    /// Opens a relay to `port` of each pod. `nodes` is the number of pods.
     pub(super) fn open(known: &Arc<Known>, nodes: usize, port: u16) -> io::Result<Self> {
         let runtime = Builder::new_multi_thread()
             .worker_threads(2)

@@ -157,8 +157,8 @@ struct Plain {
 }
 
 impl Plain {
-    /// Assigns the functions to workloads, in the order of the workloads. A workload takes its functions if all those that it
-    /// requires are in the file and still unassigned.
+    /// Assigns the functions to workloads, in the order of the workloads. A workload gets its functions only if all of its
+    /// required functions are in the file and still unassigned.
     fn divide(mut self, all: &mut BTreeMap<&'static str, Functions>) -> Result<(), String> {
         let mut served = Vec::new();
         for workload in spoken::all() {
@@ -258,8 +258,8 @@ impl<'de> Visitor<'de> for Under {
     }
 }
 
-/// Returns the names of the placeholders that a request for this function can contain. `space` is not among them: every request
-/// can contain it.
+/// Returns the names of the placeholders that a request for this function can contain. The list omits `space`, which is allowed
+/// in every request.
 fn places(workload: Option<&Spoken>, f: &str) -> Vec<String> {
     // In these two workloads, a read also takes a value that says what to read. In all others, a read takes only a key.
     let reads_one = workload.is_some_and(|w| ["dirty-read", "snapshot"].contains(&w.name));
@@ -485,7 +485,7 @@ mod tests {
     }
 
     #[test]
-    fn the_example_of_each_workload_serves_it() {
+    fn the_example_ops_for_a_workload_serve_exactly_that_workload() {
         for workload in spoken::all() {
             let text = example(workload);
             let ops = read(&text).unwrap_or_else(|e| panic!("{e}\n{text}"));

@@ -1,8 +1,9 @@
 //! Decides from an HTTP answer, or from the lack of one, whether a call happened, did not happen, or may have happened. Every
 //! verdict depends on this decision.
 //!
-//! The rules are in the adapter's file. The rules of the individual request (`absent`, `mismatch`) are tried first. Next come the
-//! rules in `outcomes`, where a status has priority over its class (`409` over `4xx`). If no rule matches, the call may have happened.
+//! The rules come from the adapter's file, in which the user describes the HTTP request for each call. The rules of the individual
+//! request (`absent`, `mismatch`) are tried first. Next come the rules in `outcomes`, where a status has priority over its class
+//! (`409` over `4xx`). If no rule matches, the call may have happened.
 
 use std::{collections::BTreeMap, fmt, str::FromStr};
 

@@ -497,7 +497,8 @@ fn read(line: &str) -> Option<(u64, Reply)> {
     Some((id, reply))
 }
 
-/// Creates the reason of an outcome. Its class is the beginning of the program's text, so reports can count similar outcomes.
+/// Creates the reason of an outcome from the program's error message `why`. The start of the message becomes the error class, so
+/// that reports can count similar errors together. For example, `timed out: db1` has the class `timed-out`.
 fn reason(verdict: &str, why: &str) -> Reason {
     let word: String = why
         .chars()

@@ -203,7 +203,7 @@ impl Primaries for Launched {
             .redirect(reqwest::redirect::Policy::none())
             .no_proxy()
             .build()
-            .expect("a client without TLS needs nothing from the system");
+            .expect("building an HTTP client without TLS cannot fail");
         let leads = async |node: &Node| {
             let at = Address {
                 host: node.address.clone(),

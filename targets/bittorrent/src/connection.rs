@@ -19,7 +19,7 @@ const ANSWER: Duration = Duration::from_secs(10);
 const LOOK: Duration = Duration::from_millis(50);
 /// The header with the session ID that a daemon chooses when it starts. Each request must repeat this ID.
 const DAEMON: &str = "x-transmission-session-id";
-/// The numbers of states in Transmission's `tr_torrent_activity`.
+/// The numeric codes of torrent states, from Transmission's `tr_torrent_activity`.
 const STOPPED: i64 = 0;
 const DOWNLOADS: i64 = 4;
 const SHARES: i64 = 6;

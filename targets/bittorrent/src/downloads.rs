@@ -90,8 +90,8 @@ impl Downloads {
         Ok(())
     }
 
-    /// Decides the next steps for a node that has `torrents`, and records when a torrent is added. `files` lists the published
-    /// files, each with where this node can get it.
+    /// Decides the next steps for a node that has `torrents`, and records when a torrent is added. `files` pairs each published
+    /// file with its source for this node.
     fn next(
         &mut self,
         files: &[(Source, Arc<File>)],
@@ -161,7 +161,7 @@ mod tests {
     }
 
     #[test]
-    fn downloads_without_peers_begin_anew_if_anybody_can_have_the_file() {
+    fn a_torrent_without_peers_is_re_added_if_other_nodes_can_supply_the_file() {
         let files = [file(1), file(2)];
         let starved = torrents(&[(&files[0], 4, 100, 0), (&files[1], 4, 100, 100)]);
         let now = Instant::now();

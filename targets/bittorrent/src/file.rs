@@ -1,4 +1,5 @@
-//! A file that a node publishes, and the torrent that describes it (BEP 3).
+//! A file that a node publishes, and the torrent that describes it (BEP 3). The file carries messages of the workload
+//! `broadcast`. Each message is an integer.
 
 use base64::{Engine as _, engine::general_purpose::STANDARD};
 use sha1::{Digest as _, Sha1};
@@ -13,7 +14,7 @@ const SIZE: usize = 40_000;
 /// A published file.
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) struct File {
-    /// The name of the file: the number of its first message.
+    /// The name of the file, which is its first message in decimal.
     pub(crate) name: String,
     /// The name of the node that publishes the file.
     pub(crate) publisher: String,
@@ -78,7 +79,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_file_has_several_pieces_and_no_other_file_has_the_same() {
+    fn a_file_has_several_pieces_and_shares_none_with_another_file() {
         let (one, content) = File::new("n1", vec![7, 9], "http://127.0.0.1/peers");
         let (other, others) = File::new("n1", vec![8], "http://127.0.0.1/peers");
         assert_eq!((content.len(), content.len().div_ceil(PIECE)), (SIZE, 3));
@@ -91,7 +92,7 @@ mod tests {
     }
 
     #[test]
-    fn the_address_of_the_tracker_does_not_change_the_name_of_the_torrent() {
+    fn the_tracker_url_does_not_change_the_info_hash() {
         let (here, _) = File::new("n1", vec![1], "http://127.0.0.1/peers");
         let (there, _) = File::new("n1", vec![1], "http://127.0.0.2/peers");
         assert_eq!(here.hash, there.hash);

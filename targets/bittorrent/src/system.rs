@@ -91,7 +91,7 @@ impl Transmission {
         })
     }
 
-    /// Checks whether all daemons answer, whether they all have the same files, and whether no file is being published.
+    /// Checks that all daemons answer and have the same files. Also fails while a file is still being published.
     fn healthy(&self) -> Result<(), String> {
         let look = async |node: &Node| {
             let mut link = self.swarm.access.open(node).await?;

@@ -208,7 +208,7 @@ pub(crate) fn plain_http() -> reqwest::Client {
         .expect("building an HTTP client without TLS cannot fail")
 }
 
-/// Returns the text of the innermost cause. The outer text of reqwest only names the URL.
+/// Returns the message of an error's innermost cause. The message of reqwest's own outer error only names the URL.
 pub(crate) fn innermost(error: &dyn std::error::Error) -> String {
     let mut at = error;
     while let Some(source) = at.source() {

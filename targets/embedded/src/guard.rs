@@ -1,8 +1,9 @@
 //! The guard: the parent process of all servers of a cluster (`schism node embedded guard`). It makes sure that no server
 //! outlives schism. The guard and the servers have asked the kernel to kill them when their parent dies. So no matter how schism
-//! ends, the guard dies, and then the servers do. The kernel uses SIGKILL, which also ends stopped processes. A command such as
-//! `schism node embedded start` only runs for a moment, and a server that was its child would die with it. So the command asks
-//! the guard to start the server.
+//! ends, the guard dies, and then the servers do. The kernel uses SIGKILL, which also ends stopped processes.
+//!
+//! Because a server dies with its parent, a short-lived command such as `schism node embedded start` cannot start the server
+//! itself. The command asks the guard to do so.
 //!
 //! The guard takes requests through a Unix socket in the cluster's directory, one line per connection: `start NODE`, `reset`
 //! (kills all servers and removes their data), and `stop` (does the same, and then ends the guard). The guard answers `ok` or an

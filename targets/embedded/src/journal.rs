@@ -46,7 +46,7 @@ impl Journal {
         self.buffer.push(b'\n');
         Ok(())
     }
-    /// Stores all records in the buffer.
+    /// Writes all buffered records to the file.
     pub(crate) fn write(&mut self) -> io::Result<()> {
         let result = self.file.write_all(&self.buffer);
         self.buffer.clear();

@@ -163,7 +163,7 @@ impl<V: Merge> Latest<V> {
                 let tell = tell.clone();
                 tokio::spawn(async move {
                     if acknowledged.await.is_ok() {
-                        // An error only means that enough replicas have answered, so nobody waits any more.
+                        // An error only means that nobody waits any more: enough replicas have answered, or the time is up.
                         let _: Result<(), _> = tell.send(());
                     }
                 });

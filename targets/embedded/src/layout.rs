@@ -21,7 +21,7 @@ pub enum Mode {
     Consensus {
         /// How a node makes sure that its data is current before it answers a read.
         reads: Reads,
-        /// How often a message of a queue can be delivered.
+        /// The delivery guarantee of queues: exactly once, at least once or at most once.
         #[serde(default)]
         delivery: Delivery,
     },
@@ -131,8 +131,8 @@ impl Mode {
     /// Returns whether the mode keeps its promises only after all nodes have found each other and exchanged their writes.
     pub(crate) fn needs_agreement(self) -> bool {
         match self {
-            // A read may miss a write that has not reached the replicas that it asks. With sloppy quorums, other nodes stand in
-            // for a node that seems to be down.
+            // Until the writes have been exchanged, a read can miss a write by asking the wrong replicas. With sloppy quorums, the
+            // write may still be on a node that stood in for an unreachable replica.
             Self::Quorum {
                 conflicts, quorums, ..
             } => conflicts == Conflicts::Keep || quorums == Quorums::Sloppy,

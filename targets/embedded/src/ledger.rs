@@ -16,8 +16,8 @@ use crate::{
 pub(crate) struct Entry {
     /// The epoch in which the call was accepted. Each new primary begins a new epoch.
     pub(crate) epoch: u64,
-    /// The time on the log's own clock, in milliseconds, which determines when leases end. This clock stands still while no node
-    /// accepts calls.
+    /// The time on the log's own clock, in milliseconds. This clock determines when leases end. With each entry, it advances by the
+    /// time since the previous entry. If the node restarted in between, only the time since the restart counts.
     at: u64,
     call: Call,
 }
@@ -214,7 +214,7 @@ mod tests {
     }
 
     #[test]
-    fn logs_have_in_common_what_the_same_primaries_wrote() {
+    fn the_common_prefix_of_two_logs_follows_from_their_epochs() {
         let dir = tempfile::tempdir().unwrap();
         let mut ledger = Ledger::open(&dir.path().join("log.jsonl")).unwrap();
         for epoch in [0, 0, 0, 2, 2, 5] {

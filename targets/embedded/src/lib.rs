@@ -1,6 +1,6 @@
 //! The default target: a small replicated store that runs anywhere. It consists of five processes of schism's own binary on
-//! loopback ports. It needs no root and no installation. The processes are killed and paused with real signals. Only partitions
-//! are simulated inside the store, because an ordinary user cannot change the packet filter.
+//! loopback ports. It needs no root and no installation. The processes are killed and paused with real signals. Partitions and
+//! wrong clocks are simulated inside the store, because an ordinary user can change neither the packet filter nor the clock.
 //!
 //! The store implements several textbook replication schemes. Each scheme is a [`Mode`]. A run shows which promises the mode
 //! keeps, and which it breaks. These are the modes:

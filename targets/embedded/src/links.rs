@@ -1,5 +1,5 @@
 //! Simulates network faults (cuts, delays and losses) on the links to one node of the embedded store. The cuts are in the file
-//! `cuts.json` in the node's directory. This file maps each fault to the peers whose messages the node does not receive. The node
+//! `cuts.json` in the node's directory. That file maps each fault to the peers whose messages the node does not receive. The node
 //! checks the file whenever a message arrives, which costs one call of stat(2). A cut is therefore in force as soon as it is in
 //! the file. The cut remains in force if the node is killed and started again, and also applies to messages that arrived while the
 //! node was paused.
@@ -196,7 +196,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_cut_is_in_force_at_once_and_overlapping_faults_heal_apart() {
+    fn a_cut_is_in_force_at_once_and_overlapping_faults_heal_independently() {
         let dir = tempfile::tempdir().unwrap();
         let links = Links::new(dir.path());
         assert!(!links.drops("n2"));

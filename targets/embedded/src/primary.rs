@@ -216,7 +216,8 @@ impl Primary {
                     return Ok(answer);
                 }
                 // Count the replica's copy only if the replica already follows this primary. A node that takes over picks the
-                // log with the highest `follows`, so a copy with an outdated `follows` could lose to a log without the entries.
+                // log with the highest `follows`. If this replica's `follows` is outdated, that node could pick another log,
+                // which lacks the acknowledged entries.
                 if ask.follows == ask.epoch {
                     let copy = (answer.keep, Instant::now());
                     replica.copies.insert(ask.by, copy);
@@ -256,7 +257,7 @@ impl Primary {
     }
 
     /// Returns the number of nodes that must have a write before it is acknowledged. The same number of nodes must agree before
-    /// a node takes over. Both numbers include the node itself.
+    /// a node takes over. The primary, or the node that takes over, counts toward this number.
     fn needed(&self) -> usize {
         match self.commits {
             Commits::Asynchronous => 1,

@@ -58,8 +58,8 @@ impl<V: Merge> Replica<V> {
         for (key, value) in records {
             replica.take(&key, &value);
         }
-        // The journal does not store hints. So hand over every entry that belongs only to other nodes, even though some of them
-        // may already have it.
+        // The journal does not store hints, so they are recreated here. If this node is not a home of a key, hand the entry over
+        // to all homes, although some homes may already have it.
         let keys: Vec<String> = replica.entries.keys().cloned().collect();
         for key in keys {
             let homes = replica.homes_of(&key);

@@ -46,7 +46,7 @@ impl Written {
         self.replaced.saturating_add(self.values.len() as u64)
     }
 
-    /// Keeps the values that are not replaced on either side.
+    /// Merges `other` into `self`, keeping only the values that neither side has replaced.
     fn merge(&mut self, other: &Self) {
         let replaced = self.replaced.max(other.replaced);
         let longer = match other.count() > self.count() {
@@ -198,7 +198,7 @@ mod tests {
     }
 
     #[test]
-    fn additions_at_the_same_time_are_never_lost_and_merging_has_no_order() {
+    fn concurrent_additions_are_never_lost_and_the_order_of_merges_does_not_matter() {
         // All clients and nodes are alike, so it does not matter who begins.
         World::default().add(0, 0).check_all(4);
     }

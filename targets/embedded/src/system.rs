@@ -322,7 +322,7 @@ impl System for Embedded {
             .map(|file| home.join(file).to_string_lossy().into_owned())
             .to_vec()
     }
-    /// Returns how the calls were distributed over the nodes, if each key belongs to one node.
+    /// Returns how the calls were distributed over the nodes. Returns nothing unless the store is sharded.
     fn remarks(&self) -> Vec<String> {
         let Mode::Sharded { .. } = self.layout.mode else {
             return Vec::new();
@@ -435,7 +435,7 @@ fn on_each<T: Send + 'static>(futures: Vec<impl Future<Output = T> + Send + 'sta
         let runtime = tokio::runtime::Builder::new_current_thread()
             .enable_all()
             .build()
-            .expect("a runtime needs a few file descriptors");
+            .expect("the runtime starts, unless the process has run out of file descriptors");
         let started: Vec<_> = futures.into_iter().map(|f| runtime.spawn(f)).collect();
         runtime.block_on(async {
             let mut results = Vec::new();

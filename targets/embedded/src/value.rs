@@ -60,7 +60,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn numbers_and_lists_come_back_and_nothing_else_is_taken() {
+    fn numbers_and_lists_round_trip_and_other_json_is_rejected() {
         for value in [
             Value::Number(-7),
             Value::Number(i64::MAX),

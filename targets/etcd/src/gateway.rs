@@ -129,7 +129,7 @@ fn answer(status: u16, text: &str) -> Result<Value, GatewayError> {
         400.. => {}
         _ => return Err(strange()),
     }
-    // etcd 3.4 repeats the message under "error". serde cannot read both into one field.
+    // etcd 3.4 sends the same text under both "message" and "error". Remove "error", because serde would see a duplicate field.
     let mut value: Value = serde_json::from_str(text).map_err(|_| strange())?;
     if let Some(object) = value.as_object_mut()
         && object.contains_key("message")

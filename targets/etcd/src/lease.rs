@@ -1,5 +1,5 @@
-//! Creates, renews and ends etcd leases. If a lease is not renewed in time, etcd deletes its keys. schism never renews a lease in
-//! the background, so a client that makes no calls loses its keys.
+//! Creates, renews and ends etcd leases. If a lease is not renewed in time, etcd deletes the keys attached to it. schism never
+//! renews a lease in the background, so a client that makes no calls loses its keys.
 
 use std::time::Duration;
 

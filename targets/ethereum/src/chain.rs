@@ -1,8 +1,8 @@
 //! Keeps a client's copy of an Ethereum node's blockchain up to date. The client reads only the blocks that it does not know
 //! yet. If the node has replaced its latest blocks (a reorganization), the client replaces them too.
 //!
-//! Each block names the hash of the block before it. So the client always has a chain that the node had at one moment, even if
-//! the node replaces blocks while the client reads.
+//! The client reads the latest block first, and then follows the parent hashes backwards. So the client's copy is always a chain
+//! that the node had at one moment, even if the node replaces blocks while the client reads.
 
 use std::{
     collections::BTreeMap,

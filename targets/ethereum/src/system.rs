@@ -139,8 +139,8 @@ impl System for Ethereum {
         kit::clear(cluster, self, &self.nodes)?;
         let began = Instant::now();
         let identities = self.identities(cluster)?;
-        // A machine that creates accounts slowly also starts the nodes slowly. So the time that the accounts took sets the delay
-        // before the first block is sealed.
+        // A machine that creates accounts slowly also starts the nodes slowly. So delay the first block by as long as it took to
+        // create the accounts, within the limits of `QUIET`.
         let quiet = began.elapsed().clamp(QUIET[0], QUIET[1]);
         self.access.pay_from(&identities);
         let genesis = configuration::genesis(&identities, SystemTime::now() + quiet);

@@ -83,9 +83,9 @@ impl Rest {
 
     /// Returns the columns of a row, all from the same moment.
     ///
-    /// The answer "not found" does not prove that the row is absent. The REST server ignores some exceptions, so it gives the same
-    /// answer if it cannot find the region (`rest/RowResultGenerator.java`). After "not found", the client therefore writes the
-    /// column `MARK` and reads the row again. Now the row must exist, so a second "not found" is an error.
+    /// The answer "not found" does not prove that the row is absent. The REST server swallows some exceptions, and also answers
+    /// "not found" if it cannot locate the row's region (`rest/RowResultGenerator.java`). After this answer, the client therefore
+    /// writes the column `MARK` and reads the row again. Now the row must exist, so a second "not found" is an error.
     pub(crate) async fn row(&self, row: &Row) -> Result<Columns, RestError> {
         let answer = self.get(&row.path()).await?;
         if answer.status != StatusCode::NOT_FOUND {
@@ -159,7 +159,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_is_written_to_a_row_is_read_from_it_without_the_mark() {
+    fn reading_a_row_returns_the_written_columns_except_the_marker() {
         let row = Row::new("register", 7);
         let cells = row.cells(&[("value", "12".to_owned()), (MARK, String::new())]);
         assert_eq!(cells["Row"][0]["key"], "cmVnaXN0ZXItNw==");

@@ -25,7 +25,7 @@ pub(crate) async fn of_datanode(web: &Web, at: &str) -> Result<bool, String> {
     }
 }
 
-/// Checks that the NameNode knows of blocks on this many DataNodes.
+/// Checks that at least `storing` DataNodes have reported blocks to the NameNode.
 ///
 /// After a restart of the NameNode, a DataNode registers about a second before it reports its blocks. In between, the NameNode
 /// counts the DataNode as live and not as stale, but cannot send readers to it.

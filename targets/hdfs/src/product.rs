@@ -8,7 +8,7 @@ use workloads::{Logs, Registers, Sets, UniqueIds};
 
 use crate::{Hdfs, Options, registers::Plain};
 
-/// The time within which a client must connect. A NameNode that has just started is slow.
+/// The time within which a client must connect. It allows for a NameNode that has just started and is still slow.
 const CONNECTS: Duration = Duration::from_secs(3);
 
 /// The target for HDFS.

@@ -98,7 +98,7 @@ impl Hdfs {
     }
 
     /// Syncs all files of a new cluster to the disks. HDFS writes some files only at its first start, and does not sync them. In
-    /// normal use, these files would be on the disk long before a power failure.
+    /// normal use, these files would reach the disk long before any power failure, but a test may cut the power within seconds.
     pub fn sync(&self, cluster: &Cluster) -> Result<(), Error> {
         let sync = Command::script(r#"find "$1" -type f -exec sync {} +"#, [Self::data()]);
         let sync = sync.root().idempotent();

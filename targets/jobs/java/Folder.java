@@ -18,7 +18,7 @@ public record Folder(String namenode, String path) implements Serializable {
   private static final Pattern NAME = Pattern.compile("\"pathSuffix\":\"([^\"]*)\"");
   /** The time that a task spends on each record. It gives faults a chance to hit the task. */
   private static final Duration WORK = Duration.ofMillis(100);
-  /** Whether this process has worked on a record. No process works for two jobs. */
+  /** Whether this process has worked on a record. A static flag is enough, because each process serves only one job. */
   private static volatile boolean begun;
 
   Folder child(String name) {
@@ -43,7 +43,7 @@ public record Folder(String namenode, String path) implements Serializable {
     }
   }
 
-  /** Returns the name of the file with the records. */
+  /** Returns the name of the file with the records: `early` for the job that starts before the run, otherwise `input`. */
   String source() throws IOException {
     return names().contains("early") ? "early" : "input";
   }

@@ -37,7 +37,7 @@ abstract class Launcher {
   /** Returns the state of a job: RUNNING, SUCCEEDED or FAILED. */
   abstract String state(Folder job, String id) throws Exception;
 
-  /** Tracks all jobs forever. Writes the number of live workers to `workers`, which tells schism whether all workers are up. */
+  /** Tracks all jobs forever. Writes the number of live workers to the file `workers`, so that schism can tell if all are up. */
   void run() throws InterruptedException {
     Set<String> ended = new HashSet<>();
     for (; ; Thread.sleep(500)) {

@@ -1,4 +1,4 @@
-// Counts records with Spark. The driver runs on a worker, so that faults hit it, too.
+// Counts records with Spark. The job's driver runs on a worker node, so that faults also hit the driver.
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.FileReader;

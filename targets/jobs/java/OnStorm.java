@@ -80,7 +80,10 @@ public class OnStorm extends Launcher {
     private final Queue<Object> unsent = new ArrayDeque<>();
     private Set<Object> unacknowledged;
     private SpoutOutputCollector out;
-    /** Milliseconds to wait for the last record to arrive. Without ackers, Storm acknowledges a record as soon as it is sent. */
+    /**
+     * Milliseconds to wait after sending the last record, before the job is marked as done. The wait is needed only without
+     * ackers: Storm then acknowledges a record as soon as it is sent, possibly before it is counted.
+     */
     private long grace;
     private long lastSent;
 

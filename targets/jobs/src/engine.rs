@@ -9,7 +9,8 @@ use workloads::Jobs;
 
 use crate::{BatchOptions, Output, client::JobClient, system::JobCluster};
 
-/// The defaults of a run. A job takes half a minute, and clients only watch it.
+/// The default settings of a run. The run is long because a job takes half a minute. The rate and the concurrency are low
+/// because clients only watch the job.
 pub(crate) const DEFAULTS: &[(&str, &str)] = &[
     ("workload", "job"),
     ("run.time", "2m"),
@@ -29,7 +30,7 @@ pub(crate) struct Engine {
     pub(crate) script: &'static str,
     /// The names of the servers on the first node, in the order in which they are stopped. Every other node runs `worker`.
     pub(crate) masters: &'static str,
-    /// Returns the names and texts of a node's configuration files.
+    /// A function that returns the names and texts of a node's configuration files.
     pub(crate) files: fn(&Place<'_>) -> Vec<(&'static str, String)>,
 }
 

@@ -79,9 +79,9 @@ const SHARED: &[(&str, &str)] = &[
         "yarn.app.mapreduce.am.job.node-blacklisting.enable",
         "false",
     ),
-    // Dead nodes and tasks are noticed after seconds instead of ten minutes. An application master commits only if the
-    // ResourceManager has answered within the last ten seconds. After losing contact, an application master may thus still
-    // commit for ten seconds, and must not be replaced during that time.
+    // Short timeouts detect dead nodes and tasks in seconds instead of ten minutes. The timeout for an application master must
+    // stay above ten seconds. An application master may still commit for up to ten seconds after the ResourceManager's last
+    // answer, and must not be replaced during that time.
     ("yarn.nm.liveness-monitor.expiry-interval-ms", "12000"),
     ("yarn.am.liveness-monitor.expiry-interval-ms", "40000"),
     (

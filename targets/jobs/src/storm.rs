@@ -59,7 +59,8 @@ static ENGINE: Engine = Engine {
     files,
 };
 
-/// Runs the servers. Storm's jars include a ZooKeeper. A supervisor looks for the jars of its workers in `lib-worker`.
+/// The script that runs the servers. ZooKeeper needs no separate installation, because Storm's jars include it. A supervisor
+/// looks for the jars of its workers in `lib-worker`, so the script makes that path a link to `jars`.
 const SERVERS: &str = r#"
 ln -sfn jars lib-worker
 storm() { class "-Dstorm.home=$home" "-Dstorm.log.dir=$home/logs" "$@"; }

@@ -79,8 +79,8 @@ impl Member {
         let polls = async {
             loop {
                 match self.consumer.poll(WAIT).await {
-                    // The driver gives up at once if the server that coordinates the group is gone. Retry, because another server
-                    // soon takes over.
+                    // The client library gives up at once if the server that coordinates the group is gone. Retry, because
+                    // another server soon takes over.
                     Err(error) if error.is_retriable() => why = error,
                     ended => break ended,
                 }

@@ -24,7 +24,7 @@ use crate::{
 
 /// The time that a client waits for messages that other clients have taken, but not acknowledged.
 const PATIENCE: Duration = Duration::from_secs(2);
-/// The time within which the first group of a cluster must get its first message.
+/// The time limit for taking the test message before the workload begins. A cluster needs some time to create its first group.
 const FIRST: Duration = Duration::from_secs(15);
 /// A queue that no workload uses. Before the workload begins, a message is sent through this queue to test the group.
 const UNUSED: Key = Key::Int(-1);

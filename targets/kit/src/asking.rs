@@ -9,7 +9,7 @@ pub fn block_on<T>(work: impl Future<Output = T>) -> T {
     let runtime = tokio::runtime::Builder::new_current_thread()
         .enable_all()
         .build()
-        .expect("a runtime needs no more than an epoll descriptor");
+        .expect("a runtime can be created, since it needs only an epoll descriptor");
     runtime.block_on(work)
 }
 

@@ -16,8 +16,8 @@ use crate::{
 
 /// A client that can add to counters and read them.
 pub trait Counter: Session {
-    /// The functions of the workload that this client lacks. The name `keys` stands for support of several counters, each with its
-    /// own key. List `keys` here if the system has only one counter.
+    /// The functions of the workload that this client lacks. If the system has only one counter, list the special name `keys`
+    /// here. It stands for the ability to keep several counters, each under its own key.
     const LACKS: &'static [&'static str] = &[];
     /// Creates the objects that counters need, such as a table.
     fn create(&mut self) -> impl Future<Output = Result<(), Self::Error>> + Send {

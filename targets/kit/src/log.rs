@@ -95,8 +95,8 @@ impl<S: Log> Client<ops::Log> for Via<S> {
                     Outcome::Info(why) => Outcome::Info(why),
                 },
             },
-            // `Crash` asks for a new client. It needs no support here, because the runner already replaces the client after
-            // every call with an unknown outcome.
+            // Schism's workloads make neither of these calls. `Crash` asks for a new client, and is not needed because the runner
+            // already replaces the client after every call with an unknown outcome.
             LogCall::Crash | LogCall::Locate(_) => unsupported(),
         }
     }

@@ -56,7 +56,7 @@ pub struct Jars {
     pub version: &'static str,
     /// The names (without versions) of jars that only this system has. At least one of these jars must be present.
     pub named: &'static [&'static str],
-    /// The text of a `pom.xml` for Maven. The dependencies of this project are the jars of the server.
+    /// The text of a `pom.xml` for Maven, which lists the jars of the server as dependencies.
     pub project: &'static str,
     /// The checksums of the jars, as `sha256sum` writes them.
     pub checksums: &'static str,

@@ -40,7 +40,8 @@ pub fn install(system: &str, program: &str, packages: &[&str]) -> Command {
 const LOOKS: u32 = 10;
 
 /// Waits until `healthy` succeeds. If this takes too long, the error has the last reason that `healthy` returned, and names the
-/// file `log` for more information. `runs` is called from time to time; if it fails, the wait ends early with its error.
+/// file `log` for more information. From time to time, the function calls `runs` to check that the system's processes are still
+/// running. An error from `runs` ends the wait early, and is returned.
 pub fn await_healthy(
     system: &str,
     node: &Node,

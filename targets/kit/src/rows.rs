@@ -25,7 +25,8 @@ pub trait Groups: Session {
         async { Ok(()) }
     }
     /// Checks whether a group is empty and inserts a row if it is, in one transaction. Returns whether the row was inserted. Put
-    /// even-numbered and odd-numbered rows in different tables, so that nothing but this check keeps a second row out of a group.
+    /// even-numbered and odd-numbered rows in different tables. Two inserts into a group then have no write-write conflict, so
+    /// only the check for an empty group can prevent the second insert.
     fn insert(
         &mut self,
         group: &Key,

@@ -34,9 +34,9 @@ pub trait Speaks<W: Workload>: Client<W::Op> {
     /// Whether the first call must wait until every node shows what [`prepare`](Self::prepare) has created.
     const AWAITS_REPLICAS: bool = false;
 
-    /// Creates the objects that the calls need, such as tables or accounts. Returns the functions of the workload that this
-    /// target lacks. A run calls this method before its first call, on a single node. If the method fails, the run tries again on
-    /// the next node.
+    /// Creates the objects that the calls need, such as tables or accounts. If the target does not support some of the
+    /// workload's functions, returns those functions. A run calls this method on a single node, before the workload starts. If the
+    /// method fails, the run tries again on the next node.
     fn prepare(
         &mut self,
         _settings: &W::Settings,

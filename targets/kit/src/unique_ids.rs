@@ -16,7 +16,7 @@ use crate::{
 
 /// A client that can ask for new ids.
 pub trait UniqueIds: Session {
-    /// Creates the objects that ids need, such as a sequence.
+    /// Creates whatever the database needs to generate ids, such as a sequence.
     fn create(&mut self) -> impl Future<Output = Result<(), Self::Error>> + Send {
         async { Ok(()) }
     }

@@ -1,4 +1,4 @@
-//! Decides how to repair a Galera cluster that does not recover by itself, as an operator would.
+//! Decides how to repair a Galera cluster that does not recover by itself. The repairs are those that an operator would make.
 //!
 //! If partitions and kills overlap, they can leave the cluster without a primary component (the part that may commit). The node
 //! with the newest commit must then be told to continue on its own (`pc.bootstrap`), and the other nodes join it.
@@ -90,9 +90,9 @@ fn repair<E>(answers: Vec<(Node, Result<State, E>)>) -> Option<(Repair, Duration
         let left: Vec<Node> = left().map(|(node, _)| node.clone()).collect();
         return (!left.is_empty()).then_some((Repair::Restart(left), PATIENCE));
     }
-    // In a cluster of three or more nodes, one may be silent: a starting node does not answer until another node has sent it the
-    // data. Ignoring the silent node loses nothing. At least two nodes took part in the last commit and had the same commits, so
-    // at least one of the nodes that answered has all commits.
+    // In a cluster of three or more nodes, tolerate one silent node, because a starting node does not answer until another node
+    // has sent it the data. Ignoring the silent node loses nothing. At least two nodes took part in the last commit, and both have
+    // all commits. Only one node is silent, so at least one of the two has answered.
     let enough = answers.len() == nodes || nodes > 2 && answers.len() == nodes - 1;
     let waiting = answers.iter().filter_map(|(node, state)| match state {
         State::Waits(commit) => Some((*commit, node)),

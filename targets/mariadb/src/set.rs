@@ -1,4 +1,4 @@
-//! The set workload on MariaDB, with one row for each element.
+//! The set workload on MariaDB, with one row for each element. In the SQL statements, `~` stands for the name of the database.
 
 use kit::{CallError, Key, Set};
 

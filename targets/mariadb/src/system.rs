@@ -24,7 +24,7 @@ const LOG: &str = "/var/log/schism-mariadb.log";
 const PID_FILE: &str = "/run/schism-mariadb.pid";
 const USER: &str = "schism";
 
-/// Creates the directory of a node. The script reads the statements that create the clients' user from its standard input.
+/// Creates the directory of a node. The script's standard input is the SQL that creates the database user for the clients.
 const PREPARE: &str = r#"
 umask 077
 mkdir -p "$1/data" && cat >"$1/user.sql" && chmod 755 "$1" && chown -R mysql "$1"
@@ -59,7 +59,7 @@ const RUN: &str = r#"
 if [ ! -d "$data/mysql" ]; then
   { mariadb-install-db $files --auth-root-authentication-method=socket --skip-test-db &&
     mariadbd $files --bootstrap <"$home/user.sql"; } >"$home/install.log" 2>&1 || { tail -n 5 "$home/install.log" >&2; exit 1; }
-  # Without this sync, a power failure would lose the new lines of pg_hba.conf.
+  # Without this sync, a power failure could lose the newly created system tables and the clients' user.
   sync
 fi
 [ -n "$members" ] || exec mariadbd "$@"
@@ -96,7 +96,7 @@ pub struct Mariadb {
 }
 
 impl Mariadb {
-    /// Creates a server on each of these nodes, with a new random password.
+    /// Returns the system with one server on each of these nodes, and with a new random password. Does nothing on the nodes yet.
     pub fn new(nodes: Vec<Node>, options: &Options) -> Self {
         let password = Password::new(format!("{:032x}", rand::random::<u128>()));
         let login = Login {

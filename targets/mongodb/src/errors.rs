@@ -156,7 +156,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn no_code_is_there_twice_and_a_lost_connection_proves_nothing() {
+    fn codes_are_unique_and_a_lost_connection_leaves_a_change_uncertain() {
         for (at, code) in CODES.iter().enumerate() {
             let again = CODES[..at].iter().any(|other| other.number == code.number);
             assert!(!again && !code.source.is_empty(), "{}", code.number);

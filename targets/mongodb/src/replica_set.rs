@@ -103,7 +103,7 @@ mod tests {
     }
 
     #[test]
-    fn a_set_is_well_if_one_leads_and_all_others_follow_closely() {
+    fn a_set_is_healthy_if_it_has_one_primary_and_all_secondaries_have_caught_up() {
         let well = |members: &[(&str, u32)]| well(&set(members), 2);
         assert_eq!(well(&[("PRIMARY", 9), ("SECONDARY", 8)]), Ok(()));
         let why = |members| well(members).expect_err("the set is unhealthy");

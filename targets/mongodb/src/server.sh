@@ -1,9 +1,9 @@
 # Finds MongoDB's server on a node, and downloads it if it is missing. To install it on the local machine, run:
 #   sh targets/mongodb/src/server.sh
 
-# Sets `mongod` to the path of the server. $1 is the directory to search. If $1 is empty, the function searches the PATH, and then
-# the download directory.
 fetched=/opt/schism-mongodb/6.0.5
+# Sets `mongod` to the path of the server. $1 is the directory to search. If $1 is empty, the function searches the PATH, and then
+# the download directory, $fetched.
 server() {
   if [ -n "$1" ]; then
     for mongod in "$1/mongod" "$1/bin/mongod"; do [ -x "$mongod" ] && return 0; done

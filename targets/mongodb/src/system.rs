@@ -27,7 +27,7 @@ const BEGIN: Duration = Duration::from_secs(120);
 /// The script that finds the `mongod` binary, downloads it if necessary, and runs it.
 const SERVER: &str = include_str!("server.sh");
 
-/// Creates the directory of a node. The script reads the key that all members share from its standard input.
+/// Creates the directory of a node. The script gets the members' shared key on its standard input.
 const PREPARE: &str = r#"umask 077; mkdir -p "$1/data" && cat >"$1/key""#;
 
 /// MongoDB servers, one on each node.

@@ -9,9 +9,9 @@ const MOST: usize = 5;
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Options {
-    /// When a message reaches the disk (`sync_interval`). `always` means before the message is acknowledged, and a duration such
-    /// as `2m` means up to two minutes later. If the setting is empty, `always` is used, provided that the server supports this
-    /// value (version 2.10 and later).
+    /// The NATS setting `sync_interval`, which decides when a message reaches the disk. `always` means before the message is
+    /// acknowledged, and a duration such as `2m` means up to two minutes later. If the setting is empty, `always` is used, provided
+    /// that the server supports this value (version 2.10 and later).
     pub sync_interval: String,
     /// The number of replicas of each stream. 0 means one replica on each server, up to five.
     pub replicas: u8,

@@ -20,7 +20,7 @@ const PID_FILE: &str = "/run/schism-nats.pid";
 const ANSWER: Duration = Duration::from_secs(2);
 
 /// Defines the shell function `program`, which sets `server` to the path of `nats-server`. Its argument is the directory from
-/// the option `binaries`. If the argument is empty, the function looks in `PATH`, which has the distribution's `nats-server`.
+/// the option `binaries`. If the argument is empty, the function looks for the distribution's `nats-server` in `PATH`.
 const PROGRAM: &str = r#"
 program() {
   PATH=$PATH:/usr/local/sbin:/usr/sbin:/sbin
@@ -167,7 +167,7 @@ impl DataFiles for Nats {
 }
 
 impl Primaries for Nats {
-    /// Returns the leader of the clients' stream. If the servers disagree, returns the one that most of them name.
+    /// Returns the leader of the stream that the clients use. If the servers disagree, returns the leader that most servers report.
     fn primaries(&self, _: &Cluster) -> Result<Vec<Node>, Error> {
         if self.nodes.len() == 1 {
             return Ok(self.nodes.clone());

@@ -1,4 +1,4 @@
-//! The set workload on PostgreSQL, with one row for each element.
+//! The set workload on PostgreSQL, with one row for each element. The client replaces `~` in each statement with the schema's name.
 
 use kit::{Key, Set};
 use tokio_postgres::types::Type;

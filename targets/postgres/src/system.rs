@@ -77,7 +77,7 @@ as_user "$bin/initdb" -D "$home/data" -U postgres --pwfile=password --auth-local
   --no-locale -E UTF8 >initdb.log 2>&1 || { tail -n 5 initdb.log >&2; exit 1; }
 rm -f password
 printf 'host all all all scram-sha-256\nhost replication all all scram-sha-256\n' >>data/pg_hba.conf
-# Without this sync, a power failure would lose the new lines of pg_hba.conf.
+# Without this sync, a power failure could lose the newly created system tables and the clients' user.
 sync data/pg_hba.conf data
 "#;
 
@@ -233,8 +233,9 @@ impl System for Postgres {
             remote.run(&Processes::start(self, node))
         })?;
         if self.options.failover && self.nodes.len() > 1 {
-            // A standby takes over only if `needed` standbys answer. Every acknowledged commit is on `waited` standbys. Unless
-            // `waited` is 0, `needed` is large enough that at least one of those standbys is among the ones that answer.
+            // A standby takes over only if `needed` standbys answer. Every acknowledged commit is stored on at least `waited`
+            // standbys. Unless `waited` is 0, `needed + waited` exceeds the number of standbys. So for each acknowledged commit,
+            // at least one answering standby has that commit.
             let waited = self.options.replication.standbys(self.nodes.len());
             let standbys = self.nodes.len() - 1;
             let needed = match waited {

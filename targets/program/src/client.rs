@@ -64,7 +64,7 @@ impl Client {
             let Ok(Value::Object(answer)) = serde_json::from_str(&line) else {
                 continue;
             };
-            // This is a late answer to an earlier request.
+            // Skip late answers to earlier requests.
             if answer.get("in_reply_to").and_then(Value::as_i64) != Some(self.asked) {
                 continue;
             }

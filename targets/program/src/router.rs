@@ -11,8 +11,9 @@
 //! One thread owns the whole state and handles one [`Event`] after the other. The other threads only read from and write to
 //! programs and connections. Messages wait in a queue until the [`Network`] lets them arrive.
 //!
-//! Clients and commands connect to the router's socket and send lines. A line with a JSON object is a message from a client to a
-//! node. Any other line is a command, which the router answers with one line (see [`commands`](crate::commands)).
+//! Clients and the other `schism node program` subcommands connect to the router's socket and send lines. A line with a JSON object
+//! is a message from a client to a node. Any other line is a command, which the router answers with one line (see
+//! [`commands`](crate::commands)).
 
 mod control;
 mod nodes;
@@ -57,7 +58,7 @@ pub(crate) enum Event {
     },
     /// A program ended.
     Ended { node: usize, life: u32 },
-    /// A client or a command connected to the socket.
+    /// A client or a subcommand has connected to the socket.
     Opened(u64, UnixStream),
     /// A connection sent a line.
     Asked(u64, String),
@@ -275,7 +276,7 @@ impl Router {
         format!("c{}", self.clients - 1)
     }
 
-    /// Sends a line to a connection. If that fails, the connection is about to end.
+    /// Sends a line to a connection. If the write fails, the error is ignored, because the connection is about to end.
     fn answer(&mut self, number: u64, line: &Value) {
         if let Some(connection) = self.connections.get_mut(&number) {
             let _ = writeln!(connection.stream, "{line}");

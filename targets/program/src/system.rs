@@ -54,8 +54,8 @@ pub struct Program {
     exe: PathBuf,
     nodes: Vec<Node>,
     words: String,
-    /// The router, and the pipe that keeps it running: the router stops when the pipe is closed. `None` if the system is only
-    /// described and nothing runs.
+    /// The router, and the pipe that keeps it running: the router stops when the pipe is closed. `None` if this value came
+    /// from `described` rather than from `launch`.
     router: Option<Mutex<(Child, Option<ChildStdin>)>>,
 }
 
@@ -91,7 +91,7 @@ impl Program {
         Ok(program)
     }
 
-    /// Returns a system that only serves as a description. It runs nothing.
+    /// Returns a system without a router. It can report its name, nodes and capabilities, but cannot run anything.
     pub(crate) fn described(program: &[String], names: Vec<String>) -> Self {
         let nodes = names.into_iter().map(|name| Node::new(name, "127.0.0.1"));
         Self {

@@ -72,7 +72,7 @@ pub(crate) fn of_message(error: &Error) -> CallError {
 }
 
 /// Creates the error for a failed request that cannot have added or removed a message. The server closes the channel after an
-/// error, so schism opens a new connection.
+/// error. The returned error therefore has the class `NO_CONNECTION`, which makes schism open a new connection.
 pub(crate) fn of_question(error: &Error) -> CallError {
     CallError::unsent(NO_CONNECTION, error.to_string())
 }
@@ -93,7 +93,7 @@ mod tests {
                 DidNotHappen
             );
         }
-        // These are CONNECTION_FORCED, which a node sends when an operator stops it, and INTERNAL_ERROR.
+        // 320 is CONNECTION_FORCED, which a node sends when an operator stops the node. 541 is INTERNAL_ERROR.
         for code in [320, 541] {
             assert_eq!(of_reply(code, String::new()).certainty, MayHaveHappened);
         }

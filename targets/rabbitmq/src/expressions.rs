@@ -1,8 +1,8 @@
-//! Erlang expressions that check and configure running nodes. `erl_call` sends an expression to a node, and prints its value
+//! Erlang expressions that check and configure running nodes. `erl_call` sends an expression to a node, and prints the result
 //! within milliseconds. `rabbitmqctl` could do the same, but needs seconds to start.
 
-/// An expression that returns `healthy`, or a text that says what is missing. `{size}` is the number of nodes that must be
-/// running in the cluster. `{apart}` says whether nodes may stay separated after a partition.
+/// An expression that returns `healthy`, or a text that says why the node is not healthy. `{size}` is the number of nodes that
+/// must be running in the cluster. `{apart}` says whether nodes may stay separated after a partition.
 const HEALTHY: &str = r#"
 Listens = [L || L <- rabbit_networking:node_listeners(node()), element(3, L) =:= amqp] =/= [],
 Met = length(rabbit_mnesia:cluster_nodes(running)),

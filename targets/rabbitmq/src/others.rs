@@ -19,7 +19,7 @@ pub(crate) struct Others {
 }
 
 /// The number of queue names, and of log names, that the cleanup tries after a run was killed. The actual names are unknown in
-/// that case. Few runs have more than ten queues or ten logs.
+/// that case. The limit is generous: few runs have more than ten queues or ten logs.
 const MOST: u32 = 1000;
 
 impl Others {

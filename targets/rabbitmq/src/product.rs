@@ -89,7 +89,7 @@ impl kit::Product for Product {
 }
 
 /// Returns what a reader of a report must know before blaming RabbitMQ for lost messages. Returns `None` for quorum queues,
-/// because they lose no messages, however partitions are handled.
+/// because they lose no messages, no matter how partitions are handled.
 fn caveat(options: &Options) -> Option<&'static str> {
     match (options.queues, options.partition_handling) {
         (Queues::Quorum, _) => None,

@@ -31,8 +31,8 @@ const MEETING: Duration = Duration::from_secs(120);
 /// The time within which a server must answer.
 const ANSWER: Duration = Duration::from_secs(5);
 
-/// Creates the directory of a node. The script reads a line with the secret that all nodes share, and then the configuration,
-/// from its standard input.
+/// Creates the directory of a node. The first line of the script's standard input is the secret that all nodes share. The rest of
+/// the input is the configuration.
 const PREPARE: &str = r#"
 umask 077
 mkdir -p "$1/data" && cd "$1" && read -r cookie || exit 1

@@ -56,7 +56,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_first_node_is_the_primary_with_sentinel_and_cluster_nodes_start_without_replicaof() {
+    fn nodes_replicate_the_first_node_in_sentinel_mode_but_not_in_cluster_mode() {
         let node = |n| Node::new(format!("n{n}"), format!("10.77.0.{n}"));
         let all: Vec<Node> = (1..=3).map(node).collect();
         let said = |at: usize, guide| {

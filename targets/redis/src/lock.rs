@@ -2,9 +2,9 @@
 //! key has the lock. This client gets the next number of a counter as its fencing token. Only the client that knows the value
 //! can release the lock. Source: "Distributed Locks with Redis", in the documentation of Redis.
 //!
-//! The resource that a lock protects is a list of tokens. The resource knows nothing about locks. If a client continues to write
-//! after its lock has passed to another client, only tokens can protect the resource: a token that is smaller than one in the
-//! list is refused.
+//! Each lock protects a resource: a list to which each write appends the writer's token. The resource knows nothing about locks,
+//! so a client may continue to write after its lock has passed to another client. Only fencing can prevent this: a fenced write
+//! is refused if the list already contains a larger token.
 
 use std::time::Duration;
 

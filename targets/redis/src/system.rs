@@ -188,7 +188,8 @@ impl System for Redis {
         }
     }
 
-    /// Returns the time that a recovery may take. The sentinels poll the state of the servers only every ten seconds.
+    /// Returns the time that a recovery may take. A system with several servers gets more time, because sentinels poll the state
+    /// of the servers only every ten seconds.
     fn recovers_within(&self) -> Duration {
         Duration::from_secs(if self.nodes.len() > 1 { 30 } else { 10 })
     }

@@ -9,7 +9,7 @@
 //! use history::History;
 //! use schism_sim::{Objects, nodes};
 //!
-//! let store = schism_sim::store("write-skew", Objects::Lists).expect("one of the list");
+//! let store = schism_sim::store("write-skew", Objects::Lists).expect("this store exists");
 //! let events = store.run(1, 100, 5);
 //! let history = History::new(nodes(), events).expect("well formed");
 //! assert_eq!(history.spans().len(), 100);

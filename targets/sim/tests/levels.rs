@@ -183,7 +183,7 @@ fn shown(store: &Simulated<Txn>, seeds: u64) -> Vec<(Anomaly, u64)> {
     all
 }
 
-/// Returns the codes of the anomalies in many runs, after checking that none of these levels excludes them.
+/// Runs a store many times, and returns the codes of the anomalies found. Panics if a level in `levels` excludes one of them.
 fn shown_within(
     store: &Simulated<Txn>,
     objects: Objects,
@@ -205,8 +205,8 @@ fn shown_within(
         .collect()
 }
 
-/// Returns whether a store must show an anomaly only in runs with lists. With registers, the anomaly may be invisible: a register
-/// forgets its earlier values, so the order of its versions is seldom known.
+/// Returns whether this anomaly is required of the store in runs with lists, but not in runs with registers. With registers, the
+/// anomaly may be invisible: a register forgets its earlier values, so the order of its versions is seldom known.
 ///
 /// G-single (a cycle with a single anti-dependency) is invisible in this way if the store preserves causal order or session
 /// order. In these stores, the cycle arises only when a transaction overwrites a version without having seen it. A register does
@@ -246,7 +246,7 @@ fn an_honest_store_shows_what_its_level_allows_and_nothing_else() {
 }
 
 #[test]
-fn the_bug_of_each_broken_store_is_found_by_its_name() {
+fn each_broken_store_shows_its_expected_anomaly() {
     for objects in [Objects::Lists, Objects::Registers] {
         for store in stores(objects) {
             let Promise::Broken(bug) = store.promise else {

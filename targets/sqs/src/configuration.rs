@@ -36,7 +36,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_a_server_with_its_messages_in_memory_does_not_store_them() {
+    fn messages_are_stored_on_disk_unless_storage_is_memory() {
         let text = |storage| text(&Node::new("n1", "10.77.0.1"), storage, "/data");
         assert!(text(Storage::Disk).contains("\"jdbc:h2:/data/messages;WRITE_DELAY=0\""));
         assert!(text(Storage::Later).contains("WRITE_DELAY=500"));

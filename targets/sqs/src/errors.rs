@@ -80,7 +80,7 @@ pub const ROWS: &[Row] = &[
     refused("RequestExpired", "permission-denied", COMMON),
 ];
 
-/// Creates the row of an error with which a server refuses a request.
+/// Creates a row of `ROWS` for a refusal: the server answered with the error `name`, and changed nothing.
 const fn refused(name: &'static str, class: &'static str, source: &'static str) -> Row {
     Row::new(Refused(name), DidNotHappen, class, source)
 }
@@ -95,7 +95,7 @@ pub(crate) fn of_change(error: &SqsError) -> CallError {
     }
 }
 
-/// Returns the error of a call that had changed nothing yet. A failed receive also counts as changing nothing: if the server
+/// Converts the error of a call that failed before it changed anything. This includes a failed receive: if the server
 /// sent a message that never arrived, the server delivers this message again later.
 pub(crate) fn before_change(error: &SqsError) -> CallError {
     CallError::unsent(judge(error).1, error.to_string())

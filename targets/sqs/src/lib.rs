@@ -1,7 +1,7 @@
 //! Tests Amazon SQS, and other servers with the same interface. One of them is ElasticMQ, which schism can start over SSH.
 //!
 //! - [`Product`] is the entry point of `schism run sqs`, and [`Options`] are its settings.
-//! - [`Elasticmq`] manages the server on its node: it installs, starts and kills it, and collects logs.
+//! - [`Elasticmq`] installs, starts and kills the ElasticMQ server on a node, and collects its logs.
 //! - [`SqsClient`] makes the calls of the workload `queue`.
 //! - [`errors`] says for each error whether the failed call may have taken effect.
 

@@ -113,8 +113,8 @@ impl SqsClient {
         Ok(())
     }
 
-    /// Returns the URL of a queue. If the server has permanently lost a queue, first creates all queues again, as a real
-    /// application would. Clients then find the lost queues empty.
+    /// Returns the URL of a queue. If the server has permanently lost a queue, this method first recreates all queues, as a
+    /// real application would. Clients then find the lost queues empty.
     async fn url(&mut self, queue: &Key) -> Result<String, CallError> {
         if self.clients.queues.are_gone(Instant::now()) {
             let all: Vec<Key> = self.clients.queues.urls().keys().cloned().collect();
@@ -148,7 +148,8 @@ impl SqsClient {
     }
 
     async fn receive(&mut self, url: &str) -> Result<Option<Delivery>, CallError> {
-        // If `WaitTimeSeconds` is 0, Amazon asks only some of its servers (Developer Guide, "Short and long polling").
+        // If `WaitTimeSeconds` is 0, SQS looks for messages on only some of its servers (Developer Guide, "Short and long
+        // polling").
         let wait = u32::from(self.clients.queues.estimated);
         let asked = json!({ "QueueUrl": url, "MaxNumberOfMessages": 1, "WaitTimeSeconds": wait });
         let answer = self.ask("ReceiveMessage", &asked).await;

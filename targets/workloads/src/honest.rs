@@ -145,8 +145,9 @@ fn sets_and_counters() {
     });
 }
 
-/// Simulates a set whose reads miss the newest element until the final calls begin. During the run, some checkers would report
-/// this element as lost. `ONLY_AT_THE_END` must list exactly the properties that these checkers decide.
+/// Simulates a set whose reads miss the newest element until the final calls begin. Given only the history before the final
+/// calls, some checkers wrongly report this element as lost. `ONLY_AT_THE_END` must list exactly the properties that these
+/// checkers decide.
 #[test]
 fn only_a_finished_run_shows_whether_a_late_element_is_lost() {
     let mut sets: BTreeMap<Option<Key>, Vec<i64>> = BTreeMap::new();

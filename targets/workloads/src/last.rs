@@ -154,7 +154,7 @@ impl<O: Operation> Generator<O> for Last<O> {
             }
         }
         if task.tries > TRIES {
-            // Let any client try the call, since another client may get an answer. If any client could already try, give up.
+            // Open the call to all clients, since another client may get an answer. If it was already open to all, give up.
             if task.on.take().is_none() {
                 return;
             }

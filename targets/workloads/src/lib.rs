@@ -1,9 +1,9 @@
 //! Workloads: the properties of a system that schism can test, such as "no money is lost". Each [`Workload`] has its own file.
-//! A workload defines the types of its calls and answers, which together are called its operation. It also defines the calls that
-//! clients make, the checkers that judge the answers, and the final calls that read what the system has kept.
+//! A workload defines the types of its calls and answers, which together are called its *operation*. A workload also defines the
+//! calls that clients make, the checkers that judge the answers, and the final calls that read what the system has kept.
 //!
-//! [`every_workload!`] is the only list of all workloads. A workload without a `load` never runs against a system: it only judges
-//! histories that other programs recorded.
+//! [`every_workload!`] is the only list of all workloads. If the function `load` of a workload returns `None`, the workload never
+//! runs against a system: it only judges histories that other programs recorded.
 
 #[cfg(test)]
 mod honest;

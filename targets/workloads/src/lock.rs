@@ -202,8 +202,8 @@ impl Generator<Protected> for Holder {
             }
             Moment::Complete(Outcome::Ok(ProtectedReturn::Lock(LockReturn::Token(token)))) => {
                 self.token = Some(*token);
-                // Count only successful attempts. Otherwise the failed attempts on a contended lock would use up its limit, and a
-                // new lock would replace it before the waiting clients got it.
+                // Count only successful attempts. A lock is replaced after a limited number of acquisitions. If failed attempts
+                // counted too, a contended lock would be replaced before the waiting clients got it.
                 if let Some(lock) = &self.lock {
                     let mut keys = self.keys.lock().unwrap_or_else(PoisonError::into_inner);
                     keys.wrote(lock);

@@ -44,10 +44,10 @@ pub struct RegisterSettings {
     pub keys: u32,
     /// The kind of values that are written.
     pub values: Values,
-    /// The number of clients. Old configurations have it here, and new ones under `run.concurrency`.
+    /// The number of clients. Only old configurations set it here; new configurations use `run.concurrency`.
     #[serde(skip_serializing)]
     pub concurrency: Option<Concurrency>,
-    /// The rate of calls. Old configurations have it here, and new ones under `run.rate`.
+    /// The rate of calls. Only old configurations set it here; new configurations use `run.rate`.
     #[serde(skip_serializing)]
     pub rate: Option<Rate>,
 }

@@ -198,8 +198,8 @@ impl Shape {
         self.steps.contains(name)
     }
 
-    /// Returns whether process 0 made all calls. This is also true for a history that names no processes, because its calls
-    /// run one after another.
+    /// Returns whether process 0 made all calls. This is also true for a history that names no processes, because a call without
+    /// a process is assigned to process 0.
     pub fn is_of_one_process(&self) -> bool {
         self.callers.iter().eq([&0])
     }

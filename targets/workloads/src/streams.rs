@@ -192,7 +192,7 @@ impl Generator<Log> for Producer {
 
 /// A client that chooses logs with its first call, and then polls them.
 struct Consumer {
-    /// The first call of the client, which assigns it to logs, or subscribes to them.
+    /// The call with which the client chooses its logs: `Assign` or `Subscribe`.
     begins: LogCall,
     begun: bool,
     /// The end of the current pause.

@@ -10,7 +10,7 @@ use crate::{
     Checks, Conditions, Error, Load, Settings, keys::Keys, last, reading::Assumed, workload::zero,
 };
 
-/// The number of keys that each of the final transactions reads.
+/// The largest number of keys per transaction when all keys are read at the end of a run.
 const READ_TOGETHER: usize = 8;
 
 /// The length of transactions and the number of keys.

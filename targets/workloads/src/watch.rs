@@ -45,8 +45,8 @@ impl Workload for Watches {
         Ok(vec![Box::new(Judge::default())])
     }
 
-    /// Returns false, so that no imported history is detected as this workload. The log workload has the same functions, so
-    /// an imported history with these functions is judged as a log.
+    /// Returns false, so that no imported history is detected as this workload. The log workload uses the same call names
+    /// (`send`, `poll` and so on), and an imported history with these calls is judged as a log.
     fn fits(_: &Shape) -> bool {
         false
     }

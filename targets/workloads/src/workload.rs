@@ -20,7 +20,8 @@ pub type CallOf<W> = <<W as Workload>::Op as Operation>::Call;
 /// The checkers for one property of a system, or the reason why there are none.
 pub type Checks<O> = Result<Vec<Box<dyn Checker<O>>>, Error>;
 
-/// A function that makes a checker of linearizability. This checker can also prove that a history is linearizable.
+/// A function that makes a linearizability checker. Besides finding violations, the checker can prove that a history is
+/// linearizable.
 pub type MakesJudge<O> = fn(&Assumed) -> Box<dyn Judge<O>>;
 
 /// The name of the property that a [`Workload::JUDGE`] checks.
@@ -43,7 +44,7 @@ pub trait Workload: Send + Sync + 'static {
     const ASKS: &'static str;
     /// The consequence of a violation for the owner of the data.
     const HARM: &'static str;
-    /// The names of the functions that the calls use.
+    /// The names of the functions that the calls use, such as `read` and `write`.
     const FUNCTIONS: &'static [&'static str];
     /// The checker that decides whether a history is linearizable, if a system can promise this for the workload.
     const JUDGE: Option<MakesJudge<Self::Op>> = None;
@@ -79,8 +80,8 @@ pub trait Workload: Send + Sync + 'static {
     /// [`JUDGE`](Self::JUDGE), [`LINEARIZABLE`] is never passed to this function.
     fn checkers(history: &History<Self::Op>, assumed: &Assumed, expect: &str) -> Checks<Self::Op>;
 
-    /// Returns whether a file of another tool belongs to this workload. The caller has already checked that all functions in the
-    /// file are among [`FUNCTIONS`](Self::FUNCTIONS).
+    /// Returns whether a history file from another tool belongs to this workload. The caller has already checked that all functions
+    /// in the file are among [`FUNCTIONS`](Self::FUNCTIONS).
     fn fits(_shape: &Shape) -> bool {
         true
     }

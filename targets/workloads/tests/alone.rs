@@ -1,6 +1,9 @@
 //! Tests the proofs of violations. A proof is the set of calls that schism reports with a violation. When these calls are judged
 //! without the rest of the history, they must still show the same violation.
-#![expect(clippy::unwrap_used, reason = "a test that cannot go on has failed")]
+#![expect(
+    clippy::unwrap_used,
+    reason = "a panic is the right way to fail a test"
+)]
 
 use checkers::{Budget, Checker as _, Finding, Linearizable, Verdict};
 use history::{
@@ -114,7 +117,7 @@ proptest! {
     #![proptest_config(ProptestConfig::with_cases(4000))]
 
     #[test]
-    fn the_calls_of_a_finding_alone_show_the_same(
+    fn the_calls_of_a_finding_reproduce_it_when_judged_alone(
         steps in proptest::collection::vec((0..3u32, does(), 0..12u8), 1..40)
     ) {
         alone(&steps);

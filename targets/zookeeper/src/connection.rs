@@ -8,7 +8,7 @@ use zookeeper_client::Client;
 use crate::status::Status;
 
 /// The session timeout: how long a session survives after it loses its connection. A client keeps its locks until its session
-/// ends. The driver sends heartbeats, so an idle session does not expire.
+/// ends. The client library sends heartbeats, so an idle session does not expire.
 pub(crate) const SESSION: Duration = Duration::from_secs(4);
 
 /// The addresses of the servers, and the credentials for them.

@@ -76,7 +76,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn no_refusal_is_there_twice() {
+    fn each_refusal_is_listed_once_and_has_a_source() {
         for (at, refusal) in REFUSALS.iter().enumerate() {
             let again = REFUSALS[..at].iter().any(|o| o.error == refusal.error);
             assert!(!again && !refusal.source.is_empty(), "{}", refusal.error);

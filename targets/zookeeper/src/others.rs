@@ -22,8 +22,8 @@ pub(crate) struct Others {
 impl Attachment for Others {
     const NAME: &'static str = "zookeeper";
 
-    /// Returns the version of a server, or an empty text if the server does not report it. A server is healthy if it lets a
-    /// client open a session.
+    /// Returns the version of a server, or an empty text if the server does not report it. This call also serves as the health
+    /// check, so it fails if no session can be opened.
     async fn version(&self, node: &Node) -> Result<String, String> {
         self.access.open(node).await?;
         let said = self.access.status(node).await;

@@ -32,8 +32,8 @@ impl Registers for ZookeeperClient {
         written.map_err(of_change)
     }
 
-    /// Writes `to` if the value is `from`. If the client's server is behind, the client reads an old version of the znode, and
-    /// nothing is changed.
+    /// Writes `to` if the value is `from`. If the client's server is behind, the client may read an old version of the znode. The
+    /// write is conditional on that version, so it then changes nothing.
     async fn cas(&mut self, key: &Key, from: i64, to: i64) -> Result<Option<bool>, CallError> {
         let path = format!("{}/{key}", self.space);
         let version = match self.number(&path).await? {

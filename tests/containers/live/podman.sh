@@ -32,7 +32,7 @@ tables() { for network in /run/netns/*; do nsenter --net="$network" nft list tab
 verdicts --podman n1 n2 n3
 cuts 0 || fail "partition rules were left behind: $(tables)"
 for event in kill pause unpause; do
-  [ "$(podman events --stream=false --filter event=$event | wc -l)" = 2 ] || fail "Podman has not seen one $event in each run"
+  [ "$(podman events --stream=false --filter event=$event | wc -l)" = 2 ] || fail "expected exactly two $event events from Podman, one for each run"
 done
 orphaned --podman n1 n2 n3
 echo "Podman: all checks passed"

@@ -182,7 +182,7 @@ where
 }
 
 /// Tests the shortcut of a model: an algorithm that judges some histories without a search. Random histories that the shortcut
-/// cannot decide are skipped, since the search has no budget here.
+/// cannot decide are skipped, because this test disables the search by giving it a budget of zero steps.
 fn takes_shortcuts<M, A>(trial: Trial<M>, honest: impl Fn(Trial<M>) -> A)
 where
     M: Object,

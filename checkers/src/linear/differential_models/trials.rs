@@ -441,7 +441,7 @@ fn semaphores() {
         answers: |_| vec![()],
         initial: Some(2),
     };
-    // Sometimes grants one permit too many.
+    // This faulty semaphore has three permits instead of two, so it sometimes grants one too many.
     let generous = |_: Trial<Permits>| {
         let more = Trial::<Permits> {
             ask: trial.ask,

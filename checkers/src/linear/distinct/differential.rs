@@ -16,7 +16,8 @@ use crate::{
     oracle::cases,
 };
 
-/// The values inside an object. For the oracle and the search, this is the model of queues, stacks and priority queues.
+/// The values inside a queue, a stack or a priority queue. The oracle and the general linearizability search use this type as
+/// their model.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 struct Contents {
     object: Object,
@@ -219,7 +220,7 @@ fn agree(object: Object, judge: fn(&[Call]) -> Decision, seed: u64) {
     );
 }
 
-/// Compares the algorithm with the search, on histories that are too large for the oracle.
+/// Compares the algorithm with the general linearizability search, on histories that are too large for the oracle.
 fn agree_with_the_search(object: Object, judge: fn(&[Call]) -> Decision, seed: u64) {
     let mut rng = Pcg64Mcg::seed_from_u64(seed);
     let budget = Budget {

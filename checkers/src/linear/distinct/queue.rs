@@ -29,8 +29,8 @@
 //! no such violation, the "empty" answers do not restrict the order of the other calls. Proof:
 //!
 //! 1. Each call that returned "empty" has a moment at which no element is certainly in the queue. Cut the history at this moment.
-//!    For each element, the insertion and the removal can take effect on the same side of the cut. Assign the element to this
-//!    side. If one of its calls crosses the cut, shorten the call to the part on this side.
+//!    No element has to be in the queue at the cut, so each element's insertion and removal can take effect on the same side of
+//!    the cut. Assign the element to this side. If one of its calls crosses the cut, shorten the call to the part on this side.
 //! 2. On the left side, all calls start before the cut. On the right side, all calls end after the cut. So two calls of the same
 //!    side that overlapped still overlap after the shortening. Therefore no two elements of a side are in the wrong order, and each
 //!    side has a legal order.

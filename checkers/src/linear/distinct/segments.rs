@@ -117,7 +117,7 @@ impl Depth {
             node /= 2;
             above -= self.pending[node];
         }
-        unreachable!("no interval covers the position after the last call")
+        unreachable!("the position after the history's last call is always uncovered")
     }
 
     /// Returns the first uncovered position below this node. There must be such a position.

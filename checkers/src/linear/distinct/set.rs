@@ -11,14 +11,16 @@
 //! - Each call that did not see the element starts before x or ends after y.
 //!
 //! The third condition is easiest to fulfil if the element is present as briefly as possible. So let X be the latest possible
-//! x, and Y the earliest possible y. If Y is not after X, it is possible that the element was present for only a single
-//! moment. Every call is longer than that, so the third condition is fulfilled. If Y is after X, the element is certainly
-//! present from X to Y, and a call that lies completely within this time should have seen it.
+//! x, and Y the earliest possible y. If Y is not after X, the element may have been present for only a single
+//! moment. No call fits inside a single moment, so the third condition is fulfilled. If Y is after X, the element is certainly
+//! present from X to Y, and a call that lies completely within this time should have seen the element.
 //!
-//! **Unknown outcomes.** An addition of unknown outcome happened if and only if the element was seen or removed. Its end then
-//! counts as infinitely late. A removal of unknown outcome may have happened at any time after its start, or never. "Never"
-//! counts as later than all events. If there are several such removals, only the one that started first matters, since it
-//! allows the widest range for y. If another call certainly removed the element, the removals of unknown outcome had no effect.
+//! **Unknown outcomes.** An addition of unknown outcome is taken to have happened if and only if the element was seen or removed.
+//! The end of such an addition counts as infinitely late.
+//!
+//! A removal of unknown outcome may have happened at any time after its start, or never. "Never" counts as later than all
+//! events. If there are several such removals, only the one that started first matters, since it allows the widest range for y.
+//! If another call certainly removed the element, the removals of unknown outcome had no effect.
 
 use foldhash::fast::RandomState;
 use hashbrown::HashMap;
@@ -155,7 +157,7 @@ struct One {
     first_end: Limit,
     /// The latest start among the calls that saw the element.
     last_start: Limit,
-    /// A number above all ranks, which are the positions of the calls' starts and ends in the order of time.
+    /// A number greater than every rank. The rank of a call's start or end is its position among all starts and ends, sorted by time.
     ranks: u32,
 }
 

@@ -27,8 +27,8 @@
 //!
 //! A violation is proved by a chain of elements: in each gap of the component, one of these elements is certainly inside. The
 //! chain contains the insertion that ends first and the removal that starts last. These two calls decide which elements can be
-//! at the bottom, so the chain has no bottom either when it is judged alone. The smallest example is a chain of two elements:
-//! a pushed, b pushed, a popped, b popped.
+//! at the bottom. So even if the chain is judged alone, none of its elements can be at the bottom. The smallest example is a
+//! chain of two elements: a pushed, b pushed, a popped, b popped.
 //!
 //! **Complexity.** A component begins where the earliest insertion ends. It ends at the next gap in which no element is
 //! certainly inside (a *hole*), which the tree `depth` finds. The candidates for the bottom are the elements whose insertion

@@ -28,7 +28,7 @@ fn only(decision: Decision) -> (Pattern, Vec<i64>, Vec<usize>, String) {
 }
 
 #[test]
-fn a_queue_that_lets_one_overtake_another() {
+fn a_queue_that_dequeues_a_later_value_first() {
     // The value 1 went in before 2, but 2 came out first. The calls on the value 3 are not part of the violation.
     let history = calls(&[
         (Insert(1), 0, 1),
@@ -52,7 +52,7 @@ fn a_queue_that_lets_one_overtake_another() {
 }
 
 #[test]
-fn a_queue_that_forgets_what_is_first() {
+fn a_queue_that_skips_its_first_value() {
     let history = calls(&[(Insert(1), 0, 1), (Insert(2), 2, 3), (Remove(2), 4, 5)]);
     let (pattern, values, calls, _) = only(queue(&history));
     assert_eq!((pattern, values), (Pattern::WrongOrder, vec![1, 2]));
@@ -123,9 +123,9 @@ fn a_stack_that_takes_from_below() {
 #[test]
 fn a_stack_in_which_no_value_is_the_lowest() {
     // The value 1 is certainly inside from time 2 to time 6, the value 2 from time 5 to time 10, and the value 3 from time 9 to
-    // time 13. So the stack is never empty from time 2 to time 13, and one value must stay at the bottom all that time. It cannot
-    // be 1, which came out before any call tried to take 3. It cannot be 2 or 3, which went in after 1. The history becomes
-    // linearizable if any one of the three values is left out.
+    // time 13. So the stack is never empty from time 2 to time 13, and one value must stay at the bottom all that time. That
+    // value cannot be 1, because 1 was popped by time 11. It cannot be 2 or 3, because both were pushed after 1. The history
+    // becomes linearizable if any one of the three values is left out.
     let history = calls(&[
         (Insert(1), 0, 2),
         (Insert(2), 3, 5),

@@ -143,7 +143,7 @@ impl Violation {
                 list(&self.values)
             ),
             (Pattern::WrongOrder, Object::Stack) => format!(
-                "{last} was {inserted} on top of {first}, and while it was still there {first} was {removed}."
+                "{last} was {inserted} on top of {first}, but {first} was {removed} while {last} was still there."
             ),
             (Pattern::WrongOrder, Object::PriorityQueue) if self.values.len() == 2 => format!(
                 "{first} was {removed} while {last}, which is smaller, was definitely present."

@@ -14,9 +14,10 @@ use crate::linear::{Calls, Effect, Marks, Model, Names, Object, once};
 
 /// The content of one key of a store.
 ///
-/// A witness is a set of calls that proves a violation. A put or append of `s` may be removed from a witness if no remaining get
-/// of its key returned a text that contains `s`. The reason: after the call, the text contains `s` until the next put. No get saw
-/// `s`, so in any legal order, no get comes between the call and the next put. Removing the call thus changes no get's result.
+/// A witness is a set of calls that proves a violation. A put or append of a string `s` may be removed from a witness if no
+/// remaining get of its key returned a text that contains `s`. The reason: after the put or append, the text contains `s` until the
+/// next put. A get in that interval would have seen `s`, so a legal order has no get there. Removing the put or append thus changes
+/// no get's result.
 ///
 /// The search is faster if there are fewer distinct states. Call a text *unseen* if it is not a prefix of any text that a get
 /// returned. An unseen text matches no get, even after further appends, so all unseen texts count as one state. All other texts

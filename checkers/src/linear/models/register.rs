@@ -1,5 +1,6 @@
-//! Two models of registers. [`CasRegister`] supports read, write and compare-and-set, and is used to verify the certificates of
-//! [`Linearizable`](crate::Linearizable). [`VersionedRegister`] also has a version number, which counts its writes.
+//! Two models of registers for linearizability checks. [`CasRegister`] supports read, write and compare-and-set. It is used to
+//! verify the certificates of the checker [`Linearizable`](crate::Linearizable). A certificate proves that a history is linearizable.
+//! [`VersionedRegister`] has the same operations, and a version number that counts its writes.
 
 use history::{
     Register, Span,

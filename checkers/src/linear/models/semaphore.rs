@@ -1,4 +1,4 @@
-//! The model of a semaphore, whose permits clients acquire and release.
+//! The model of a semaphore: clients acquire and release a limited number of permits.
 
 use history::{
     Span,
@@ -8,8 +8,9 @@ use history::{
 use crate::linear::{Calls, Model, Object, once};
 
 /// A number of permits that clients acquire and release. A client may release permits that another client acquired, but never
-/// more permits than are currently taken. As with a [`Mutex`](super::Mutex), it is unknown which release belongs to which acquire,
-/// so no call may be removed from a witness (the calls that prove a violation).
+/// more permits than are currently taken. As with a [`Mutex`](super::Mutex), it is unknown which release belongs to which acquire.
+/// Removing one call of such a pair could make a legal history illegal. So no call may be removed from a witness (the calls that
+/// prove a violation).
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub struct Permits {
     all: u64,

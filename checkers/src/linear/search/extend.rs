@@ -10,7 +10,8 @@ use super::{
 };
 
 impl<M: Model> Search<'_, M> {
-    /// Adds all configurations that follow when one more open call takes effect.
+    /// Adds all configurations that follow from configuration number `at` when one more open call takes effect. `returning` is the
+    /// slot of the call whose return the search is processing.
     pub(super) fn extend(&mut self, at: usize, returning: u32) {
         let state = self.work.states[at];
         if state == NONE {
@@ -59,7 +60,7 @@ impl<M: Model> Search<'_, M> {
         let effect = self.problem.classes[self.class(returning as usize) as usize].effect;
         let mut overwritten: SmallVec<[u32; 16]> = SmallVec::new();
         if self.open[Effect::Overwrites as usize][word] & bit != 0 {
-            // The returning call already leads to this state, so no other overwriting call needs to lead to it now.
+            // Note the state to which the returning call leads. Other overwriting calls that lead there need not be tried now.
             overwritten.push(self.states.next(state, self.class(returning as usize)));
         }
         for (class, _, _, slot) in best {
@@ -101,9 +102,9 @@ impl<M: Model> Search<'_, M> {
         }
     }
 
-    /// Picks an overwriting call that leaves the current state unchanged, and lets it take effect permanently. All other
-    /// overwriting calls can then be placed right before the picked call, which hides their effects. This step helps only if some
-    /// overwriting call must still take effect, and is possible only before the state changes.
+    /// Picks an overwriting call that leaves the current state unchanged, and marks it as used. The other unused overwriting calls
+    /// then become free: they can be placed right before the picked call, which hides their effects. This step helps only if some
+    /// overwriting call is still due. The step is possible only while the state still equals the one that the picked call writes.
     fn absorb(&mut self, state: u32, row: &[u64], trail: u32, returning: u32) {
         if !self.overwriting_due(row) {
             return;
@@ -117,7 +118,7 @@ impl<M: Model> Search<'_, M> {
                 let slot = (w * 64) as u32 + left.trailing_zeros();
                 left &= left - 1;
                 let end = self.problem.ops[self.slots[slot as usize] as usize].end;
-                // The returning call takes effect anyway.
+                // Never pick the returning call, because it takes effect anyway.
                 if slot != returning && first.is_none_or(|(earliest, _)| end < earliest) {
                     first = Some((end, slot));
                 }

@@ -103,7 +103,7 @@ impl Frontier {
             .collect();
         let (_, _, others) = order.select_nth_unstable(width - 1);
         // Reset the list heads of the removed rows here, because the next `clear` only resets the heads of the remaining rows.
-        // This may cut off rows that remain, which is harmless: nothing uses the lists before the next `clear`.
+        // This may also unlink rows that are kept. That is harmless: nothing uses the lists before the next `clear`.
         for (_, at) in others.iter() {
             self.heads[self.states[*at] as usize] = NONE;
             self.states[*at] = NONE;
@@ -135,7 +135,7 @@ impl Frontier {
     }
 }
 
-/// Returns whether configuration `a` dominates `b`. Each call must be free in `a`, or in the same condition in both. In each
+/// Returns whether configuration `a` dominates `b`. Each call must be free in `a`, or due in both, or used in both. In each
 /// class of identical calls with unknown outcomes, `a` must not have used more calls than `b`.
 fn dominates(layout: Layout, a: &[u64], b: &[u64]) -> bool {
     let n = layout.words;

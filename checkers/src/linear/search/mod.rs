@@ -37,8 +37,8 @@
 //! Calls of unknown outcome stay open forever, and often one of them can explain the same results as another. So there may
 //! still be many configurations that are not dominated, and most of them are unlikely. The search therefore starts with a
 //! bounded *width*: if there are too many configurations, it only follows those that used the fewest calls of unknown outcome
-//! (a beam search). If this search finds an order, the order is valid. If none of the followed configurations continues, the
-//! search is repeated with a larger bound, and finally without one.
+//! (a beam search). If this search finds an order, the order is valid. If all the configurations that it follows reach a dead
+//! end, the search is repeated with a larger bound, and finally without a bound.
 //!
 //! Representation: each open call has a slot, which is reused after the call has returned. Identical calls form a *class*. A
 //! configuration is a row of words, `free | used | counts`. The first two parts are bit masks of the free and the used slots.
@@ -76,8 +76,8 @@ pub fn search<M: Model>(problem: &Problem<M>, budget: Budget) -> Answer {
         .unwrap_or_else(|| wide(problem, budget))
 }
 
-/// Searches with a bound on the number of configurations. If none of the followed configurations continues, returns
-/// [`Answer::Exhausted`], because a dropped configuration might have continued.
+/// Searches with a bound on the number of configurations. If all the configurations that were kept reach a dead end, returns
+/// [`Answer::Exhausted`], because a dropped configuration might have led to a legal order.
 pub(super) fn narrow<M: Model>(problem: &Problem<M>, budget: Budget, width: usize) -> Answer {
     let budget = Budget {
         steps: budget.steps / 16,
@@ -201,7 +201,7 @@ impl<'a, M: Model> Search<'a, M> {
                 trails.now = end;
             }
             self.give_back(slot_of[returned as usize]);
-            // Check the budget first: if it runs out in the middle of a step, an empty frontier proves no violation.
+            // Check the budget first. If it ran out in the middle of a step, the frontier may be empty even without a violation.
             let trails = self.trails.as_ref().map_or(0, Trails::bytes);
             let bytes = self.now.bytes() + self.work.bytes() + self.next.bytes() + trails;
             let known = self.states.states.len() * (std::mem::size_of::<M>() * 2 + 64);

@@ -8,9 +8,9 @@
 //!
 //! The calls outside the trail were *free* when they returned: they could take effect without influencing any other call. Each
 //! free call goes into a gap between two calls of the trail. The gap is chosen so that the free call changes nothing there, or so
-//! that the next call of the trail overwrites the change. Within a gap, the calls that change nothing come first, and each of the
-//! two groups is in order of invocation. Different gaps belong to different moments, and each free call was open at the moment
-//! of its gap. So the whole linearization respects real time.
+//! that the next call of the trail overwrites the change. Within a gap, the calls that change nothing come before the calls that
+//! are overwritten, and each group is in order of invocation. Each gap stands for a moment in the history, and each free call is
+//! placed at a moment when it was open. So the whole linearization respects real time.
 
 use super::{
     super::{

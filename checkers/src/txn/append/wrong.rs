@@ -14,8 +14,9 @@ use super::{
 };
 
 impl<'h> Lists<'h> {
-    /// Returns, for each read, whether it is a *stray*: a read that is not a prefix of the longest read. Also records the
-    /// violations in the strays and in the reads of `self.broken`.
+    /// Returns, for each read, whether it is a *stray*: a read that is not a prefix of the longest read. Also checks the strays and
+    /// the reads in `self.broken`, and adds their violations to `part`. A read is broken if it does not end with the reader's own
+    /// earlier appends.
     pub(super) fn stray(
         &mut self,
         table: &Table<'h>,

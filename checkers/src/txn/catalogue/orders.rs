@@ -1,5 +1,5 @@
-//! Part of the catalogue of anomalies. In the histories that these rows describe, no single cycle of dependencies can be proven.
-//! Even so, no order of the transactions explains what they read.
+//! The rows of the anomaly catalogue for histories in which no order of the transactions explains the reads. Unlike other
+//! anomalies, these cannot be proven by a single cycle of dependencies.
 
 use super::{Entry, Level::*, Row, Rule, Tier, Tier::*};
 

@@ -46,7 +46,7 @@ pub(super) fn entry(view: View, row: Row) -> Entry {
         View::Pram => row(
             "pram-violation",
             "session seen out of its order",
-            "a session saw a transaction of another session, but missed an earlier write of that session, or what it had seen before",
+            "a session saw a transaction of another session but missed an earlier write of that session, or a session missed a write that it had seen before",
             "process 1: w x 1, then w y 1 · process 2: r y → 1, then r x → nothing",
             &[Level::Pram],
             "replication that does not keep the order of a client's writes; a session that changes replicas",
@@ -55,7 +55,7 @@ pub(super) fn entry(view: View, row: Row) -> Entry {
         View::Causal => row(
             "causality-violation",
             "effect without its cause",
-            "a transaction missed something that had happened before what it saw",
+            "a transaction saw a write, but missed another write that causally precedes it",
             "T1: w x 1 · T2: r x → 1, w y 1 · T3: r y → 1, r x → nothing",
             &[Level::Causal],
             "replication that does not track what a write depends on",

@@ -232,7 +232,7 @@ pub(super) fn read_uncommitted(history: &History<Txn>, txns: &[Option<Small>]) -
     // allows.
     Some(any_commit(txns, |committed| {
         let mut all: Vec<usize> = committed.iter().map(|(i, _)| *i).collect();
-        let small = |i: usize| txns[i].as_ref().expect("it committed");
+        let small = |i: usize| txns[i].as_ref().expect("a committed transaction");
         let placed = |v: &i64| {
             let wrote = |t: &Small| {
                 t.steps

@@ -9,10 +9,12 @@
 use super::events::{Arc, Choice, Events, Why};
 use crate::txn::{graph::Label, views::Seen};
 
-/// A fact: one event comes before another.
+/// A fact: one event comes before another. In a serial order, each transaction is one event. With snapshots, each transaction
+/// has two events: its beginning and its commit.
 #[derive(Debug, Clone, PartialEq)]
 pub(in crate::txn) struct Fact {
-    /// The earlier event: its transaction, and whether the transaction writes in this event. `to` is the later event.
+    /// The earlier event: its transaction, and whether the event is a commit (always false in a serial order). `to` is the later
+    /// event.
     pub(super) from: (u32, bool),
     pub(super) to: (u32, bool),
     pub(super) because: Because,
@@ -30,7 +32,7 @@ pub(super) enum Because {
     Left(Why),
     /// The fact is an assumption.
     Supposed(Why),
-    /// The fact is one option of a choice. The lines show that the other option leads to a contradiction, which is the last line.
+    /// The fact is one option of a choice. The lines assume the other option, and end in a contradiction.
     Refuted(Why, Vec<Line>),
 }
 

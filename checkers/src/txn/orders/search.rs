@@ -1,12 +1,12 @@
-//! Searches for an order of transaction events, such as beginnings and commits, that explains all reads. The order must satisfy
-//! the known constraints and every choice (see `events`). A constraint, also called an arc, says that one event comes before
-//! another. A choice offers two constraints as its options, and at least one of the two must hold.
+//! Searches for an order of transaction events, such as beginnings and commits, that explains all reads. A *constraint*, also
+//! called an arc, says that one event comes before another. A *choice* offers two constraints as its options, and at least one
+//! of the two must hold. The order must satisfy every constraint and every choice that the module `events` provides.
 //!
 //! The search begins with an order that is close to the order in the recorded history. Key by key, it looks for choices that the
 //! order does not satisfy:
 //! - If one option would close a cycle, the other option must hold.
-//! - If both options are possible, the search takes the one that moves fewer events. It records this decision, and which
-//!   constraints depend on it.
+//! - If both options are possible, the search takes the one that moves fewer events. The search records this decision,
+//!   and tracks which later constraints depend on the decision.
 //! - If both options would close a cycle, an earlier decision was wrong. The search goes back to the last decision that the
 //!   contradiction depends on, and takes the other option there (conflict-directed backjumping, Prosser 1993).
 //! - If the contradiction depends on no decision, there is no order. The transactions in the contradiction prove this.
@@ -216,8 +216,9 @@ impl<'e> Search<'e> {
         }
     }
 
-    /// Returns the events that must be moved after the event `from` if the arc is added: the event `to`, and the events that must
-    /// come after `to`. If `from` itself is one of these, the arc is impossible, and the function returns the reason.
+    /// Returns the events that would have to move after `from` if the arc `from → to` were added. These are the events that are
+    /// reachable from `to` (including `to`) and currently come before `from`. If `from` itself is reachable from `to`, the arc
+    /// would close a cycle, and the function returns the reason.
     fn reach(&mut self, (from, to): Arc) -> Result<Result<Vec<u32>, Reason>, Stop> {
         if self.holds((from, to)) {
             return Ok(Ok(Vec::new()));
@@ -276,8 +277,8 @@ impl<'e> Search<'e> {
         reason
     }
 
-    /// Adds an arc. `reached` holds the event `to` and the events that must come after it. These events are moved after `from`
-    /// and after the events that must come before `from`.
+    /// Adds an arc. `reached` holds the events that `reach` returned for this arc. These events are moved so that they follow
+    /// `from` and all predecessors of `from`.
     fn add(&mut self, (from, to): Arc, reached: Vec<u32>, reason: Rc<Reason>) -> Result<(), Stop> {
         self.steps = self
             .steps

@@ -54,7 +54,7 @@ struct Words<'a> {
 impl Words<'_> {
     fn of(&self, txn: u32) -> String {
         let at = self.who.iter().position(|t| *t == txn);
-        format!("T{}", at.expect("the witness contains txn") + 1)
+        format!("T{}", at.expect("`who` lists every transaction") + 1)
     }
 
     fn key(&self, key: u32) -> String {

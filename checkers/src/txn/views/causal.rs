@@ -10,9 +10,11 @@
 //!
 //! For each transaction, a vector clock stores the prefix of each session that happened before the transaction. Among the writers
 //! of x in such a prefix, only the last one matters. The check takes O(n·k) for n reads and writes in k sessions, times a
-//! logarithm for finding that writer (Møldrup & Pavlogiannis 2025, section 4). Vectors are computed for [`WIDTH`] sessions at a
-//! time, so that memory use is linear. Each constraint that the rule adds (T2 comes before T1) is recorded as a *tie*. Constraints
-//! that already follow from a vector are left out, so the history of a strongly consistent store has few ties.
+//! logarithmic factor for finding that writer (Møldrup & Pavlogiannis 2025, section 4). Vectors are computed for [`WIDTH`]
+//! sessions at a time, so that memory use is linear.
+//!
+//! Each constraint that the rule adds (T2 comes before T1) is recorded as a *tie*. The tie is left out if the vectors show that
+//! T2 happened before T1 anyway. In a strongly consistent store this is usually the case, so its history has few ties.
 //!
 //! A read of a list depends on the append of every element that it returns. To express this with one edge, the happened-before
 //! graph has an additional node for each append, called a *hub*. The hub stands for its append and all earlier appends to the list.

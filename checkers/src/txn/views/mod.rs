@@ -57,8 +57,8 @@ pub(super) enum Link {
     Edge(u32, u32, Label),
     /// An order that follows from the rule of a level. The hops lead from the writer to the reader that should see the write.
     Tie(Tie, Vec<Hop>),
-    /// The reader read the version of `source`, which the writer replaced. The writer came after `source` because of a tie, or
-    /// because both are in one session.
+    /// An anti-dependency: `reader` read the version that `source` wrote, and `writer` replaced that version. `writer` came after
+    /// `source` because of a tie, or because both are in one session.
     Newer {
         reader: u32,
         writer: u32,
@@ -184,8 +184,8 @@ impl Ought {
         Self { facts, ties, fine }
     }
 
-    /// Collects the ties if the history has registers, because registers always need them. For lists, the graph of transactions
-    /// alone may show that no write was missed.
+    /// Collects the ties if the history has registers, which can only be checked with ties. Returns `None` if there are only
+    /// lists, because the dependency graph alone may then show that no write was missed.
     pub(super) fn of_registers(seen: &Seen<'_>) -> Option<Self> {
         let registers = seen.table.kinds.contains(&Kind::Register);
         registers.then(|| Self::of(seen))

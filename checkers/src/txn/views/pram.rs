@@ -7,13 +7,13 @@
 //! - T2 comes before T3 in the same session.
 //! - T3 or an earlier transaction of its session read from T2, or from a later transaction of T2's session.
 //!
-//! Lipton & Sandberg ("PRAM: a scalable shared memory", 1988) allow each session its own order (see [`weak`](crate::weak)). With
-//! one order for all sessions, causal consistency implies PRAM. The definition with a single order is that of Viotti & Vukolić
-//! ("Consistency in non-transactional distributed storage systems", 2016, 3.5).
+//! Lipton & Sandberg ("PRAM: a scalable shared memory", 1988) allow each session its own order (see [`weak`](crate::weak)). This
+//! module instead follows Viotti & Vukolić ("Consistency in non-transactional distributed storage systems", 2016, 3.5), who require
+//! one order for all sessions. Under their definition, causal consistency implies PRAM.
 //!
-//! The check keeps a vector for each session. The vector stores, for every other session, the last transaction that this session
-//! has read from. For causal consistency, a session would also take over the vectors of the transactions that it reads from. For
-//! PRAM, it does not. The check takes O(n·k) for n steps in k sessions.
+//! The check keeps a vector for each session S. For every other session, the vector stores the last of its transactions that S has
+//! read from. For causal consistency, S would also merge in the vectors of the transactions that it reads from. For PRAM, S does
+//! not merge them. The check takes O(n·k) for n steps in k sessions.
 
 use super::{Ties, View, facts::Facts};
 use crate::txn::incident::NOBODY;

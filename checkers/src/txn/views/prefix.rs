@@ -3,9 +3,9 @@
 //!
 //! The rule of the level: there is an order of commits that keeps the order of each session, and in which writers come before
 //! their readers. A transaction T3 must see the transactions that it read from, the earlier transactions of its session, and all
-//! transactions that come before one of these in the order of commits. *If T3 read the value that T1 wrote to x, and T2 also
-//! wrote x, and T3 must see T2, then T2 comes before T1* (Biswas & Enea 2019; Burckhardt et al. 2015, who call it global sequence
-//! protocol).
+//! transactions that come before one of these in the order of commits. Suppose that T1 and T2 both wrote x, and that T3 read T1's
+//! value. *If T3 must see T2, then T2 comes before T1* (Biswas & Enea 2019). Burckhardt et al. 2015 call this level the global
+//! sequence protocol.
 //!
 //! The level can also be defined by dependencies. An anti-dependency leads from a read to the write that replaced the value.
 //! A cycle is forbidden if each of its anti-dependencies comes directly after a session-order edge or a write-read edge
@@ -14,7 +14,8 @@
 //!
 //! The check is exact if the order of versions is known, as for lists. For registers, the problem is NP-complete, and the check
 //! only uses anti-dependencies that are certain. These have four sources: the initial value, a transaction that read a key and
-//! then wrote it, the constraints of causal consistency (ties), and the order of sessions. The check is sound, and takes O(steps).
+//! then wrote it, the constraints of causal consistency (ties), and the order of sessions. The check is sound. It takes O(n) time
+//! for n reads and writes.
 
 use super::{
     Tie,

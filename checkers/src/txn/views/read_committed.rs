@@ -1,13 +1,13 @@
 //! Judges the isolation level read committed, with sessions: once a transaction has seen a write of another transaction, its
 //! later reads see all writes of that transaction, or newer ones.
 //!
-//! The rule of the level: there is an order of commits that keeps the order of each session. *If T3 read something from T2, and
-//! afterwards read the value that T1 wrote to x, and T2 also wrote x, then T2 comes before T1.* This is the definition of read
+//! The level requires an order of commits that keeps the order of each session and obeys the following rule. *Suppose that T1 and T2
+//! both wrote x. If T3 read something from T2, and afterwards read x from T1, then T2 comes before T1.* This is the definition of read
 //! committed by Biswas & Enea, "On the complexity of checking transactional consistency", OOPSLA 2019. Bailis et al. 2013 define
 //! the same level without the order of sessions, and call it monotonic atomic view. The level is stronger than Adya's PL-2, which
 //! ignores the order of reads.
 //!
-//! After T3 has read from T2, it is enough to check T3's next read of x. Suppose that this read returns the value of T1. If T3
+//! After T3 has read from T2, it is enough to check T3's next read of x from a writer other than T2. Call that writer T1. If T3
 //! later reads x from another writer, the same rule puts that writer after T1, and therefore after T2. For each pair of T2 and T3,
 //! the check goes through T2's writes or through T3's keys, whichever are fewer. This takes O(n^1.5) time for n steps (Møldrup &
 //! Pavlogiannis, "AWDIT", PLDI 2025, section 3), times a logarithmic factor for the look-up.

@@ -56,7 +56,7 @@ fn by_sessions(facts: &Facts, from: u32, reader: u32) -> Vec<Hop> {
             }
         }
     }
-    best.expect("a read of the session explains each entry of its vector clock")
+    best.expect("each entry of a session's vector clock comes from a read in that session")
 }
 
 /// Returns the shortest path of session edges and write-read edges. Uses a breadth-first search backwards from the reader.

@@ -59,7 +59,7 @@ fn a_monotonic_view_that_fits_no_order_of_commits() {
 }
 
 #[test]
-fn fractured_reads_are_two_halves_of_two_transactions() {
+fn a_fractured_read_sees_half_of_each_of_two_transactions() {
     let drawing = r#"p0: |-txn [["w","x",1],["w","y",1]]-|
            p1: |-txn [["w","x",2],["w","y",2]]-|
            p2: |-txn [["r","x"],["r","y"]] -> [["r","x",1],["r","y",2]]-|"#;

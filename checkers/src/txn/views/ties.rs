@@ -7,7 +7,7 @@
 //! then T2 also sees everything that was committed before T1. So a write that T2 does not see was committed after T1.
 //!
 //! To find such cycles, the search keeps two copies of each node, called states. A path reaches the second copy if its last step
-//! was a session-order or write-read edge.
+//! was a session-order or write-read edge. Only the second copy of a transaction has outgoing anti-dependencies.
 
 use petgraph::visit::{GraphBase, GraphRef, IntoNeighbors, NodeIndexable};
 use rayon::prelude::*;
@@ -23,8 +23,8 @@ use crate::txn::{
 };
 
 /// The constraint that the transaction `from` comes before the transaction `to`. Both wrote the same key. The isolation
-/// level requires `reader` to see `from`, but `reader` read the value that `to` wrote. So `to` must be newer. If `to` is `NOBODY`,
-/// the version that was read is certainly older than `from`'s, which is a violation.
+/// level requires `reader` to see `from`, but `reader` read the value that `to` wrote. So `to`'s write must be the newer of
+/// the two. If `to` is `NOBODY`, the version that was read is certainly older than `from`'s, which is a violation.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(in crate::txn) struct Tie {
     pub(in crate::txn) from: u32,

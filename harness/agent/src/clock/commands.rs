@@ -32,8 +32,8 @@ use super::{
 const FIRST_LOOK: Duration = Duration::from_secs(15);
 /// The pause between two measurements while `probe` waits for a strobe to show a wrong time.
 const GLANCE: Duration = Duration::from_millis(2);
-/// The longest strobe period that `probe` uses to compute its timeout, which is two periods plus [`SLACK`]. Longer periods are
-/// capped, because `probe` must end within five seconds.
+/// The cap on the strobe period in the timeout of `probe`. That timeout is two periods plus [`SLACK`], and `probe` must end within
+/// five seconds.
 const LONGEST_HALF: Duration = Duration::from_secs(1);
 /// The additional time that `probe` waits, in case the machine is busy.
 const SLACK: Duration = Duration::from_secs(2);
@@ -398,7 +398,7 @@ fn other_half(name: &str) -> Duration {
     })
 }
 
-/// Returns whether the fault with this name has changed all these clocks, and all of them show the true time at this moment.
+/// Returns whether the fault with this name controls all these clocks, but they all show the true time at this moment.
 fn at_rest(all: &[Shown], name: &str) -> bool {
     all.iter()
         .all(|shown| shown.holder == name && shown.offset.abs() <= ERROR.as_secs_f64() * 1e3)

@@ -132,8 +132,8 @@ impl Ice {
                         ));
                     }
                     Stop::NotYet if looks < SPIN => looks += 1,
-                    // Sleep instead of yielding. On a busy machine, the kernel schedules a thread that has slept sooner than a
-                    // thread that has yielded.
+                    // Sleep instead of yielding. On a busy machine, a thread gets the CPU back sooner after a sleep than after
+                    // a yield.
                     Stop::NotYet => thread::sleep(GLANCE),
                 }
             }

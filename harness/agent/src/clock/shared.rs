@@ -1,5 +1,6 @@
 //! Creates the objects that libfaketime shares between processes: a semaphore and some memory. libfaketime is a library that
-//! shows a wrong time to the processes that load it. It needs these objects for clocks that advance with each reading.
+//! shows a wrong time to the processes that load it. It needs these objects for fake clocks that advance by a fixed step
+//! each time they are read.
 //!
 //! Schism does not use such clocks, but version 0.9.10 of libfaketime creates the objects in any case. This causes two
 //! problems. First, only the user who created the objects may open them. A process that changes its user (`su`, `setpriv`) loses

@@ -1,6 +1,6 @@
 //! Finds the processes that a clock fault affects. These are the processes that were chosen by process ID or by pid file, and all
-//! their descendants. If one of these processes leads a session, all members of the session are affected, too. So a child is
-//! still found after its parent has died.
+//! their descendants. If one of these processes leads a session, all members of the session are affected, too. This rule finds
+//! orphans, because a process stays in its session after its parent has died.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -176,7 +176,7 @@ mod tests {
     }
 
     #[test]
-    fn a_tree_is_its_root_and_all_below_and_no_other() {
+    fn a_tree_contains_only_its_root_and_the_descendants() {
         let shell = "sleep 60 & (sleep 60 & wait) & wait";
         let root = Ended(Command::new("sh").args(["-c", shell]).spawn().unwrap());
         let _stranger = Ended(Command::new("sleep").arg("60").spawn().unwrap());

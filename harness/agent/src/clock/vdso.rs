@@ -38,8 +38,8 @@ pub(super) struct Vdso {
 pub(super) enum Condition {
     /// The image is as the kernel made it.
     Pristine,
-    /// The functions are the kernel's, but the space for the shim contains unknown bytes. If a state can be decoded from these
-    /// bytes, they are the remains of an old shim.
+    /// The functions are the kernel's, but the space for the shim contains unknown bytes. If a `State` (the parameters of a
+    /// wrong clock) can be decoded from these bytes, they are the remains of an old shim.
     Littered(Option<State>),
     /// The image has our shim.
     Ours(State),

@@ -23,8 +23,8 @@ use super::{
     vdso::{Condition, Piece, Vdso, mapping},
 };
 
-/// The time that threads are given to leave the shim. Checking where each thread is would not be enough: a signal handler may
-/// have interrupted a thread in the shim, and from outside one cannot see that the thread will return there.
+/// The time that threads are given to leave the shim. It would not be enough to check each thread's program counter. A signal
+/// handler may have interrupted a thread in the shim, and the counter does not show that the thread will return there.
 pub(super) const LEAVE: Duration = Duration::from_millis(20);
 
 /// A process whose clock can be changed, with an open handle to its memory.

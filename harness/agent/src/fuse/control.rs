@@ -38,7 +38,7 @@ pub(super) enum Request {
     Clear(Option<String>),
     /// Only return the statistics.
     Stats,
-    /// Write all unsynced changes to the disk, and write later changes immediately. This request comes before unmounting.
+    /// Prepare for unmounting: remove all rules, write all unsynced changes to the disk, and write later changes immediately.
     HoldNothing,
 }
 

@@ -272,7 +272,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn it_reads_as_plain_bytes_would(
+        fn an_image_reads_the_same_as_a_plain_byte_vector(
             start in proptest::collection::vec(1..=255_u8, 0..60),
             steps in proptest::collection::vec((change(), 0..10_u8, 0..70_u64, 0..40_usize), 0..40),
         ) {
@@ -316,13 +316,13 @@ mod tests {
                 image.change(change.clone());
             }
             prop_assert_eq!(image.unsynced(), &later[..]);
-            // Beyond the end of the file on the disk, the test reads zeros, as the filesystem does.
             for change in &later {
                 apply(change, &mut disk);
             }
             image.synced();
             prop_assert!(!image.is_clean());
             prop_assert_eq!(image.size(), seen.len() as u64);
+            // The file on the disk may be shorter than the image. Return zeros beyond the file's end, as the filesystem does.
             let read = image.read(0, 1000, |at, out| {
                 for (i, byte) in out.iter_mut().enumerate() {
                     *byte = disk.get(at as usize + i).copied().unwrap_or(0);

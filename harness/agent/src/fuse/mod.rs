@@ -68,7 +68,7 @@ enum Deed {
     Mounted {
         /// The directory.
         dir: PathBuf,
-        /// The word that names the owner.
+        /// The owner's name, as given to `mount`.
         #[arg(long, default_value = "")]
         owner: String,
     },

@@ -10,7 +10,7 @@ use super::image::Change;
 /// The number of bytes that a disk writes completely or not at all.
 const SECTOR: u64 = 512;
 
-/// The unsynced changes of a file that survive.
+/// The rule that decides which of a file's unsynced changes survive.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize, clap::ValueEnum)]
 #[serde(rename_all = "kebab-case")]
 pub(super) enum Survive {

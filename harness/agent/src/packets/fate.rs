@@ -1,5 +1,5 @@
 //! Decides the fate of one packet: whether and when it arrives, whether it arrives twice, and whether it is damaged. The
-//! decision depends only on the packet's rule, the link's state and the random numbers, so the same seed gives the same result.
+//! decision depends only on the link's settings, its state and the random numbers, so the same seed gives the same result.
 //! Times are measured from the start of the process that delays the packets.
 //!
 //! The effects apply in the same order as in netem, Linux's network emulator (tc-netem(8)). Loss comes first. A packet that

@@ -300,7 +300,7 @@ mod tests {
     }
 
     #[test]
-    fn an_answer_is_known_by_its_number_and_its_bytes() {
+    fn answers_are_matched_by_identifier_and_checked_for_damage() {
         for to in [FOUR, SIX] {
             let said = |sequence, damaged| Some(Answer { sequence, damaged });
             let mut reply = echo(to, request(to, 7, 300, 64));

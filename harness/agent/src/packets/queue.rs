@@ -1,6 +1,6 @@
 //! Controls a netfilter queue (NFQUEUE), in which the kernel holds packets until this program gives a verdict on each. Each queue
 //! is controlled through its own netlink socket. When the socket closes for any reason, the kernel drops the held packets.
-//! Firewall rules with `--queue-bypass` then let all other packets pass.
+//! Firewall rules with `--queue-bypass` then let all later packets pass.
 
 use std::{
     io,

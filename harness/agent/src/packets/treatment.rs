@@ -144,7 +144,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_rule_is_read_whole() {
+    fn every_field_of_a_rule_is_parsed() {
         let rule: Rule = "10.0.0.2,fd00::2 delay=50000 jitter=10000 distribution=pareto loss=12.5 duplicate=1 reorder=25 corrupt=100 undetected=true rate=1000000"
             .parse()
             .unwrap();

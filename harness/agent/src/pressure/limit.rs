@@ -154,7 +154,7 @@ impl Keeper {
 
     fn write_down(&self) -> Result<(), Failure> {
         let all: Vec<&Lowered> = self.lowered.values().collect();
-        let text = serde_json::to_vec(&all).expect("numbers are JSON");
+        let text = serde_json::to_vec(&all).expect("numbers always serialize to JSON");
         let new = self.file.with_extension("limits-new");
         fs::write(&new, text)
             .and_then(|()| fs::rename(&new, &self.file))

@@ -97,8 +97,8 @@ impl Identity {
             Err(Errno::SRCH) => return Ok(()),
             fd => fd?,
         };
-        // Another process may have received this ID before the descriptor was opened. The descriptor itself always refers to the
-        // same process, so check the identity now.
+        // Another process may have received this ID before the descriptor was opened. So check the identity now. One check is
+        // enough, because an open descriptor always refers to the same process.
         if !self.is_alive() {
             return Ok(());
         }

@@ -35,7 +35,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_chunk_is_whole_on_all_nodes_but_one() {
+    fn every_chunk_belongs_to_exactly_one_stripe() {
         let own = |index, of| {
             let stripe = Stripe {
                 chunk: 10,

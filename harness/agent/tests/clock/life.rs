@@ -82,7 +82,7 @@ fn a_drifting_clock_drifts() {
 }
 
 #[test]
-fn a_strobe_is_read_when_it_is_away_from_the_true_time() {
+fn the_probe_of_a_strobing_clock_reports_the_nonzero_offset() {
     if !possible() {
         return;
     }
@@ -208,7 +208,7 @@ fn a_keeper_given_pids_ends_when_those_processes_end() {
 }
 
 #[test]
-fn what_makes_no_sense_is_refused_with_the_reason() {
+fn invalid_arguments_are_refused_with_the_reason() {
     for (args, reason) in [
         (&["apply", "--name", "../x", "--pid", "1"][..], "--name"),
         (&["apply", "--name", "x"], "--pid-file or --pid"),

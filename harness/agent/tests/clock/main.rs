@@ -7,7 +7,7 @@
 #![expect(
     clippy::unwrap_used,
     clippy::print_stdout,
-    reason = "a test that cannot go on has failed; how long systems were stopped is worth knowing, and never asserted"
+    reason = "a panic is the right way to fail a test; how long systems were stopped is worth knowing, and never asserted"
 )]
 
 mod agent;

@@ -62,7 +62,7 @@ fn what_was_synced_survives_and_what_was_not_is_lost() {
 }
 
 #[test]
-fn a_disk_may_keep_the_first_writes_or_some_or_parts_of_one() {
+fn a_power_failure_keeps_a_prefix_a_subset_or_torn_parts_of_unsynced_writes() {
     let Some(space) = Space::mounted(&[]) else {
         return;
     };
@@ -189,7 +189,7 @@ fn faults_select_by_call_path_and_probability_and_are_cleared_separately() {
     let (ok, failed): (Vec<bool>, Vec<bool>) = (0..100).map(tried).partition(|ok| *ok);
     assert!(
         ok.len() > 50 && failed.len() > 3,
-        "{} {}",
+        "{} writes succeeded, {} failed",
         ok.len(),
         failed.len()
     );
@@ -237,9 +237,15 @@ fn step(rng: &mut Pcg64, files: [&Path; 2]) {
         let meta = std::fs::metadata(path).unwrap();
         (meta.len(), meta.nlink(), meta.mode())
     });
-    assert_eq!(results[0], results[1], "after {deed} at {at} of {len}");
+    assert_eq!(
+        results[0], results[1],
+        "the metadata differs after operation {deed} (offset {at}, length {len})"
+    );
     let [here, there] = files.map(|p| std::fs::read(p).unwrap());
-    assert!(here == there, "files differ after {deed} at {at} of {len}");
+    assert!(
+        here == there,
+        "the contents differ after operation {deed} (offset {at}, length {len})"
+    );
 }
 
 #[test]

@@ -5,7 +5,10 @@
 //!
 //! The tests need root, `unshare`, `nsenter`, `setpriv`, `ip` and /dev/fuse. If one of these is missing, the tests print a message
 //! and are skipped. With `SCHISM_REQUIRE_ROOT=1`, they fail instead.
-#![expect(clippy::unwrap_used, reason = "a test that cannot go on has failed")]
+#![expect(
+    clippy::unwrap_used,
+    reason = "a panic is the right way to fail a test"
+)]
 
 mod files;
 mod life;

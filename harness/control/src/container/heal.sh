@@ -1,5 +1,5 @@
 # Heals a network cut (partition) of a container. $1 is the name of the cut, and the other arguments are the command that heals
-# it.
+# the cut. That command is skipped if the container is not running. `lock`, `find`, `within` and `$cuts` come from engine.sh.
 lock
 rm -f "$cuts/$1"
 shift

@@ -1,4 +1,5 @@
 # Prints whether the container serves clients. $1 is the port that clients use, and $2 is the same port inside the container.
+# `find` is a function from engine.sh. It sets `pid` to a process in the container, and fails if there is none.
 find || { echo "silent at port $1"; exit 0; }
 # A frozen container does not serve. The kernel reports whether the container is frozen.
 while IFS=: read -r _ controllers group; do

@@ -25,9 +25,9 @@ find && exit 0
 family STOP
 if left; then
   end
-  echo "it ended at once and left other processes behind. The start command must keep the server in the foreground. Its log ends with:" >&2
+  echo "the server exited right after it started and left other processes behind. The start command must keep the server in the foreground. Its log ends with:" >&2
 else
-  echo "the container exited right after it started; its log ends with:" >&2
+  echo "the server exited right after it started; its log ends with:" >&2
 fi
 tail -n 5 "$log" >&2
 exit 1

@@ -2,8 +2,9 @@
 //! server no password and no command.
 //!
 //! A server has several keys of different types, and presents a key of the type that the client prefers. So schism reads the
-//! trusted keys first, and then asks for their types, as OpenSSH does (ssh_config(5), `HostKeyAlgorithms`). Otherwise, a host whose
-//! RSA key is trusted could present its Ed25519 key, for example, and would count as unknown or changed.
+//! trusted keys first, and tells the server that it prefers keys of those types. OpenSSH does the same (ssh_config(5),
+//! `HostKeyAlgorithms`). Otherwise, a host whose RSA key is trusted could present its Ed25519 key, for example, and would count as
+//! unknown or changed.
 //!
 //! Schism reads `known_hosts` as OpenSSH does (sshd(8), "SSH_KNOWN_HOSTS FILE FORMAT"). Names are plain or hashed. For a
 //! port other than 22, the name is `[host]:port`. If no key is listed for `[host]:port`, a key listed for `host` alone is

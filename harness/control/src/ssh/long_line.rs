@@ -3,8 +3,9 @@
 /// The length in bytes of the longest command that is sent directly.
 const LONGEST: usize = 8000;
 
-/// A script that reads `$0` lines from standard input and runs them as a command. If the input ends early, the script runs nothing.
-/// read(1) never consumes input beyond the end of a line, so the command gets all of the remaining input.
+/// A script that reads a command from standard input and runs it. `$0` is the number of lines in the command. If the input ends
+/// early, the script runs nothing. read(1) never consumes input beyond the end of a line, so the command gets all of the remaining
+/// input.
 const READ: &str = r#"n=$0 all=
 while [ $((n -= 1)) -ge 0 ]; do IFS= read -r line || exit 125; all="$all$line
 "; done

@@ -75,8 +75,8 @@ fn configure(socket: &TcpStream) -> std::io::Result<()> {
 }
 
 /// Waits for the first bytes from the server, and leaves them in the stream. Returns an error if they are not an SSH banner.
-/// libssh2 itself would skip any number of other lines before the banner. RFC 4253, section 4.2, allows a server to send such
-/// lines, but no server that we know does so.
+/// This check is stricter than libssh2, which would skip any number of other lines while it waits for the banner. RFC 4253,
+/// section 4.2, allows a server to send lines before the banner, but no server that we know does so.
 fn greeted(socket: &TcpStream, until: Instant) -> Result<(), String> {
     const GREETING: &[u8] = b"SSH-";
     let mut seen = [0; 40];

@@ -53,7 +53,7 @@ fn a_command_ended_by_a_signal_says_so() {
 }
 
 #[test]
-fn the_status_is_awaited_where_output_ends_early() {
+fn the_exit_status_is_returned_even_if_the_output_closes_early() {
     let Some(sshd) = Sshd::start() else { return };
     let out = sshd
         .connect()

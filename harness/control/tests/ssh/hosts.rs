@@ -27,7 +27,7 @@ fn complaint(result: Result<Ssh, Error>) -> String {
 }
 
 #[test]
-fn a_known_host_is_accepted_in_plain_and_hashed() {
+fn a_known_host_is_accepted_whether_its_name_is_plain_or_hashed() {
     let Some(sshd) = Sshd::start() else { return };
     with(&sshd, &line(&sshd, "ed25519")).unwrap();
     let hash = Process::new("ssh-keygen")
@@ -42,7 +42,7 @@ fn a_known_host_is_accepted_in_plain_and_hashed() {
 }
 
 #[test]
-fn an_unknown_host_is_refused_with_what_to_do() {
+fn an_unknown_host_is_refused_with_instructions() {
     let Some(sshd) = Sshd::start() else { return };
     let other = line(&sshd, "ed25519").replace("127.0.0.1", "127.0.0.9");
     for known in ["", "# nothing\n\n", &other] {

@@ -1,8 +1,8 @@
 //! Combines several child generators into one generator, which takes its next call from whichever child has a call ready.
 //!
-//! A child returns a call only if the call can start now. So the search ends at the first child that has a call: no other child
-//! can have an earlier call. The next search starts at the following child, so the children take turns even if some of them always
-//! have a call.
+//! The generator asks its children one by one, and takes the first call that it gets. No other child can have an earlier call,
+//! because a child returns a call only if the call can start now. Next time, the generator begins with the following child, so the
+//! children take turns even if some of them always have a call.
 
 use history::{Event, Nanos, Operation};
 

@@ -35,9 +35,9 @@ use crate::{Boxed, Generator, Seed, Workers};
 
 /// Methods that change a generator. With them, the description of a workload reads from left to right.
 ///
-/// The trait is implemented for every type. Its methods do not depend on the `Operation` (the type that defines the calls and
-/// returns of a workload). So a source such as `calls([…])` works for every `Operation` whose call type matches its elements. The
-/// compiler infers the `Operation` only where the finished generator is used.
+/// An `Operation` is the type that defines the calls and returns of a workload. A source such as `calls([…])` is a generator for
+/// every `Operation` with a matching call type. So the compiler can infer the `Operation` only where the finished generator is
+/// used. For this reason, the trait is implemented for every type, and its methods (except `boxed`) do not name an `Operation`.
 pub trait GeneratorExt: Sized {
     /// Makes at most `n` calls.
     fn limit(self, n: u64) -> Limit<Self> {

@@ -24,7 +24,7 @@ use super::{
 const BLOCK: usize = if cfg!(test) { 200 } else { 1 << 18 };
 /// The number of blocks per thread in one batch. The threads wait for each other only at the end of a batch.
 const EACH: usize = 8;
-/// The length in bytes below which a batch of a single block is parsed without starting threads.
+/// A length in bytes. If a batch has only one block, and the block is shorter than this, no threads are started to parse it.
 const FEW: usize = BLOCK / 2;
 /// The greatest length of a block in bytes. If no op seems to end within this length, the text is read op by op.
 const LONGEST: usize = 64 * BLOCK;

@@ -200,7 +200,7 @@ pub(super) struct Builder<O: Operation> {
     resumed: BTreeMap<Process, Process>,
     /// The last index that was written in the text.
     written: Option<i64>,
-    /// The last time of a completion that was written in the text.
+    /// The time of the most recent completion, as written in the text.
     completed: Option<i64>,
     /// A cache of the failure reasons that have an error class and no detail. Each is stored once.
     reasons: Vec<Reason>,

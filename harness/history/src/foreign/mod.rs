@@ -142,7 +142,7 @@ pub struct Foreign {
     pub caller: Caller,
     /// The function. Histories with a single function sometimes leave it out.
     pub f: Option<Arc<str>>,
-    /// The key, if it has a field of its own.
+    /// The key, if the op has a separate field for the key.
     pub key: Option<Datum>,
     /// The value; nil if there is none.
     pub value: Datum,

@@ -39,7 +39,8 @@ pub fn read_registers<R: Read>(
 ) -> Result<Imported<Register>, ForeignError> {
     let mut registers = Registers::new(assumptions);
     loop {
-        // Read one op with the general parser first. The text before the first op shows whether a list encloses all ops.
+        // Read one op with the general parser first. The parser learns from the text before the first op whether the ops are
+        // enclosed in a list.
         match text.pull()? {
             Pulled::Op(op) => registers.take(&op)?,
             Pulled::Txn(ended, place) => {

@@ -9,7 +9,7 @@ use crate::{Key, Process, edn::Names};
 
 /// The bytes that end a number or a name.
 const ENDS: [bool; 256] = table(b" \t\n\r,()[]{}\";");
-/// The bytes that end a name, and those that names seldom contain.
+/// The bytes that end a name or are rare in names: delimiters, the backslash, control characters and non-ASCII bytes.
 const UNUSUAL: [bool; 256] = {
     let mut table = table(b" \t\n\r,()[]{}\"\\;");
     let mut byte = 0;

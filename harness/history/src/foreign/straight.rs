@@ -231,7 +231,7 @@ mod tests {
         #![proptest_config(cases())]
 
         #[test]
-        fn a_text_is_read_in_blocks_as_it_is_one_op_after_the_other(ops in ops(), vector in any::<bool>()) {
+        fn edn_reads_the_same_in_blocks_and_op_by_op(ops in ops(), vector in any::<bool>()) {
             let text = ops.concat();
             agree(&if vector { format!("[{text}]") } else { text });
         }

@@ -56,7 +56,7 @@ impl std::fmt::Display for Start {
     }
 }
 
-/// Converts ops to a history of transactions on lists and registers. Each op says that a call began, or how it ended.
+/// Converts ops to a history of transactions on lists and registers. An op records the start or the outcome of a call.
 ///
 /// The function of a call is `txn`, or is missing. Its value is a list of steps: `[:append KEY VALUE]`, `[:w KEY VALUE]` and
 /// `[:r KEY SEEN]`, where `SEEN` is nil, an integer or a list of integers. Knossos writes `:write` and `:read`.
@@ -95,9 +95,9 @@ pub fn read_transactions<R: Read>(mut text: Reader<R>) -> Result<Imported<Txn>, 
     }
 }
 
-/// The transactions from one block of text, stored one after the other. Transactions written in an unusual form are left out.
-/// With this layout, the threads that read blocks need not allocate memory for each call. Only the thread that builds the history
-/// allocates per call.
+/// The transactions from one block of text, stored one after the other. With this layout, the threads that read blocks need not
+/// allocate memory for each call. Only the thread that builds the history allocates per call. Transactions written in an unusual
+/// form are not stored here, but go through the general parser.
 #[derive(Default)]
 struct Usual {
     steps: Vec<TxnStep>,

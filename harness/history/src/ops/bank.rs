@@ -34,7 +34,7 @@ pub enum BankCall {
 pub enum BankReturn {
     /// The money was moved.
     Done,
-    /// The balances of all accounts; `None` if an account exists but its balance is missing.
+    /// The balances of all accounts. A balance is `None` if the account exists but its balance is missing.
     Balances(BTreeMap<Key, Option<i64>>),
 }
 
@@ -117,7 +117,7 @@ impl Codec for Bank {
         }
     }
 
-    /// Describes a read with the total first, because a drawing has no room for all balances.
+    /// Describes a call and its answer. For a read, the total comes first, because a diagram may lack the room to show every balance.
     fn describe(call: &BankCall, ret: &BankReturn) -> String {
         let call = Self::describe_call(call);
         let BankReturn::Balances(balances) = ret else {

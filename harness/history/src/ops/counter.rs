@@ -121,7 +121,7 @@ mod tests {
     use crate::ops::json::tests::{refused, there_and_back};
 
     #[test]
-    fn calls_and_returns_come_back() {
+    fn calls_and_returns_survive_encoding_and_decoding() {
         let call = |op| CounterCall { key: None, op };
         there_and_back::<Counter>(&call(CounterOp::Add(-3)), &CounterReturn::Done);
         there_and_back::<Counter>(&call(CounterOp::Add(1)), &CounterReturn::Value(7));

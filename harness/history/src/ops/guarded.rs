@@ -75,7 +75,7 @@ mod tests {
     use crate::ops::json::tests::{refused, there_and_back};
 
     #[test]
-    fn calls_and_returns_come_back() {
+    fn calls_and_returns_round_trip() {
         let key = Key::Int(3);
         there_and_back::<Guarded>(&GuardedCall { key, row: 2 }, &GuardedReturn);
         let other = RawValue::from_string("[null,6]".to_owned()).expect("JSON");

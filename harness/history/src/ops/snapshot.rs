@@ -1,4 +1,4 @@
-//! Registers that are written one at a time and read several at a time. This is the simplest operation that shows whether a read
+//! Registers that are written one at a time and read several at a time. They are the simplest way to test whether a read
 //! sees several objects at the same moment. The calls have the same names as in Jepsen's workloads `long-fork` and
 //! `causal-reverse`.
 

@@ -244,8 +244,8 @@ fn paired(bytes: &[u8]) -> usize {
     }
 }
 
-/// Checks the length of an error message that is truncated before users see it. The message may quote the whole input, whose
-/// length is `text`, but must not add much to it.
+/// Checks the length of an error message that is truncated before users see it. `text` is the length of the input. The message
+/// may quote the whole input, so the limit grows with `text`.
 fn quoted(reason: &str, text: usize) -> usize {
     assert!(
         reason.len() <= MESSAGE + 8 * text,

@@ -155,7 +155,7 @@ fn a_lab_inherits_no_file_descriptors() {
 }
 
 #[test]
-fn dropping_an_owned_lab_is_its_end() {
+fn dropping_an_owned_lab_tears_it_down() {
     if !possible() {
         return;
     }

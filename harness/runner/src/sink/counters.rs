@@ -87,7 +87,7 @@ pub struct Snapshot {
     pub p50: Option<Duration>,
     /// The 99th percentile of the latency of the ok calls.
     pub p99: Option<Duration>,
-    /// The driver's last message.
+    /// The latest notice about the run, such as a stall, with its time.
     pub notice: Option<(Nanos, Notice)>,
 }
 

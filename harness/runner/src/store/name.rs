@@ -56,7 +56,7 @@ pub(super) fn check(name: &str) -> Result<(), Error> {
     })
 }
 
-/// Returns the id of a run, such as `20261121T024512Z-k3f9`.
+/// Returns the id of a run, such as `20261121T024512Z-k3f9x`.
 pub(super) fn run_id(started: DateTime<Utc>, suffix: &str) -> Result<String, Error> {
     let id = format!("{}-{suffix}", started.format(TIME));
     check(&id).map(|()| id)
@@ -67,7 +67,7 @@ pub fn is_run_id(name: &str) -> bool {
     parse_run_id(name).is_some()
 }
 
-/// Returns the id of a suite, such as `20261121T024512Z-b7kx`.
+/// Returns the id of a suite, such as `20261121T024512Z-b7kx4`.
 pub fn suite_id(started: DateTime<Utc>, suffix: &str) -> Result<String, Error> {
     run_id(started, suffix)
 }

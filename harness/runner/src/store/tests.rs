@@ -89,7 +89,7 @@ fn a_run_goes_from_running_to_complete() {
 }
 
 #[test]
-fn a_run_whose_process_is_gone_is_interrupted_however_little_it_left() {
+fn a_run_without_a_live_owner_is_interrupted_even_if_its_files_are_damaged() {
     let (_dir, store) = store();
     type Damage = fn(&RunDir);
     let cases: [(&str, Damage); 4] = [
@@ -315,7 +315,7 @@ fn files_are_replaced_whole_and_lines_are_appended() {
 }
 
 #[test]
-fn what_is_not_a_run_is_passed_over() {
+fn entries_that_are_not_runs_are_not_listed() {
     let (_dir, store) = store();
     store.create("bank", "none", at(0), "aaaa").unwrap();
     fs::create_dir_all(store.root().join("bank/none/notes")).unwrap();

@@ -1,7 +1,10 @@
 //! Tests the driver against fake in-memory targets. The driver is the component that makes the calls of a run. The tests check
 //! what the driver records, and that it never hangs.
 
-#![expect(clippy::unwrap_used, reason = "a test that cannot go on has failed")]
+#![expect(
+    clippy::unwrap_used,
+    reason = "a panic is the right way to fail a test"
+)]
 
 mod fake;
 mod order;
@@ -188,7 +191,7 @@ fn a_panic_is_an_outcome_and_a_notice() {
 }
 
 #[test]
-fn calls_without_a_connection_fail_and_attempts_grow_rare() {
+fn calls_without_a_connection_fail_and_reconnects_back_off() {
     for manner in [Manner::Refuses, Manner::RefusesLate] {
         paused(async {
             let mut rig = Rig::new(2, &[manner]);

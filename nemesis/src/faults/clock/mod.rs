@@ -102,8 +102,9 @@ const DRIFT: u32 = 200_000;
 /// The smallest drift, in parts per million. At this rate, a clock gains or loses 10 ms per second, which is soon measurable.
 const LEAST_DRIFT: u32 = 10_000;
 const DRIFTS: RangeInclusive<u32> = LEAST_DRIFT..=500_000;
-/// The largest difference between the requested and the measured error, in milliseconds: `EXACT` allows for the precision of the
-/// clock itself. `ASKED` also allows for the time that a process on a busy machine needs to answer.
+/// The tolerances between the requested and the measured error, in milliseconds. `EXACT` allows only for the precision of the
+/// clock itself. `ASKED` applies when the system is asked for its clock's error, so it also allows for the time that a process on
+/// a busy machine needs to answer.
 const EXACT: i64 = 2;
 const ASKED: i64 = 9;
 
@@ -324,7 +325,7 @@ impl Deed {
             Self::Drift(rate) => vec!["--drift".into(), rate.to_string()],
         }
     }
-    /// Returns the expected measurement while the fault is in force, in milliseconds.
+    /// Returns the expected measurement while the fault is in force, in milliseconds. `error` is the tolerance.
     fn expect(&self, error: i64) -> Expect {
         match self {
             Self::Jump(by) | Self::Strobe(by, _) => Expect::Between(by - error, by + error),

@@ -1,7 +1,7 @@
 # Starts a loop that kills a process and starts it again. $1 is the name of the loop. $2 and $3 are the commands that kill and
 # start the process. $4 and $5 say how long the process stays down and up, in tenths of a second. $6 is the number of rounds.
 # The loop sleeps in short steps, so that it quickly notices a request to stop. A start command that is already running is not
-# interrupted by the request.
+# interrupted by the request. The variable `dir` and the function `find` come from place.sh.
 umask 077
 mkdir -p "$dir" && [ -O "$dir" ] && [ ! -L "$dir" ] || { echo "$dir is not a directory owned by this user" >&2; exit 1; }
 find "$1" && exit 0

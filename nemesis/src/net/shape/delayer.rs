@@ -1,4 +1,4 @@
-//! Starts and ends the delayer (`schism node packets`), a program on a node that delays, loses or changes packets. Firewall
+//! Starts and stops the delayer (`schism node packets`). This program runs on a node and delays, drops or alters packets. Firewall
 //! rules pass the packets to the delayer through a kernel queue (NFQUEUE).
 //!
 //! Each fault has its own iptables chain in the table `mangle` or `raw`, for IPv4 and IPv6. The chain is filled before the jump

@@ -1,9 +1,9 @@
 //! Shapes network traffic: applies delay, loss and other effects to chosen links, separately for each direction.
 //!
 //! A link is shaped at one of its ends. If the kernels of all nodes have tc netem, netem shapes the packets at the sender.
-//! Otherwise, schism's own *delayer* (`schism node packets`) shapes them at the receiver. Schism detects once which of the two
-//! the nodes support. It also measures the normal round-trip time between every two nodes. Later measurements are compared with
-//! these times.
+//! Otherwise, schism's own *delayer* (`schism node packets`) shapes them at the receiver. Schism checks once which method the
+//! nodes support. It also measures the normal round-trip time between every two nodes. Later measurements are compared with these
+//! times.
 
 mod delayer;
 mod detect;
@@ -104,7 +104,7 @@ impl Shaper {
         }
     }
 
-    /// Returns the part of this effect that netem cannot do here, and the setting that asks for it.
+    /// Returns why netem cannot produce this effect here, and the name of the unsupported setting; `None` if netem can.
     pub(crate) fn beyond_netem(&self, effect: &Effect) -> Option<(&'static str, &'static str)> {
         if effect.corrupt > 0.0 && effect.undetected {
             return Some(("netem cannot recompute checksums", "undetected"));

@@ -1,4 +1,5 @@
 # Prints how many packets the firewall rules of a network partition have dropped in a pod. $1 is the name of the partition.
+# The functions `list`, `look`, `equipped` and `within` come from pods.sh.
 list
 look "$node" && equipped || { echo "its pod has no partition rules" >&2; exit 1; }
 table=$(within nft list table inet "schism_$1") || exit 1

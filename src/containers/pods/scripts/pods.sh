@@ -7,7 +7,7 @@
 #   $6  the name of the node
 kubectl=$1 list=$2 tools=$3 image=$4 names=$5 node=$6
 shift 6
-# The marker file for the end of the node's pod. `state.sh` reports the end and removes the file.
+# A marker file, which records that the node's pod was deleted. `state.sh` reports the pod as ended, and then removes the file.
 ended=$names/ended_$node
 # The timeout for one call of kubectl, in seconds.
 patience=20
@@ -21,10 +21,14 @@ called() {
     [ ! -r "$names/$1" ] || read -r pod <"$names/$1"
 }
 # Looks for the pod of a node in the output of `list`. Fails if the pod does not exist. Sets these variables, which may be empty:
-# `runs` is the start time of the system under test, if it is running. `restarts` and `id` are the restart count and the ID of its
-# container. `added` is the name of the tools container that schism added, `ready` is the start time of that container, and `why`
-# says why it is not running. `ending` is set if the pod is being deleted. `started` is like `runs`, but stays set during a
-# deletion, until the system has exited.
+#   ending    non-empty if the pod is being deleted
+#   started   the start time of the system under test, if it is running
+#   runs      the same as `started`, but empty if the pod is being deleted
+#   restarts  the restart count of the system's container
+#   id        the ID of the system's container
+#   added     the name of the tools container that schism added
+#   ready     the start time of the tools container
+#   why       the reason why the tools container is not running
 look() {
     called "$1"
     while IFS='|' read -r name ending started restarts id ready added why addresses; do
@@ -50,7 +54,7 @@ await() {
     done
 }
 # Returns whether the pod has a container with the tools for faults. A recreated pod lacks the container that schism added.
-# But a recreated pod has no faults to undo either: its network namespace is new, and none of its processes was ever paused.
+# Scripts that undo a fault can skip a recreated pod: its network namespace is new, and none of its processes was ever paused.
 equipped() { [ "$tools" != schism ] || [ -n "$added" ]; }
 # Makes sure that the pod has the tools. Kubernetes can add a container to a running pod, but cannot remove it again.
 equip() {

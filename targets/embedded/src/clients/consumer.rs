@@ -67,8 +67,8 @@ impl Session for Consumer {
     type Error = ClientError;
     /// Returns whether the call may have happened, and the class of the error. Other clients report a missing connection as
     /// [`kit::NO_CONNECTION`], and the runner then replaces the client. But a new consumer would not know the positions in the
-    /// logs. This client therefore reports the class `not-sent` and stays in use. Replacing it is unnecessary, because it opens a
-    /// new connection for each call.
+    /// logs. This client therefore reports the class `not-sent` and stays in use. It recovers by itself, because it opens a new
+    /// connection for each call.
     fn classify(error: &ClientError) -> (Certainty, &'static str) {
         match error {
             ClientError::NotSent(_) => (Certainty::DidNotHappen, "not-sent"),

@@ -99,7 +99,8 @@ impl Members {
     }
 
     /// Returns the term. This number never decreases, and it grows whenever the node hears that a member joined, failed or
-    /// returned. Two nodes can name different leaders in the same term only if each has heard a rumour that the other has missed.
+    /// returned. A node regards the first member that has not failed as its leader. Two nodes can name different leaders in the
+    /// same term only if each node has heard a rumour that the other has missed.
     pub(super) fn term(&self) -> i64 {
         let changes = self.all().map(|(_, rumour)| {
             1 + 2 * rumour.incarnation + u64::from(rumour.health == Health::Failed)

@@ -1,4 +1,4 @@
-//! Stores the messages of clients, which spread to all nodes by gossip. The *origin* of a message is the node that got it from
+//! Stores clients' messages, which spread to all nodes by gossip. The *origin* of a message is the node that got it from
 //! a client. Each origin numbers its messages, and nodes store them in that order without gaps. So one count per origin describes
 //! which messages a node has, and a peer can send exactly the missing ones.
 
@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 use history::Key;
 use serde::{Deserialize, Serialize};
 
-/// The largest number of messages in one answer. The rest follows with the next answers.
+/// The largest number of messages in one answer. Any remaining messages are sent in later answers.
 const MOST: usize = 2000;
 
 /// The number of known messages from each origin.

@@ -1,7 +1,7 @@
 //! The gossip mode of the embedded store: nodes learn of each other, of failures and of messages only by gossip. Source: A. Das,
 //! I. Gupta and A. Motivala, "SWIM: Scalable weakly-consistent infection-style process group membership protocol", DSN 2002.
 //!
-//! At first, a node knows only itself and the first node. It periodically *probes* each known member in turn (`probes.rs`).
+//! At first, a node knows only itself and the first node. Every node periodically *probes* each known member in turn (`probes.rs`).
 //! Each probe and each answer contain everything that the sender knows of the members (`members.rs`). An answer also carries the
 //! clients' messages that the probing node lacks (`messages.rs`). So each message eventually reaches every node.
 //!
@@ -185,8 +185,8 @@ impl Gossip {
         self.change(|members| members.hear(&news.members, self.peers.me))
     }
 
-    /// Changes this node's member list, and saves the result. The term is computed from that list, so saving it keeps the node
-    /// from going back to an earlier term after a restart.
+    /// Changes this node's member list, and saves the result. The leader's term is computed from the member list, so saving the
+    /// list keeps the node from going back to an earlier term after a restart.
     fn change(&self, change: impl FnOnce(&mut Members)) -> io::Result<()> {
         let mut state = self.lock();
         let mut members = state.members.clone();

@@ -61,7 +61,7 @@ impl Sharded {
 
     /// Commits all parts, or none of them.
     pub(super) async fn all_or_none(self: &Arc<Self>, mut parts: Parts) -> Ended {
-        // All coordinators lock the nodes in the same order, so two transactions never wait for each other.
+        // All coordinators lock the nodes in the same order, so transactions cannot deadlock.
         parts.sort_by_key(|(node, _)| *node);
         let nodes: Vec<usize> = parts.iter().map(|(node, _)| *node).collect();
         let id = self.decisions.begin();

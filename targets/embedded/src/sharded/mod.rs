@@ -1,6 +1,6 @@
 //! The sharded mode of the embedded store, in which each key belongs to one node. Every node knows which node has a key
 //! (`map.rs`), and forwards calls there. A transaction on the keys of several nodes has a coordinator (`coordinator.rs`), which
-//! has each of these nodes perform its part. Keys can move to other nodes while clients work (`moves.rs`).
+//! tells each of these nodes to perform its part. Keys can move to other nodes while clients work (`moves.rs`).
 
 mod coordinator;
 mod decisions;

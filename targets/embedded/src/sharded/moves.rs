@@ -109,7 +109,7 @@ impl Shard {
         self.load().all
     }
 
-    /// Returns the slot on this node with the most calls since the last call of this function.
+    /// Returns the slot on this node that has received the most calls since this function last ran.
     fn busiest(&self) -> Option<u64> {
         let recent = std::mem::take(&mut self.load().recent).into_iter();
         let here = recent.filter(|(slot, _)| self.map.location(*slot).node == self.map.me);

@@ -81,7 +81,7 @@ async fn a_promise_locks_the_data_and_outlives_a_restart() {
 }
 
 #[tokio::test]
-async fn a_careful_move_takes_everything_along_although_both_nodes_are_killed() {
+async fn a_careful_move_loses_no_data_even_if_both_nodes_restart() {
     let dir = tempfile::tempdir().unwrap();
     let dir = dir.path();
     let map = Map::new(Sharding::Range, 0, 2);

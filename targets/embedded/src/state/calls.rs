@@ -1,4 +1,5 @@
-//! Applies the calls of clients to the state of the embedded store. A call is an operation on a register, or a command.
+//! Applies the calls of clients to the state of the embedded store. A call is either an operation on a register or a
+//! `Command`, such as a transaction, a bank transfer or an operation on a queue.
 
 use serde::{Deserialize, Serialize};
 
@@ -41,7 +42,8 @@ impl State {
         }
     }
 
-    /// Applies a call. `now` is the time on the Raft log's own clock, which decides whether leases have ended.
+    /// Applies a call. `now` is used to decide whether leases have expired. It is the time according to the Raft log (see
+    /// `consensus/time.rs`), not the wall-clock time.
     pub(crate) fn perform(&mut self, call: Call, now: u64) -> Applied {
         let Request { key, op } = match call {
             Call::Register(request) => request,

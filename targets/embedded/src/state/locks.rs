@@ -3,7 +3,8 @@
 //! A slow or partitioned client may believe that it still holds a lock after its lease has ended and another client has taken
 //! over. To guard against such clients, each owner gets a *fencing token* that is larger than all earlier tokens. If a write is
 //! marked as `fenced`, the protected resource refuses it when a newer token has already been written. Without fencing, the old
-//! owner can still write after the new owner. The resource records the token of each write, so its list is then out of order.
+//! owner can still write after the new owner. The resource records the token of each write, so such a late write shows up as a
+//! token that is out of order.
 
 use std::collections::BTreeMap;
 

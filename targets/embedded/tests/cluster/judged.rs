@@ -502,7 +502,7 @@ fn lease() {
 
 fn lost_updates() {
     let up = Running::new(quorum(3, 3));
-    // Two clients add elements at the same time, again and again, until a read shows that one is missing.
+    // Two clients add elements at the same time, again and again, until a read shows that an element is missing.
     let (mut a, mut b) = (up.client::<Sets>(0), up.client::<Sets>(1));
     let set = |op| SetCall { key: None, op };
     let mut acknowledged = 0;

@@ -461,7 +461,7 @@ fn clock() {
     assert_eq!(
         up.read(&nodes[0], "x"),
         Ok(Some(1)),
-        "the later write is lost"
+        "the later write should be lost, because its node's clock is behind"
     );
     run(&up.cluster.set(&nodes[0], 0));
     assert!(wrong_by().abs() < 1_000);
@@ -529,7 +529,7 @@ fn slow_links() {
     };
     struck("f1", &others);
     // Only messages to the first node are late: the answers to its requests, and the requests of the other nodes.
-    assert!(quick() >= 130, "answers are late");
+    assert!(quick() >= 130, "the answers should be delayed");
     assert!(milliseconds(0, 1) >= 130 && milliseconds(1, 0) >= 130);
     soon("other links stay quick", &|| milliseconds(1, 2) < 100);
     assert_eq!(run(&up.cluster.remaining(&nodes[0])), "f1");
@@ -557,8 +557,8 @@ fn slow_links() {
     };
     assert_eq!(lost(0, 1), 0);
     struck("f3", &[(nodes[1].clone(), lossy)]);
-    assert!((15..50).contains(&lost(1, 0)), "requests are lost");
-    assert!((15..50).contains(&lost(0, 1)), "answers are lost");
+    assert!((15..50).contains(&lost(1, 0)), "requests should be lost");
+    assert!((15..50).contains(&lost(0, 1)), "answers should be lost");
     assert_eq!(lost(0, 2), 0);
     up.heal("f3");
     assert_eq!((lost(0, 1), lost(1, 0)), (0, 0));

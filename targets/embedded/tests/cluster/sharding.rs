@@ -10,7 +10,8 @@ pub(crate) fn tests() -> Vec<(&'static str, fn())> {
     ]
 }
 
-/// Tests the report of how the calls were distributed over the nodes.
+/// Tests that writes to neighbouring keys go mostly to one node with range sharding, but are spread out with hash sharding. Reads
+/// each node's share of the calls from the cluster's report.
 pub(crate) fn hot_spot() {
     let hottest = |sharding| {
         let up = Up::new(sharded(sharding, Reshard::Never));

@@ -1,5 +1,5 @@
 //! A simulated store with a bug: it releases a write lock as soon as the write is done. The writes of transactions are therefore
-//! interleaved. A rollback can remove a value after other transactions have read it, or have appended further values after it.
+//! interleaved. By the time a rollback removes a value, other transactions may have read that value, or appended to its list.
 
 use crate::txn::locking::{Hold, Locking};
 

@@ -1,6 +1,6 @@
 //! A simulated store with a bug: if its client driver gets no answer to a commit, the driver runs the transaction again, and
-//! returns what the second attempt read. If the first attempt did commit, the second attempt sees its writes. So a transaction
-//! may appear to read values that it only writes in a later step.
+//! returns what the second attempt read. If the first attempt did commit, the second attempt sees the writes of the first. So a
+//! transaction may appear to read values that it only writes in a later step.
 
 use std::collections::BTreeMap;
 

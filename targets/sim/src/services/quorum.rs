@@ -15,7 +15,7 @@ use crate::{
 
 const REPLICAS: usize = 5;
 
-/// The behaviour of readers and writers. The default methods are correct.
+/// The behaviour of readers and writers. The default methods implement the correct algorithm.
 pub(crate) trait Rules {
     /// Returns the number of replicas in a quorum.
     fn quorum(&self) -> usize {

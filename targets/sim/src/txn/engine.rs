@@ -50,8 +50,9 @@ pub(crate) const KEYS: usize = 24;
 /// The number of keys that are in use at the same time. It is small, so that transactions often use the same keys.
 const WINDOW: u64 = 4;
 
-/// The number of calls after which a new key replaces an old one. Registers need a supply of new keys. A checker is certain of
-/// only one fact about the order of a register's versions: the empty version came first. Only reads of a new key see that version.
+/// The number of calls after which a new key replaces an old one. New keys matter for registers, because a checker is certain of
+/// only one fact about the order of a register's versions: the empty version came first. To use that fact, the checker needs reads
+/// that see the empty version, and these occur only while a key is new.
 const TURN: u64 = 6;
 
 /// How many of every thousand transactions are rolled back by their clients, although they could commit.

@@ -6,8 +6,8 @@
 //! same key. Otherwise, replicas could order the elements of a list differently, and the order of a register's versions would be
 //! unknown.
 //!
-//! Two rules decide the isolation level. The first says which transactions a replica must already have before another one is
-//! delivered to it. The second says whether two concurrent writers of a key may both commit:
+//! Two rules decide the isolation level. The first says which transactions a replica must already have before it can receive a
+//! given transaction. The second says whether two concurrent writers of a key may both commit:
 //!
 //! | what the replica must have | both may commit | level |
 //! |---|---|---|

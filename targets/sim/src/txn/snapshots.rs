@@ -4,11 +4,11 @@
 //!
 //! | snapshot | conflict | level |
 //! |---|---|---|
-//! | the latest | what was read or written has changed | strict serializable (Kung & Robinson 1981) |
-//! | the latest | what was written has changed | strong snapshot isolation |
-//! | any that has what the session did and saw | what was written has changed | strong session snapshot isolation |
-//! | any (Elnikety et al. 2005) | what was written has changed | snapshot isolation |
-//! | any that has what the session did and saw | none | prefix consistency |
+//! | the latest | a key in the read set or write set has changed | strict serializable (Kung & Robinson 1981) |
+//! | the latest | a key in the write set has changed | strong snapshot isolation |
+//! | may lag, but includes all that the session wrote or saw | a key in the write set has changed | strong session snapshot isolation |
+//! | may lag (Elnikety et al. 2005) | a key in the write set has changed | snapshot isolation |
+//! | may lag, but includes all that the session wrote or saw | none | prefix consistency |
 
 use std::collections::BTreeMap;
 

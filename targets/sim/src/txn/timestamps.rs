@@ -7,8 +7,8 @@
 //! | clock | level |
 //! |---|---|
 //! | one shared by all nodes | strict serializable |
-//! | one per node, wrong, but never going back within a session | strong session serializable |
-//! | one per node, wrong | serializable |
+//! | a skewed clock on each node, but the timestamps of a session always increase | strong session serializable |
+//! | a skewed clock on each node | serializable |
 
 use std::collections::BTreeMap;
 
@@ -33,7 +33,7 @@ pub(crate) trait Rules {
 /// A timestamp: a time and a transaction number. The number makes the timestamp unique.
 pub(crate) type Stamp = (u64, Ticket);
 
-/// The largest amount by which a wrong clock can be behind.
+/// The bound on clock skew: a wrong clock is behind by less than this amount.
 const SKEW: u64 = 12;
 
 /// The rules of a store with a single clock.

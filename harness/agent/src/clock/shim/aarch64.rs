@@ -1,5 +1,6 @@
-//! The clock shim for aarch64, and the jump to it. The shim is the code that replaces the clock functions in another process, so
-//! that they return a wrong time. The shim is written in assembly (`aarch64.s`), and stored in the read-only data of this program.
+//! The clock shim for aarch64: code that replaces the clock functions in another process, so that they return a wrong time. This
+//! module also builds the jump that redirects each clock function to the shim. The shim is written in assembly (`aarch64.s`), and
+//! stored in the read-only data of this program.
 //!
 //! One test checks the machine code of the jump, and runs on any machine. Another test runs the shim in an emulator, if one is
 //! installed. The shim has never been run in a process on a real aarch64 machine.

@@ -127,7 +127,7 @@ impl Scanner<'_> {
             (Some(c), "") => Some(c),
             (Some('u'), digits) if digits.len() == 4 => {
                 hexadecimal(digits.as_bytes()).map(|code| {
-                    // Java allows half of a surrogate pair as a character.
+                    // Java allows half of a surrogate pair as a character. Rust does not, so the half becomes U+FFFD.
                     char::from_u32(code).unwrap_or(char::REPLACEMENT_CHARACTER)
                 })
             }
