@@ -77,7 +77,7 @@ as_user "$bin/initdb" -D "$home/data" -U postgres --pwfile=password --auth-local
   --no-locale -E UTF8 >initdb.log 2>&1 || { tail -n 5 initdb.log >&2; exit 1; }
 rm -f password
 printf 'host all all all scram-sha-256\nhost replication all all scram-sha-256\n' >>data/pg_hba.conf
-# Without this sync, a power failure could lose the newly created system tables and the clients' user.
+# Without this sync, a power failure would lose the new lines of pg_hba.conf.
 sync data/pg_hba.conf data
 "#;
 
