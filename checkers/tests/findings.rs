@@ -201,7 +201,7 @@ fn two_compare_and_sets_from_one_value() {
     assert!(
         finding
             .explanation
-            .ends_with("Both replaced 1, which was there only once: one of the two is lost."),
+            .ends_with("Both replaced 1, but the key held that value only once: one of the two updates is lost."),
         "{}",
         finding.explanation
     );

@@ -82,7 +82,7 @@ fn invalid_faults_are_refused_with_a_remedy() {
             "set `corrupt` as well",
         ),
         ("packets: { at: n7 }", "there is no node"),
-        ("packets:", "its nodes share the network of this machine"),
+        ("packets:", "the nodes share the network of this machine"),
         (
             "wan: { regions: [us-east, atlantis] }",
             "between atlantis and us-east is unknown",

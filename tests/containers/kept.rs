@@ -30,7 +30,7 @@ pub(crate) fn serializable_reads_are_stale_in_containers_too(members: &Members) 
     members.are_healed();
 }
 
-pub(crate) fn a_container_that_its_policy_started_again_is_told(members: &Members) {
+pub(crate) fn a_restart_by_the_containers_policy_is_reported(members: &Members) {
     let of_n3 = |format: &str| {
         let id = members.does("docker-compose", &["ps", "-q", "n3"]);
         let said = members.does("docker", &["inspect", "-f", format, id.trim()]);

@@ -66,7 +66,7 @@ fn inside_the_private_engine() {
         kept::serializable_reads_are_stale_in_containers_too(&members)
     });
     timed("policy", || {
-        kept::a_container_that_its_policy_started_again_is_told(&members)
+        kept::a_restart_by_the_containers_policy_is_reported(&members)
     });
     timed("killed", || {
         kept::containers_heal_themselves_when_schism_is_killed(&members)

@@ -380,7 +380,7 @@ impl Judgement {
         }
         if !self.unviolated.is_empty() {
             notes.push(format!(
-                "the strongest with no violation found: {}",
+                "strongest level with no violation found: {}",
                 list(&self.unviolated, "and")
             ));
         }

@@ -97,8 +97,8 @@ fn every_kind_of_form_is_read_and_written() {
 #[test]
 fn what_is_not_edn_is_refused_at_its_byte() {
     let cases: [(&[u8], usize, &str); 12] = [
-        (b"[1 2", 4, "the text ends inside of a vector"),
-        (b" \"ab", 4, "the text ends inside of a string"),
+        (b"[1 2", 4, "the text ends inside a vector"),
+        (b" \"ab", 4, "the text ends inside a string"),
         (b"{:a 1 :b}", 8, "the last key of this map has no value"),
         (b"[1 )", 3, "')' has no matching opening bracket"),
         (b"[:]", 1, "a keyword needs a name"),
@@ -515,7 +515,7 @@ fn transactions_are_read_as_the_journal_reads_them() {
         (
             ":f :txn, :value [[",
             ":f :walk, :value [[",
-            "line 7, column 9: a transaction has no call \"walk\"; it is called txn, and its steps are append, w and r",
+            "line 7, column 9: unknown function \"walk\"; the function of a transaction is txn, and its steps are append, w and r",
         ),
     ] {
         assert!(text.contains(from));

@@ -124,7 +124,10 @@ fn a_passing_transaction_report_names_the_strongest_level() {
     assert_eq!(verdict["workload"], "list-append");
     assert_eq!(verdict["expectation"], "serializable");
     let notes = verdict["checks"][0]["evidence"]["notes"].to_string();
-    assert!(notes.contains("the strongest with no violation"), "{notes}");
+    assert!(
+        notes.contains("strongest level with no violation"),
+        "{notes}"
+    );
 }
 
 #[test]

@@ -83,9 +83,12 @@ fn main() -> ExitCode {
             "an_acknowledged_write_survives_kill_9_of_each_node_in_turn",
             kills,
         ),
-        test("compare_and_set_swaps_only_what_it_names", compare_and_set),
         test(
-            "a_minority_refuses_or_loses_a_majority_goes_on_and_healing_joins_them",
+            "compare_and_set_succeeds_only_if_the_key_has_the_expected_value",
+            compare_and_set,
+        ),
+        test(
+            "only_the_majority_serves_until_the_partition_heals",
             minority,
         ),
         test(
@@ -102,23 +105,20 @@ fn main() -> ExitCode {
             sloppy,
         ),
         test(
-            "neighbouring_keys_make_a_node_hot_only_if_they_are_together",
+            "neighbouring_keys_cause_a_hot_spot_with_range_sharding_but_not_with_hash_sharding",
             sharding::hot_spot,
         ),
         test("a_slow_clock_loses_an_acknowledged_write", clock),
         test("a_one_way_cut_is_one_way", one_way),
-        test(
-            "links_are_slow_and_lossy_only_where_they_shall_be",
-            slow_links,
-        ),
-        test("a_server_that_is_asked_to_end_ends", terminated),
+        test("only_the_chosen_links_are_slow_or_lossy", slow_links),
+        test("terminate_stops_a_server", terminated),
         test("clients_can_be_cut_off_without_an_answer", cut_clients),
         test(
             "a_cut_survives_restart_and_healing_twice_is_healing_once",
             cut_survives,
         ),
         test("start_makes_a_fresh_cluster", fresh),
-        test("strangers_cannot_speak_as_a_node", strangers),
+        test("requests_with_a_wrong_cluster_token_are_refused", strangers),
         test(
             "nothing_is_left_when_the_owner_is_killed_while_a_server_is_stopped",
             owner_killed,
