@@ -78,8 +78,8 @@ impl EngineHost {
         })
     }
 
-    /// Returns an `Access` with one node for each of these names. All these nodes connect to this host. Each node gets its own
-    /// connections, and its error messages begin with its name.
+    /// Returns an `Access` that lists this host once under each of the given node names. Each name gets its own connections to
+    /// the host, and their error messages begin with that name.
     pub(crate) fn as_nodes<'a>(&self, names: impl IntoIterator<Item = &'a str>) -> Access {
         let named = |name: &str| NodeSpec {
             name: Some(name.to_owned()),

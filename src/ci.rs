@@ -34,7 +34,7 @@ pub(crate) struct Ci {
 pub(crate) struct CiRun<'a> {
     /// The result of the run.
     pub(crate) told: Told<'a>,
-    /// The position of its case in a configuration file.
+    /// The file and line where the run's test case is configured.
     pub(crate) place: Option<Place>,
 }
 
@@ -221,7 +221,7 @@ fn known(
     }
 }
 
-/// Returns the position of a run's case: the configuration file, and the line that names the target.
+/// Returns where a run's test case is configured: the configuration file, and the line that names the target.
 pub(crate) fn place(file: &Path) -> Option<Place> {
     let text = std::fs::read_to_string(file).ok()?;
     let line = text.lines().position(|line| line.starts_with("target:"));

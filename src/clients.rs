@@ -1,5 +1,6 @@
 //! Creates and runs the clients, which make the calls of a run. Also creates the generator of these calls, the journal that
-//! records them, and the live checks. This module hides the type of the workload's operations from the rest of the program.
+//! records them, and the live checks, which look for violations during the run. This module hides the type of the workload's
+//! operations from the rest of the program.
 //!
 //! The code below is compiled once per workload, and not again for every target, because [`Service`] hides the type of a
 //! target's clients.

@@ -118,7 +118,7 @@ impl<'de> de::Visitor<'de> for Visitor {
             port,
             user,
         } = Parts::deserialize(de::value::MapAccessDeserializer::new(map))?;
-        // A map allows more characters than the text form does, for users such as `me@example.org`.
+        // A map allows more characters than the text form does, so that a login name can be `me@example.org`.
         for (key, value) in [
             ("host", Some(&host)),
             ("name", name.as_ref()),

@@ -27,7 +27,7 @@ pub(crate) struct Record {
 }
 
 impl Record {
-    /// Reads a run directory. If the run was killed, the ends of its phases are missing, and the last lines may be
+    /// Reads a run directory. If the run was killed, the end times of its phases are missing, and the last line of a file may be
     /// incomplete.
     pub(crate) fn read(dir: &Path) -> Result<Self, Failure> {
         Ok(Self {

@@ -1,5 +1,6 @@
-//! The sinks that receive the events of a run in progress. `Notices` shows messages from the driver, which makes the clients'
-//! calls. `Orders` records what the nemesis was told to do. `Calls` shows the clients' calls, and `Live` checks them.
+//! The sinks that receive the events of a run in progress. `Notices` shows messages from the driver (the component that
+//! issues the clients' calls). `Orders` records what the nemesis was told to do. `Calls` shows the clients' calls, and `Live`
+//! checks them.
 
 use std::{collections::HashMap, sync::Arc};
 

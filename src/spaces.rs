@@ -138,7 +138,8 @@ fn read(dir: &Path) -> Result<Option<Space>, Failure> {
     space.map_err(|e| Failure::infrastructure(format!("{}: {e}", file.display())))
 }
 
-/// Removes the data that killed runs left on this target's servers. Prints a warning if some data cannot be removed.
+/// Cleans up after runs that were killed: removes their data from this target's servers. Prints a warning if some data cannot be
+/// removed.
 pub(crate) fn sweep(store: &Store, target: &TargetConfig, ui: &Ui) -> Result<(), Failure> {
     let here = Space::new(target);
     let left = store.list_only(|dir| dir.join(FILE).exists())?;

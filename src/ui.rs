@@ -221,7 +221,7 @@ impl Ui {
         self.emit_verdict(word_of(failure), failure.exit);
     }
 
-    /// Writes the last line for machines, even if there is no verdict.
+    /// Writes the final JSON event, of type `verdict`, for a run that ends early. `word` is "error" or "unknown".
     fn emit_verdict(&self, word: &str, exit: Exit) {
         let mut verdict = json!({ "verdict": word, "exit": exit.code() });
         if let Some(run) = self.run() {

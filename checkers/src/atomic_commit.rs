@@ -5,7 +5,7 @@
 //! read proves a violation if it returns one of these:
 //! - two values, or a value in some rows and nothing in others: the read saw a part of a commit (a fractured read: Bailis et
 //!   al., RAMP, 2014);
-//! - a value that only failed writes wrote: the read came before the abort, or the write was not really aborted (G1a: Adya,
+//! - a value whose writes all failed: the read came before the abort, or a write was not really aborted (G1a: Adya,
 //!   "Weak Consistency", 1999, section 3.1);
 //! - a value that no call wrote, or that was written only after the read.
 //!
@@ -196,7 +196,7 @@ mod tests {
     }
 
     #[test]
-    fn part_of_a_commit() {
+    fn a_read_of_a_partial_commit_is_a_fractured_read() {
         let found = verdict(
             "
             p0@n1: |-write _ 1-| |---write _ 2---|

@@ -4,7 +4,7 @@
 //! may lack known messages during the run. The checker only looks for missing messages in the last read of each node, and only if
 //! this read began at least two seconds after the last message was sent. It reports
 //! - `forgotten-message`: the last read of a node lacks a message that this node returned earlier;
-//! - `missing-message`: some node never returned a known message;
+//! - `missing-message`: the last read of a node lacks a known message that this node never returned;
 //! - `phantom-value`: a read (not necessarily the last) contains a message that nobody sent;
 //! - `aborted-read`: a read (not necessarily the last) contains a message whose sends all failed.
 //!

@@ -1,5 +1,5 @@
 //! The checker `consensus`: no two nodes decide different values (agreement), a decided value was proposed (validity), and no
-//! node forgets a decision (integrity).
+//! node forgets a decision (integrity). Each key in the history stands for a separate decision.
 //!
 //! - *Agreement*: no two answers name different values for one decision, whichever nodes gave the answers.
 //! - *Validity*: if an answer names a decided value, then some call proposed that value before the answer arrived, and that call

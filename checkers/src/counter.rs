@@ -6,8 +6,8 @@
 //! invocation. A failed addition did not happen.
 //!
 //! **Sound**: all reported violations are real. **Incomplete**: the checker only compares a value with the bounds. It does not
-//! check whether some of the additions add up to the value, nor whether the reads agree with each other. O(n log n). The checker
-//! follows Jepsen's `checker/counter`, by Kyle Kingsbury. Jepsen's checker does not support subtractions.
+//! check whether the value is the sum of a subset of the additions, nor whether the reads agree with each other. The check takes
+//! O(n log n) time. It follows Jepsen's `checker/counter`, by Kyle Kingsbury, which does not support subtractions.
 
 use std::{
     cmp::Reverse,
@@ -308,8 +308,9 @@ fn highest(history: &History<Counter>, one: &One) -> Option<usize> {
         .map(|(at, _)| *at)
 }
 
-/// Returns the calls that prove a value impossible: the read, all calls that could have moved the counter towards the value,
-/// and as few as possible of the calls that certainly moved the counter away from the value. O(n log n).
+/// Returns the calls that prove that a read cannot have returned `value`. The proof contains the read, and all calls that could
+/// have moved the counter towards the value. It also contains as few as possible of the calls that certainly moved the counter
+/// away from the value. Takes O(n log n) time.
 fn proof(history: &History<Counter>, at: usize, value: i128) -> Vec<usize> {
     let read = &history.spans()[at];
     let own = match read.call.op {
@@ -437,7 +438,7 @@ mod tests {
             let verdict = EventualBounds.check(&history, Budget::default());
             assert_eq!(verdict.word(), word, "{drawing}");
         }
-        // Perhaps only n1 has the addition, and no call read from n1 afterwards.
+        // This history must pass: n1 was not read after the addition, and n1 may be the only node that has the addition.
         let drawing = "
             p0@n1: |-read 1 -> 0-| |-add 1 2-|
             p1@n2:                               |-read 1 -> 0-|";

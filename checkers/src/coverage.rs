@@ -137,8 +137,8 @@ impl Reads {
     }
 
     /// Returns the number of reads that overlap a window: those that began before its end, minus those that ended before its
-    /// start. If nothing was recorded after the fault was injected, the window would end before it begins. It is then treated as
-    /// a single moment.
+    /// start. If a fault was never healed, its window ends with the last call, which may be earlier than the injection. A window
+    /// whose end is before its start is treated as a single moment.
     fn overlapping(&self, from: Nanos, until: Nanos) -> u64 {
         let until = until.max(from);
         let begun = self.starts.partition_point(|start| *start <= until);

@@ -7,7 +7,7 @@
 //! - With [`Delivery::exactly_once`], a message came out more often than it could have been enqueued. Without that setting, the
 //!   extra deliveries are only counted, as *redelivered*.
 //!
-//! **Sound** if the queue reports that it is empty only when it is. A dequeue of unknown outcome may have removed one message.
+//! **Sound** unless the queue falsely reports that it is empty. A dequeue of unknown outcome may have removed one message.
 //! If there are at least as many such calls as missing messages, the checker reports no message as lost. The verdict is then
 //! `pass`, with a note of how many messages are missing. A drain takes all messages, so a drain of unknown outcome may have
 //! removed any number of them. If messages are missing from a queue with such a drain, the verdict is `unknown`. **Incomplete**:
@@ -78,7 +78,7 @@ impl Checker<Queue> for Delivery {
     }
 
     fn limits(&self) -> &'static str {
-        "sound if the queue reports empty only when it is; incomplete: the order of messages is not checked"
+        "sound unless the queue falsely reports that it is empty; incomplete: the order of messages is not checked"
     }
 
     fn check(&self, history: &History<Queue>, _: Budget) -> Verdict {

@@ -27,8 +27,8 @@
 //!
 //! **Complete** with `linearizable` if every element is added at most once. The proof: if no two reads are incomparable, the sets
 //! that they returned form a chain under inclusion. Assign each read to the set that it returned, and each add to the first set
-//! that has its element. A linearization exists iff no call of a later set ends before a call of an earlier set begins. The checker
-//! tests this condition for two reads, for two adds, and for a read and an add.
+//! that has its element. A linearization exists iff no call assigned to a larger set ends before a call assigned to a smaller set
+//! begins. The checker tests this condition for two reads, for two adds, and for a read and an add.
 //!
 //! The check takes O(e log e + n log n) time for n calls, where e is the sum of the lengths of all reads. The checker follows
 //! `checker/set` and `checker/set-full` of Jepsen, by Kyle Kingsbury. Jepsen's checkers differ in three points: they never find
@@ -540,7 +540,7 @@ fn judge_order(history: &History<Set>, set: &One<'_>, findings: &mut Findings<'_
             .iter()
             .max_by_key(|(index, _, v)| (values.binary_search(v).is_err(), Reverse(*index)));
         let (_, add, missed) = missing.expect("the read lacks an element that is due");
-        let later = set.elements[&v].first_add.expect("it was added");
+        let later = set.elements[&v].first_add.expect("some call added `v`");
         findings.add("causal-reverse", &[*add, later, *at], || {
             let text = format!(
                 "{} {} later {} called add {v}. {} read the set and got {v}, but not {missed}: the later add was seen without the earlier.",

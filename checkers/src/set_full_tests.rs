@@ -155,7 +155,7 @@ fn causal_reverse() {
 }
 
 #[test]
-fn a_set_that_was_not_read_in_time_is_unknown() {
+fn the_verdict_is_unknown_if_no_read_follows_an_add() {
     for (drawing, code) in [
         ("p0: |--add 1 1--|", "set/never-read"),
         ("p0: |--read 1 -> []--| |--add 1 1--|", "set/nothing-stable"),

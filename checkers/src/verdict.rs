@@ -44,7 +44,7 @@ pub struct Finding {
     pub witness: Vec<Index>,
     /// The start of the first relevant call of the witness.
     pub from: Nanos,
-    /// The moment at which the violation was complete.
+    /// The time of the last event that the proof needs.
     pub until: Nanos,
     /// Whether the witness is minimal. If not, the budget ran out before the witness was fully reduced.
     pub minimal: bool,

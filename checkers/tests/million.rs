@@ -32,7 +32,7 @@ fn check(case: Case) -> (Verdict, u64) {
 }
 
 /// Tests all cases in one function, because only the peak memory of the whole process can be measured. The case that needs the
-/// least memory comes first, so that the peak of a larger case does not hide it.
+/// least memory comes first, because a larger case would raise the peak and hide the smaller case's memory use.
 #[test]
 fn a_million_calls_on_one_key() {
     let distinct = Case {

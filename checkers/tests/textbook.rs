@@ -23,7 +23,8 @@ fn judge(history: &History<Txn>) -> Judgement {
     Isolation::expecting(Level::StrictSerializable).judge(history, Budget::default())
 }
 
-/// Formats a finding as text, without its `order` and its times. The times depend on the columns of the diagram.
+/// Formats a finding as text, without the fields `order`, `from` and `until`. The last two are times, which depend on the columns
+/// in which the example history draws its calls.
 fn told(finding: &Finding) -> String {
     let Finding {
         code,

@@ -1,6 +1,7 @@
 """An adapter that lets schism call Redis, using only Python's standard library.
 
-The important part is the error reporting at the end of the file.
+The important part is the error handling at the end of the file. It reports `fail` if a call certainly did not happen, and `info` if
+the call may have happened.
 """
 import json
 import socket

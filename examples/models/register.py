@@ -1,4 +1,4 @@
-"""A model for schism: the rules of an object. schism uses them to check whether a history is linearizable.
+"""An example model. A model describes how an object must behave, so that schism can check whether a history is linearizable.
 
     schism check history.edn --model ./register.py
 

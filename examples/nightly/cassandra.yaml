@@ -1,4 +1,5 @@
 # Cassandra: cases whose settings allow stale reads or lost writes. Each is followed by the same case with a safe setting.
+# The last three cases use the default settings, both with and without faults.
 #   sudo schism run examples/nightly/cassandra.yaml
 target: cassandra
 cluster: { lab: 3 }
@@ -23,7 +24,8 @@ cases:
     target: { consistency: quorum, commitlog_sync: periodic }
     schedule:
       script:
-        # No node answers during this fault. The fault is so short that schism does not expect any read to succeed during it.
+        # No node answers during this fault. schism normally gives the verdict `unknown` if no read succeeds during a fault, but
+        # it skips that check for a fault as short as this one.
         - { at: 8s, inject: lose-unsynced@all, for: 100ms }
     published: documented (commitlog_sync)
   - name: synced-at-once

@@ -13,7 +13,8 @@ cases:
   - name: linearizable-reads
     workload: register
     faults: partition
-  # A lock is a lease. A client that sleeps until after its lease has expired still believes that it holds the lock.
+  # A client holds an etcd lock only as long as its lease lasts. If the lease expires while the client sleeps, the client still
+  # believes that it holds the lock.
   - name: lock-without-fencing
     workload: lock
     faults: pause

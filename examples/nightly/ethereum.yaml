@@ -3,7 +3,8 @@
 # number). If payments are acknowledged without confirmations, a payment is soon lost. With four confirmations, no loss was seen.
 #
 # The two `balances-` cases kill all nodes at once. With `gcmode: full` (geth's own default), a node writes balances to disk only on
-# a clean exit and about once an hour. So the killed nodes go back to an old block, and reuse the nonces of later payments.
+# a clean exit and about once an hour. So the killed nodes go back to an old block. Some payments made after that block are
+# lost, because other payments take their nonces.
 #   sudo schism run examples/nightly/ethereum.yaml
 target: ethereum
 cluster: { lab: 3 }

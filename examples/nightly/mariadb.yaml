@@ -5,7 +5,8 @@ cluster: { lab: 1 }
 run: { time: 15s, concurrency: 20 }
 workloads: { list-append: { keys: 6, writes: 8 } }
 fault_sets:
-  # The only server is down during this fault. The fault is so short that schism does not require a read to succeed while it lasts.
+  # The cluster has one server, so no read can succeed while that server is down. schism normally requires successful reads
+  # during faults, but exempts faults as short as this one.
   crash: { kill: { every: 3s, for: 200ms } }
 cases:
   - name: repeatable-read

@@ -223,7 +223,7 @@ impl Case<'_> {
         }
     }
 
-    /// Refuses the fault if the system's processes cannot be controlled, or if a target does not exist.
+    /// Refuses the fault if the system's processes cannot be controlled, or if `at` asks for nodes that do not exist.
     pub fn processes(&mut self, at: &[Aim]) {
         match self.system.processes() {
             None => self.refuse(
@@ -331,7 +331,8 @@ impl Case<'_> {
         }
     }
 
-    /// Refuses targets that do not exist.
+    /// Refuses the fault if `at` asks for nodes that do not exist: an unknown name, a minority in a cluster of one or two nodes,
+    /// or the leader of a system that reports no leader.
     pub fn aims(&mut self, at: &[Aim]) {
         let size = self.cluster.nodes().len();
         for aim in at {

@@ -1,6 +1,6 @@
 //! Makes a fault script from the record of a run. The script repeats the same faults at the same times and for the same
-//! durations. To *plan* a fault is to choose its nodes and commands. Each fault is planned with its old random seed, and as if
-//! the same other faults were active as in the old run.
+//! durations. To *plan* a fault is to choose its nodes and commands. Each fault is planned with its old random seed. Its plan
+//! also takes into account the other faults that were active at that moment of the old run.
 //!
 //! The old plan of a fault cannot be used again, because its commands contain addresses, ports and directories of the old
 //! cluster. A new plan is therefore made from the old *order*, which is the request to inject the fault. The order contains

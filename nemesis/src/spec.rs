@@ -123,8 +123,8 @@ impl TrackSpec {
     /// injected about five times per run, but at least every 30 seconds. Each injection lasts a third to a half of the time
     /// between injections, so that the cluster can recover.
     ///
-    /// If the user sets neither `every` nor `for`, injections are at least two seconds apart, because the probe that verifies a
-    /// cut link needs up to a second to time out.
+    /// If the user sets neither `every` nor `for`, injections are at least two seconds apart. This leaves time to verify that a
+    /// partition has cut a link: the probe needs up to a second to time out.
     pub fn timing(&self, run: Duration) -> Result<(TimeRange, TimeRange), BadSpec> {
         let every = self.every.unwrap_or_else(|| match self.lasting {
             Some(lasting) => TimeRange::exactly((lasting.max * 2).max(run / 5)),

@@ -27,7 +27,7 @@ use crate::{DeadMan, Ledger, LedgerError, unfit::Unfit};
 
 /// The path of this program on the nodes of a lab. `harness/lab/src/root.rs` must use the same value.
 const LAB: &str = "/usr/lib/schism/schism";
-/// The longest time for a command that runs, checks or removes the copy. The time for sending it is limited elsewhere.
+/// The time limit for a command that runs, checks or removes the copy. The upload itself has a separate limit.
 const PATIENCE: Duration = Duration::from_secs(10);
 /// The timeout of a copy's separate timer: how long the node keeps the copy if schism dies before the run's own timer takes over.
 const LEASE: Duration = Duration::from_secs(30);

@@ -1,5 +1,5 @@
-//! Tests the freezing of processes with the kernel's real control groups. The test starts busy processes, and the fault moves them
-//! into a control group that it freezes. Their use of processor time shows whether they are frozen.
+//! Tests the freezing of processes with the kernel's real control groups. The test starts busy processes. The fault moves them
+//! into a control group and freezes that group. The CPU time of the processes shows whether they are frozen.
 //!
 //! The test needs root and writable control groups. Without these, it prints a message and is skipped, or fails if
 //! `SCHISM_REQUIRE_ROOT=1`.

@@ -360,8 +360,8 @@ fn timer_dir(run: &str) -> std::path::PathBuf {
 }
 
 fn timer_dir_of(run: &str, node: &str) -> std::path::PathBuf {
-    // Compute the same directory as place.sh does for the current user. The directory belongs to the node's dead-man's timer,
-    // which undoes the faults if schism dies.
+    // Compute the same directory as src/deadman/place.sh does for the current user. The directory belongs to the node's
+    // dead-man's timer, which undoes the faults if schism dies.
     let uid = std::process::Command::new("id").arg("-u").output().unwrap();
     let uid = String::from_utf8(uid.stdout).unwrap().trim().to_owned();
     if uid == "0" && std::path::Path::new("/run").is_dir() {
@@ -434,7 +434,7 @@ fn the_lease_is_renewed_while_the_injector_exists() {
     assert!(verified(&b.injector.carry_out(&inject(0, "kill@n1"))));
     let beat = timer_dir(&run).join("beat");
     let first = std::fs::read_to_string(&beat).unwrap();
-    // Each heartbeat writes the node's uptime to `beat`. Wait until that value has grown by six seconds, or three lease periods.
+    // Each heartbeat writes the node's uptime to `beat`. Wait until that value has grown by six seconds (three lease periods).
     let later = first.trim().parse::<u64>().unwrap() + 6;
     eventually("the heartbeats continue", || {
         std::fs::read_to_string(&beat)

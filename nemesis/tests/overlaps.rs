@@ -69,7 +69,7 @@ struct Db {
     own_clocks: bool,
 }
 
-/// The commands that are reserved for the fault that controls the node's process.
+/// The commands that a fault may run only while it controls the node's process.
 const PROCESS: [&str; 8] = [
     "db-kill",
     "db-start",

@@ -323,7 +323,7 @@ fn a_rate_limits_what_tcp_gets_through() {
 
 #[test]
 #[ignore = "long"]
-fn a_killed_delayer_heals_at_once_and_its_undo_does_no_harm() {
+fn killing_the_delayer_ends_the_delay_and_healing_still_removes_the_rules() {
     let Some(scene) = Scene::new(2, four, "packets: { at: [[n1]], delay: 300ms }") else {
         return;
     };
@@ -344,7 +344,7 @@ fn a_killed_delayer_heals_at_once_and_its_undo_does_no_harm() {
             .average
             .is_some_and(|a| a < 20.0)
     });
-    assert_ne!(scene.traces(1), before, "the fault's rules remain");
+    assert_ne!(scene.traces(1), before, "the fault's rules must remain");
     let owed = scene.steps.all();
     assert!(!owed.is_empty());
     scene.heal(0);
@@ -377,9 +377,9 @@ fn packets_and_a_partition_heal_in_either_order() {
         assert!(!cut_between(world, 2, 3));
         scene.heal(first);
         if first == 0 {
-            assert!(cut(), "the partition is still there");
+            assert!(cut(), "the partition must still be there");
         } else {
-            assert!(late(), "the delay is still there");
+            assert!(late(), "the delay must still be there");
         }
         scene.heal(1 - first);
         eventually("both faults are healed", well);
@@ -456,8 +456,8 @@ fn a_rejecting_partition_refuses_and_a_port_partition_spares_other_ports() {
         let world = &scene.world;
         let before = scene.traces(1);
         scene.inject(0);
-        // If the filter dropped packets, the connection would time out. A refusal may also come from the node itself, since
-        // nobody listens on the port. So only the answer to ping proves that the filter refuses.
+        // A refused connection shows that the filter does not silently drop packets. But the node itself would also refuse, since
+        // nobody listens on the port. So also check that ping reports "unreachable", which proves that the filter rejects packets.
         assert_eq!(connection(world, 2, 1, 7000), "refused");
         let ping = Command::new(["ping", "-n", "-c1", "-W1", &address(1)]);
         assert!(world.exec(2, &ping).text().contains("nreachable"));

@@ -151,7 +151,7 @@ fn a_slow_step_shifts_times_and_changes_no_decision() {
         assert_eq!(slow[&kind], quick[&kind][..slow[&kind].len()]);
         assert!(slow[&kind].len() > 3);
     }
-    // Each kind of fault has its own track in the schedule. Removing the other tracks does not change a track's decisions either.
+    // Each kind of fault has its own track in the schedule. The `pause` track must make the same decisions without the `kill` track.
     let alone = {
         let faults: Faults = serde_yaml::from_str("pause: { every: 7s, for: 1s..3s }").unwrap();
         let schedule = Schedule::new(&faults, Nanos::from_secs(60), 5).unwrap();
@@ -164,7 +164,7 @@ fn a_slow_step_shifts_times_and_changes_no_decision() {
 }
 
 #[test]
-fn what_was_skipped_is_not_healed_and_what_is_unclear_is_healed_at_once() {
+fn a_skipped_fault_is_not_healed_and_a_fault_of_unknown_outcome_is_healed_at_once() {
     let faults = faults("kill: { every: 10s, for: 4s }");
     let deal = |ends: fn(&Order) -> Outcome<Carried>| {
         let schedule = Schedule::new(&faults, Nanos::from_secs(30), 1).unwrap();
@@ -402,7 +402,7 @@ fn a_fault_waits_for_its_trigger_event() {
 }
 
 #[test]
-fn quiet_times_are_quiet() {
+fn no_fault_is_active_during_quiet_periods() {
     let quiet = "quiet: { first: 6s, last: 5s, for: 5s, every: 20s }";
     assert_eq!(
         arranged("kill: { every: 4s, for: 3s }", quiet, 50),

@@ -92,7 +92,8 @@ static ADVICE: [Advice; 8] = [
 ];
 
 /// Returns the advice whose phrase comes first in the message. A message begins with schism's own words, and may then quote a
-/// command or a log. So "etcd did not become healthy: connection refused" is about the database, and not about SSH.
+/// command or a log. So "etcd did not become healthy: no such file" gets the advice for a system that was not ready in time,
+/// and not the advice for a missing program.
 fn advice(message: &str) -> Option<&'static Advice> {
     let lower = message.to_lowercase();
     let position = |advice: &Advice| {

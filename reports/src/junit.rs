@@ -1,9 +1,9 @@
 //! Writes `junit.xml`, with one test suite per run and one test case per checker, so that dashboards can chart each
 //! property.
 //!
-//! A violation is a `failure`, and is never reported as flaky. A run that broke before it could be judged is an `error` whose type
-//! is the class of the problem. A check with the verdict `unknown` is an `error` of type `inconclusive`. If the user allowed
-//! `unknown` to pass, the check is reported as skipped instead.
+//! A violation is a `failure`, and is never reported as flaky. A run is *broken* if schism or the cluster failed before the run
+//! could be judged. A broken run is an `error` whose type is the class of the problem. A check with the verdict `unknown` is an
+//! `error` of type `inconclusive`. If the user allowed `unknown` to pass, the check is reported as skipped instead.
 //!
 //! If a run broke and was retried, each broken attempt is a `rerunError` in a test case named `run`. The attempt does not belong to
 //! the test case of a checker, because the whole run was repeated, not a single check. A broken attempt is never called `flaky`,

@@ -4,9 +4,9 @@
 //! A violation appears in the column of every kind of fault that may have been active when the violation happened. It appears in
 //! the column "no fault" only if no fault was active.
 //!
-//! For each type of anomaly, a checker describes only the clearest violation, and merely counts the others. The times of the
-//! counted violations are unknown, so these violations could belong in any column. If a model has counted violations, its cells
-//! therefore show "unknown" where they would otherwise show "no violation found".
+//! For each type of anomaly, a checker describes only the clearest violation, and merely counts the others. The report does not
+//! know when those other violations happened, so they could belong in any column. If some violations of a model were only counted,
+//! the model's row therefore shows "unknown" instead of "no violation found".
 
 use std::collections::BTreeSet;
 
@@ -32,11 +32,10 @@ pub struct Matrix {
 pub struct Column {
     /// The name of the column: `no fault`, `partition`, `whole run`.
     pub name: String,
-    /// The number of calls that overlapped this part of the run. For a kind of fault, the part consists only of the faults that a
-    /// probe saw take effect. The column `no fault` counts only the calls that overlapped no fault at all.
+    /// The number of calls that overlapped this part of the run. In the column for a kind of fault, a fault counts only if a
+    /// probe confirmed its effect. The column `no fault` counts only the calls that overlapped no fault at all.
     pub calls: u64,
-    /// Whether this part of the run existed. For a kind of fault, a probe must have seen at least one fault take
-    /// effect.
+    /// Whether the run had such a part. For a kind of fault, this is true if a probe confirmed the effect of at least one fault.
     pub seen: bool,
 }
 

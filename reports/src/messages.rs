@@ -135,7 +135,7 @@ mod tests {
             passage("n2", "n10", 20, Some("cut")),
         ];
         let svg = drawing(&messages).unwrap();
-        assert_eq!(svg.matches("<circle").count(), 1, "one must arrive: {svg}");
+        assert_eq!(svg.matches("<circle").count(), 1, "arrivals in {svg}");
         assert!(svg.contains("✕ cut"), "{svg}");
         assert!(!svg.contains("<b>"), "{svg}");
         // The events are, in order: the first message is sent, the second is sent, the first arrives, the second is

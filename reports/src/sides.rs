@@ -62,7 +62,8 @@ pub struct SideUseOverTime {
 pub(crate) const ROLES: [&str; 4] = ["majority", "half", "minority", "overlap"];
 
 impl Report {
-    /// Adds the reads and writes on each side of each partition to the report. O(calls during partitions).
+    /// Adds the reads and writes on each side of each partition to the report. Takes time proportional to the number of calls
+    /// made during partitions.
     pub fn with_sides<O: Codec>(
         mut self,
         history: &History<O>,
@@ -128,7 +129,7 @@ fn of_fault<O: Codec>(
     sides
 }
 
-/// Returns the role of the side on which a node is.
+/// Returns the role of the side that a node is on.
 fn role(fault: &FaultView, node: &str) -> Option<&'static str> {
     let sides = &fault.span.sides;
     let all: usize = sides.iter().map(Vec::len).sum();

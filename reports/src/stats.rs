@@ -210,7 +210,8 @@ impl Stats {
         }
     }
 
-    /// Returns the most frequent errors, each with the first node that gave it: `timeout × 45 (n3)`.
+    /// Returns the most frequent errors, such as `timeout × 45 (n3)`. The parentheses hold the node that first gave the error,
+    /// and that node's error message, if there was one.
     pub fn frequent_errors(&self) -> Vec<String> {
         const TOLD: usize = 3;
         let errors = self.errors.iter().take(TOLD).map(|error| {

@@ -26,8 +26,8 @@ pub fn page(report: &Report) -> String {
     pages(&[Told::Judged(report)])
 }
 
-/// Returns the summary of one or more runs. Several runs get a table, with the worst run first, and then their
-/// findings.
+/// Returns the summary of one or more runs. For several runs, the summary begins with a table that lists the worst run first.
+/// The findings of the runs follow the table.
 pub fn pages(runs: &[Told<'_>]) -> String {
     let mut sorted: Vec<Told<'_>> = runs.to_vec();
     // The sort is stable: runs with the same ending stay in the order in which the caller passed them.

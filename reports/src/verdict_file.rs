@@ -70,7 +70,7 @@ pub struct FindingEntry {
     pub witness: Vec<Index>,
     /// The start of the first relevant call of the proof.
     pub from: Nanos,
-    /// The moment at which the violation was complete.
+    /// The time of the last event that the proof needs.
     pub until: Nanos,
     /// Whether the proof was fully reduced, so that it has no unnecessary calls.
     pub minimal: bool,

@@ -297,7 +297,7 @@ fn runs_that_were_made_together_are_one_row_that_links_to_each() {
     };
     let page = index_page(&index, &|_: &Row| None);
     let start = page.find("id=\"suites\"").expect("a section");
-    let section = &page[start..start + page[start..].find("</section>").expect("its end")];
+    let section = &page[start..start + page[start..].find("</section>").expect("a closing tag")];
     for said in [
         "20261121T024512Z-b7kx",
         "5 runs, shard 1/4: 1 fail · 1 error · 2 pass · 1 without a verdict",

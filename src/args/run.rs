@@ -107,8 +107,8 @@ pub(crate) struct RunArgs {
     /// consensus mode).
     #[arg(long, value_name = "log|lease|local", help_heading = "Target")]
     pub(crate) reads: Option<String>,
-    /// When a write is committed: immediately, or when a majority has it (embedded store in primary mode), or when all
-    /// participants of the transaction have prepared (in sharded mode).
+    /// When the embedded store commits a write. With asynchronous, immediately. With synchronous, once a majority has the write
+    /// (primary mode), or once all participants of the transaction have prepared (sharded mode).
     #[arg(long, value_name = "asynchronous|synchronous", help_heading = "Target")]
     pub(crate) commits: Option<String>,
     /// How keys are divided among the nodes: by hash, or in ranges of adjacent keys (embedded store in sharded mode).

@@ -121,7 +121,7 @@ pub(crate) struct GcArgs {
     /// Keep runs with a violation for this long, such as 30d or 12h.
     #[arg(long, value_name = "TIME", default_value = "365d", value_parser = age)]
     pub(crate) keep_failing: Age,
-    /// Only show what would be deleted; the default without a terminal, unless --yes is given.
+    /// Only show what would be deleted. This is the default if standard input is not a terminal; use --yes to delete.
     #[arg(long, conflicts_with = "yes")]
     pub(crate) dry_run: bool,
     /// Delete even if standard input is not a terminal. Without --yes, gc in a script only lists the runs.

@@ -179,7 +179,7 @@ impl<'a> Parser<'a> {
 
 /// The greatest depth of nesting. The parser is recursive, and the stack is limited.
 const DEEPEST: usize = 50;
-/// The greatest length of an expression, in bytes.
+/// The greatest length of an expression, in characters.
 const MOST: usize = 2000;
 
 /// Returns the cases that match the names and the expression. A name that matches no case is an error, because it is probably

@@ -123,7 +123,7 @@ pub(crate) fn table(suite: &Suite, terminal: &Terminal) -> String {
 }
 
 /// Returns the title of a run, such as `register-etcd × kill`. A suffix such as `seed 2` or `repeat 1` tells the runs of one
-/// case apart. The first seed derived from the campaign's seed has no suffix, and neither has the first repetition.
+/// case apart. The suffixes `seed 0` (the first seed derived from the campaign's seed) and `repeat 0` are omitted.
 fn title(case: &Planned) -> String {
     let mut title = format!("{} × {}", case.case, case.faults);
     if !matches!(case.draw.as_str(), "0") {

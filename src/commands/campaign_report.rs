@@ -92,7 +92,7 @@ fn rerun(broken: &Rerun) -> junit::Rerun<'_> {
     }
 }
 
-/// Returns how a case ended, or `None` if it never started.
+/// Returns how a planned run of the campaign ended, or `None` if the run never started.
 fn ended(case: &Planned, store: &Store, terminal: &Terminal) -> Option<Ended> {
     let entry = case.run.as_ref().and_then(|id| store.find(id).ok()?);
     let dir = entry.and_then(|entry| store.resolve(&entry.path.display().to_string()).ok());

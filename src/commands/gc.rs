@@ -65,8 +65,8 @@ pub(crate) fn gc(args: &GcArgs, terminal: &Terminal) -> Result<Exit, Failure> {
     Ok(Exit::Pass)
 }
 
-/// Returns the runs that may be deleted, newest first. It never returns the newest runs, recent runs with a violation, the run
-/// with the shortest proof of each finding, or runs in progress.
+/// Returns the runs that may be deleted, newest first. The following runs are kept: the `args.keep` newest runs, recent runs with
+/// a violation, the run with the shortest proof of each finding, and runs in progress.
 fn doomed<'a>(
     runs: &'a [RunEntry],
     args: &GcArgs,

@@ -353,7 +353,7 @@ fn enough(lines: &[Line]) -> Option<Time> {
         line.lasting.map(|lasting| at + lasting.max)
     });
     let last = ends.collect::<Option<Vec<_>>>()?.into_iter().max()?;
-    // One decimal place is enough.
+    // Round up to a tenth of a second, which is precise enough.
     let tenths = (last + MARGIN).as_millis().div_ceil(100);
     Some(Time(Duration::from_millis(tenths as u64 * 100)))
 }

@@ -74,7 +74,7 @@ impl<'de> Deserialize<'de> for Sets {
 /// The seeds of an entry's runs.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum Seeds {
-    /// This many seeds, derived from the campaign's seed.
+    /// This many seeds, derived from the seed of the campaign (all cases that are run together).
     Derived(u32),
     /// These seeds.
     Fixed(Vec<generator::Seed>),

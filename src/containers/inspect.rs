@@ -102,14 +102,13 @@ impl Found {
         Some(self.config.labels.as_ref()?.get(name)?)
     }
 
-    /// Returns whether the container shares the network of the machine or of another container.
+    /// Returns whether the container shares the network of its host or of another container.
     pub(super) fn shares_network(&self) -> bool {
         let mode = &self.host_config.network_mode;
         mode == "host" || mode.starts_with("container:") || mode.starts_with("service:")
     }
 
-    /// Returns the machine's own addresses in the networks of the container. Connections from the machine come from these
-    /// addresses.
+    /// Returns the host's own addresses in the networks of the container. Connections from the host come from these addresses.
     pub(super) fn gateways(&self) -> impl Iterator<Item = &str> {
         let networks = self.network_settings.networks.iter().flatten();
         let gateways = networks.map(|(_, network)| network.gateway.as_str());

@@ -214,7 +214,7 @@ fn deploy(
     let settings = config.workloads.of(config.workload);
     let concluded = start::serve(
         Ready {
-            settings: settings.expect("a workload that is served has settings"),
+            settings: settings.expect("every workload that the target supports has settings"),
             lacks: kit::Lacks::default(),
             config,
             seed,
@@ -355,8 +355,8 @@ fn attempt(
 }
 
 /// Chooses the exit code by the first rule that applies:
-/// 1. If a fault could not be undone, the run exits with the code for infrastructure errors. A violation is more serious, so its
-///    code takes precedence.
+/// 1. If a fault could not be undone, the run exits with the code for infrastructure errors. If the run also found a violation,
+///    it exits with the code for violations instead, because a violation is more serious.
 /// 2. An interrupted run exits with the code for interrupts, whatever it found. Its verdict still contains the findings.
 /// 3. Every other run exits with the code of its verdict. However, `on_unknown` can let the verdict `unknown` count as a pass,
 ///    and violations that the baseline accepts do not count.

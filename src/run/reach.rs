@@ -35,7 +35,8 @@ pub(crate) struct Reached {
     pub(crate) adapter: Option<Arc<AdapterFile>>,
     /// The directory for the error output of the adapter's programs. It is set later, once the run has a directory.
     pub(crate) complaints: Complaints,
-    /// The data that the run stores on servers that were already running, if there are any.
+    /// The record of the run's data on existing servers. It is set only if a built-in target is already running, or runs in
+    /// containers.
     pub(crate) space: Option<Space>,
     /// The resources that must exist until the end of the run.
     pub(crate) held: Held,

@@ -33,7 +33,8 @@ const HEALING: Duration = Duration::from_secs(30);
 pub(super) fn serve(ready: Ready, ui: &Arc<Ui>) -> Result<Concluded, Failure> {
     let (cluster, system) = (ready.cluster.clone(), Arc::clone(ready.service.system()));
     let (disks, environments) = lay(&ready)?;
-    // Keep the uploaded files on the nodes, where they are needed until the last filesystem is unmounted.
+    // Dropping the last handle would remove the uploaded files from the nodes. Keep a handle, because the files are needed until
+    // the last filesystem is unmounted.
     let _uploads = Arc::clone(&ready.capabilities.uploads);
     let ledger = ready.dir.path().join(LEDGER);
     let dir = ready.dir.clone();

@@ -43,7 +43,7 @@ pub(crate) struct Subject {
     pub(crate) workload: Option<Asked>,
     /// The function names that the subject's calls can have, such as `read`.
     functions: &'static [&'static str],
-    /// The test of whether a history is of this kind. It runs only on histories whose functions are all among `functions`.
+    /// The test of whether a history is of this kind. The test runs only if `functions` lists every function that the history calls.
     fits: fn(&Shape) -> bool,
     /// The default level for a history with the given shape. `None` means the first level of `expects`.
     usual: fn(&Shape) -> Option<&'static str>,

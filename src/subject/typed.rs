@@ -47,7 +47,7 @@ pub(super) enum From<'a> {
 pub(crate) trait Typed: Send {
     /// Checks the history.
     fn judge(&self, ask: &Ask) -> Result<Report, Failure>;
-    /// Returns the checkers for the expected level, and those that apply to every run.
+    /// Returns two lists: the checkers for the expected consistency level, and the checkers that apply to every run.
     fn checkers(&self, ask: &Ask) -> Result<(Vec<About>, Vec<About>), Failure>;
     /// Returns an order of calls that proves the history linearizable, if one is found within the budget.
     fn certify(&self, ask: &Ask) -> Result<Option<Certificate>, Failure>;
@@ -61,7 +61,7 @@ pub(crate) trait Typed: Send {
     fn op(&self, report: &Report, number: u64) -> Result<OpView, NoSuchOp>;
     /// Returns the number of calls.
     fn calls(&self) -> usize;
-    /// Returns the assumptions about facts that the history does not record.
+    /// Returns the assumptions about facts that the history does not record, such as the initial value of a register.
     fn assumed(&self) -> Assumed;
     /// Returns notes on how the history was read.
     fn told(&self) -> &[String];

@@ -16,7 +16,7 @@ pub(crate) fn violations(schema: &Value, value: &Value, at: &str) -> Vec<String>
             "type" => {
                 let one = [rule.clone()];
                 let types = rule.as_array().map_or(&one[..], Vec::as_slice);
-                if !types.iter().any(|t| is(value, t.as_str().expect("a word"))) {
+                if !types.iter().any(|t| is(value, t.as_str().expect("a name"))) {
                     found.push(format!("{at}: {value} is not of type {rule}"));
                 }
             }
@@ -27,7 +27,7 @@ pub(crate) fn violations(schema: &Value, value: &Value, at: &str) -> Vec<String>
             }
             "required" => {
                 for name in rule.as_array().expect("a list") {
-                    if value.get(name.as_str().expect("a word")).is_none() {
+                    if value.get(name.as_str().expect("a name")).is_none() {
                         found.push(format!("{at}: {name} is missing"));
                     }
                 }

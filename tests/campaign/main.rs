@@ -262,7 +262,7 @@ fn cases_are_selected_by_name_or_expression_and_shards_do_not_overlap() {
 
 #[test]
 #[ignore = "long"]
-fn a_suite_ends_with_the_worst_of_its_cases() {
+fn a_suite_exits_with_the_code_of_its_worst_case() {
     let shell = shell(MIXED);
     for (cases, code) in [
         (&["calm"][..], 0),

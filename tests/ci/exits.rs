@@ -289,7 +289,7 @@ fn compare_exits_with_1_if_a_gate_is_exceeded_and_with_0_otherwise() {
 
 #[test]
 #[ignore = "long"]
-fn a_bug_of_ours_ends_with_70_heals_and_leaves_a_dump() {
+fn after_a_panic_schism_heals_writes_a_dump_and_exits_with_70() {
     let shell = Shell::new();
     let mut command = shell.command(&[&LONG[..], &["--json"]].concat());
     // With this variable, the thread that records calls panics while a fault is in force.
@@ -325,7 +325,7 @@ fn a_bug_of_ours_ends_with_70_heals_and_leaves_a_dump() {
     assert!(file(&shell, "junit.xml").contains("<error type=\"bug\""));
     nothing_left(&shell);
 
-    // If a violation was found before the panic, the run still ends with the violation.
+    // If a violation was found before the panic, the exit code still reports the violation.
     let mut command = shell.command(&[&STALE[..], &["--time", "4s"]].concat());
     let said = command.env("SCHISM_PROPERTY_PANIC", "report.html").output();
     support::ended(said.expect("it starts"))

@@ -183,7 +183,7 @@ fn what_is_written_leaves_links_modes_and_pipes_as_they_were() {
     assert_eq!(
         at("own.edn")
             .metadata()
-            .expect("there")
+            .expect("the file exists")
             .permissions()
             .mode()
             & 0o777,

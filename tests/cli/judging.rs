@@ -485,7 +485,7 @@ fn a_pass_is_certified_and_the_order_is_replayed() {
         said.out,
         "✓ pass  good.edn  mutex, linearizable  2 calls  the order in good.edn.cert.json is valid\n"
     );
-    let order = std::fs::read_to_string(shell.path().join("good.edn.cert.json")).expect("there");
+    let order = std::fs::read_to_string(shell.path().join("good.edn.cert.json")).expect("saved");
     for (from, to, code, reason) in [
         (
             "[0,2]",
@@ -564,7 +564,7 @@ fn the_calls_of_a_finding_are_judged_alone() {
     for (args, reason) in wrong {
         shell.schism(args).code(2).says(reason);
     }
-    let there = std::fs::read_to_string(shell.path().join("h.edn")).expect("there");
+    let there = std::fs::read_to_string(shell.path().join("h.edn")).expect("h.edn exists");
     assert_eq!(there, edn(&calls));
 }
 

@@ -52,7 +52,7 @@ pub(crate) fn a_restart_by_the_containers_policy_is_reported(members: &Members) 
         let run = scope.spawn(move || members.schism(&[&RUN[..], &quiet].concat()));
         assert!(eventually(PATIENCE, || runs() != before && calls() > 10));
         members.does("kill", &["-9", &of_n3("{{.State.Pid}}")]);
-        let ended = run.join().expect("it ends");
+        let ended = run.join().expect("the thread does not panic");
         ended
             .code(0)
             .says("etcd on n3 had exited on its own")
@@ -75,15 +75,15 @@ pub(crate) fn containers_heal_themselves_when_schism_is_killed(members: &Members
     members.shell.write("both.yaml", BOTH);
     let mut command = members.shell.command(&["run", "both.yaml"]);
     command.stdout(Stdio::null()).stderr(Stdio::null());
-    let mut run = in_project(&mut command).spawn().expect("it starts");
+    let mut run = in_project(&mut command).spawn().expect("schism starts");
     let dead = || {
         let exited = ["ps", "-aq", "--filter", "status=exited"];
         members.does("docker", &exited).lines().count() == 1
     };
     assert!(eventually(PATIENCE, dead));
     assert!(members.tables().contains("schism_f"));
-    run.kill().expect("it runs");
-    run.wait().expect("it ended");
+    run.kill().expect("schism can be killed");
+    run.wait().expect("schism exits");
     let healed = || !dead() && !members.tables().contains("schism");
     assert!(eventually(PATIENCE, healed));
     // The containers have healed themselves, but the data that the run wrote to etcd remains. `heal` removes it.

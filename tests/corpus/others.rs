@@ -62,8 +62,8 @@ fn questions(path: &str, model: &str, expected: &str) -> Vec<Question> {
     }
 }
 
-/// Returns the checker's verdict in the form in which other projects give it. There is one difference: if a counter is never
-/// read, schism says `unknown`, because there is too little evidence. The other projects let such a history pass, so this
+/// Returns the checker's verdict, adjusted to the conventions of the other projects. Only one case needs adjusting: if a counter
+/// is never read, schism says `unknown`, because there is too little evidence. The other projects let such a history pass, so this
 /// function returns `pass` for it. The checks `stats` and `coverage` are ignored, because they only report that too few calls or
 /// reads succeeded.
 fn answer(verdict: &Value) -> &str {

@@ -1,5 +1,5 @@
 //! Tests `schism check` on the example histories that were written for schism. Each example consists of a text drawing of its
-//! calls, the journal that the drawing describes, and the complete verdict.
+//! calls, the same calls as a journal (schism's file format for histories), and the complete verdict.
 //!
 //! The file `tests/histories/WORKLOAD/NAME.txt` has up to three parts: a comment about the history, an optional line with options
 //! for `schism check`, and the drawing. Each column of the drawing stands for ten milliseconds. In the same folder, `NAME.jsonl` is

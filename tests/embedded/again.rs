@@ -103,7 +103,10 @@ fn shrink_keeps_only_the_necessary_fault_out_of_four() {
         .says("partition {n1 n2} | {n3 n4 n5}")
         .says("to reproduce it: schism repro least.yaml");
     let calls = shell.path().join("least.jsonl");
-    assert!(calls.is_file(), "`shrink` writes the calls of the proof");
+    assert!(
+        calls.is_file(),
+        "`shrink` must save the calls that prove the violation"
+    );
     shell
         .schism(&["check", "least.jsonl", "--workload", "register"])
         .code(1);

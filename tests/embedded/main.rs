@@ -184,7 +184,7 @@ fn a_run_without_faults_or_reads_is_unknown_rather_than_a_pass() {
 
 #[test]
 #[ignore = "long"]
-fn one_interrupt_stops_heals_and_judges_what_there_is() {
+fn an_interrupt_stops_the_run_heals_the_faults_and_judges_the_history_so_far() {
     let shell = Shell::new();
     let child = shell
         .command(&[
@@ -312,7 +312,7 @@ fn a_crashed_node_is_reported_and_restarted_for_the_final_reads() {
 
 #[test]
 #[ignore = "long"]
-fn the_same_seed_asks_the_same_calls() {
+fn the_same_seed_produces_the_same_calls() {
     let first = |seed: &str| {
         let shell = Shell::new();
         let args = [

@@ -60,8 +60,8 @@ fn start(shell: &Shell, lab: &Lab<'_>, faults: &str, time: &str) -> Child {
 fn kill(mut child: Child) {
     let ended = child.try_wait().expect("the status can be read");
     assert_eq!(ended, None, "the run ended before it was killed");
-    child.kill().expect("it runs");
-    child.wait().expect("it ends");
+    child.kill().expect("schism can be killed");
+    child.wait().expect("schism ends");
 }
 
 /// Removes the line for schism's own folder from a state, because the empty folder may remain on a node. Keeps the lines for any

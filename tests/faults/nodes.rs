@@ -385,8 +385,8 @@ fn nodes_are_short_of_time_memory_and_descriptors_and_then_no_more_in_a_lab() {
 
     let connects = |from: &str, to: &str| {
         // Send a request and wait for the answer, because the kernel accepts connections even if the server does not. Open
-        // several connections at the same time, because a server at its limit accepts a new connection as soon as it closes an
-        // old one.
+        // several connections at the same time. A single connection might succeed even if the server is at its descriptor limit,
+        // because the server can accept a new connection whenever it closes an old one.
         let script = format!(
             r#"one() {{
                 exec 3<>/dev/tcp/{to}/2379 && printf "GET /version HTTP/1.1\r\nHost: etcd\r\n\r\n" >&3 || exit 0

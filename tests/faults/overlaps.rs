@@ -75,7 +75,7 @@ impl World {
     fn leftovers(&self) -> Vec<String> {
         let mut all = self.all_traces();
         all.extend(self.on_each(
-            // iptables creates some chains when it is first used. They stay, and are empty.
+            // List only the rules of iptables, not its chains: on first use, iptables creates some empty chains that stay.
             "nft list tables | grep schism; iptables-save | grep ^-A; ip6tables-save | grep ^-A; find /run/schism -mindepth 1 2>/dev/null | grep -v /run/schism/nodes-n; ls /var/tmp
              cat /proc/$(cut -d' ' -f1 /run/schism-etcd.pid)/cgroup; exit 0",
         ));

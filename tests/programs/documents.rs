@@ -41,7 +41,7 @@ fn the_listings_of_the_page_do_what_it_says() {
                 let name = name.expect("a name");
                 shell.write(name, &text);
                 let runs = std::os::unix::fs::PermissionsExt::from_mode(0o755);
-                std::fs::set_permissions(shell.path().join(name), runs).expect("our own file");
+                std::fs::set_permissions(shell.path().join(name), runs).expect("chmod works");
             }
             "console" => {
                 for line in text

@@ -46,7 +46,7 @@ fn a_crash_at_startup_is_reported_with_the_last_output() {
 }
 
 #[test]
-fn text_among_the_messages_is_named_and_does_not_stop_the_run() {
+fn a_line_that_is_not_json_is_reported_and_does_not_stop_the_run() {
     let text = format!(
         "{HEAD}
 for line in sys.stdin:

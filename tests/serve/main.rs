@@ -24,7 +24,7 @@ fn attacks() -> Vec<String> {
 }
 
 #[test]
-fn nothing_leads_out_of_the_folder() {
+fn no_request_can_read_a_file_outside_a_run_directory() {
     let shell = Shell::new();
     a_run(&shell, PLACE, false);
     shell.write("secret.txt", "the secret");

@@ -1,5 +1,5 @@
-//! Tests a Cassandra cluster in a lab. A lab is a set of nodes that schism creates on this machine, and it needs root. Schism
-//! downloads what Cassandra needs.
+//! Tests a Cassandra cluster in a lab. A lab is a set of nodes that schism creates on this machine. Creating a lab needs root.
+//! Schism downloads the software that Cassandra needs.
 
 use crate::{root, support::Shell};
 

@@ -88,7 +88,8 @@ fn a_galera_cluster_serves_stale_reads_unless_sync_wait_is_set() {
     run(&shell, &[&registers[..], &asked].concat())
         .code(1)
         .says("not linearizable");
-    // By default, the cluster promises less than linearizability, so `--fail-fast` does not stop the run.
+    // Without `--expect`, the run checks only what the cluster promises, which is less than linearizability. So stale reads are
+    // allowed, and `--fail-fast` does not stop the run.
     let promised = ["--time", "5s", "--fail-fast"];
     run(&shell, &[&registers[..], &promised].concat())
         .code(0)

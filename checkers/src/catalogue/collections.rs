@@ -54,8 +54,7 @@ pub(super) fn rows() -> Vec<Row> {
         row(
             "causal-reverse",
             "effect without its cause",
-            "a read has an element, but lacks another whose addition had been acknowledged before the first one was \
-             added",
+            "a read has element B but lacks element A, although the addition of A was acknowledged before B was added",
             "add 1 ok, then add 2 ok · read → [2]",
             &["linearizable-set"],
             "shards that commit without a common order or clock",

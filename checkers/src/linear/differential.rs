@@ -222,7 +222,7 @@ fn witnesses_are_impossible_and_minimal() {
 }
 
 #[test]
-fn a_search_that_gives_up_early_says_nothing_false() {
+fn a_limited_search_gives_up_or_agrees_with_the_oracle() {
     let mut rng = Pcg64Mcg::seed_from_u64(5);
     let (mut gave_up, mut decided) = (0, 0);
     let n = cases(50_000);

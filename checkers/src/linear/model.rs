@@ -48,8 +48,8 @@ pub trait Model: Clone + Eq + Hash + Debug {
     ) -> Option<Self>;
 
     /// Prepares the initial state for a search, given all answers that occur in the history. The search is faster if there are
-    /// fewer distinct states, so the model may treat two states as equal if none of these answers can distinguish them. This
-    /// means that each call is possible in both states or in neither, and that the two resulting states are again
+    /// fewer distinct states, so the model may treat two states as equal if none of these answers can distinguish them. Two
+    /// states are indistinguishable if each call is possible in both or in neither, and the two resulting states are again
     /// indistinguishable. The default keeps all states distinct.
     fn foreseeing<'a>(
         self,

@@ -18,7 +18,7 @@ pub type Calls<O> = SmallVec<[(<O as Operation>::Call, Option<<O as Operation>::
 
 /// A model that recorded histories can be judged against.
 pub trait Object: Model + Send + Sync {
-    /// The name of the model, such as `fifo-queue`. Certificates include this name.
+    /// The name of the model, such as `fifo-queue`. Certificates (proofs that a history is linearizable) include this name.
     const NAME: &'static str;
 
     /// The operation in the recorded histories. This is often the same as [`Model::Op`]. The two differ if the model needs more

@@ -36,9 +36,9 @@ pub(crate) struct Class<M: Model> {
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Op {
     pub(crate) class: u32,
-    /// The position of the invocation in the record.
+    /// The position of the invocation in the history.
     pub(crate) start: u32,
-    /// The position of the completion in the record, or [`NEVER`].
+    /// The position of the completion in the history, or [`NEVER`].
     pub(crate) end: u32,
 }
 
@@ -58,7 +58,8 @@ impl<M: Model> Problem<M> {
         }
     }
 
-    /// Returns the initial state, prepared for a search with the answers that occur in this problem: see [`Model::foreseeing`].
+    /// Returns the initial state for a search. The model is first given all answers that occur in this problem, so that it can
+    /// merge states that no answer distinguishes: see [`Model::foreseeing`].
     pub(crate) fn foreseen(&self) -> M {
         let answers = self.classes.iter().filter_map(|class| class.ret.as_ref());
         self.initial.clone().foreseeing(answers)

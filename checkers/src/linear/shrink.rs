@@ -177,7 +177,7 @@ impl Removal {
     }
 }
 
-/// Returns for each op whether it alone may be removed.
+/// Returns, for each op, whether that op may be removed while all other ops stay.
 pub(super) fn removable(register: &Register1, ops: &[Op]) -> Vec<bool> {
     let removal = Removal::new(register.values.len(), ops);
     ops.iter().map(|op| removal.permits(op)).collect()

@@ -12,8 +12,8 @@
 //!   have happened, too. So a cluster always joins at the end of its block, and two blocks never become one.
 //! - When a call ends, its end is later than all known events, so no known call began after it ended. The call can therefore only
 //!   contradict calls that ended before it began.
-//! - *Within* a block, the depth of a cluster is its position in the chain. If a call b ended before a call a began, the two
-//!   contradict each other iff b is deeper than a. So a call only needs to be remembered if it is deeper than all calls that
+//! - *Within* a block, the depth of a cluster is its position in the chain. If call A ended before call B began, the two
+//!   contradict each other iff A is deeper than B. So a call only needs to be remembered if it is deeper than all calls that
 //!   ended before it. The remembered calls form a list that is sorted both by depth and by time.
 //! - *Between* blocks, let s be the latest start and f the earliest end of the calls in a block. Blocks 1 and 2 contradict each
 //!   other iff f1 < s2 and f2 < s1. The f of a block is fixed as soon as one of its calls ends. So the blocks can be kept

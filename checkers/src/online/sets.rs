@@ -10,7 +10,7 @@
 //! - An element is lost permanently from an eventually consistent set. Only the final read can show this.
 //! - Two reads are incomparable: one returns `[1]` and the other `[2]`, for example.
 //!
-//! The watch stores three entries per element.
+//! The watch stores at most two entries per element.
 
 use history::{
     Index, Key, Outcome,

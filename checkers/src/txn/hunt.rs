@@ -28,8 +28,8 @@ const RW: [u16; 3] = [
     Label::Rw.bit() | Label::RwNext.bit() | Label::RwSession.bit() | Label::RwRealtime.bit(),
 ];
 /// The labels of the write-write edges that rely on a guarantee: a transaction only replaces versions that it has seen. The search
-/// for dirty writes (G0) and circular information flow (G1c) does not use these edges. Weak isolation levels also forbid G0 and
-/// G1c, and at those levels the guarantee may not hold.
+/// for dirty writes (G0) and circular information flow (G1c) does not use these edges. The reason is that G0 and G1c are forbidden
+/// even at weak isolation levels, where the guarantee may not hold.
 const NEXT: [u16; 3] = [
     Label::WwNext.bit(),
     Label::WwNext.bit() | Label::WwSession.bit(),

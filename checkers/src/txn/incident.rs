@@ -8,14 +8,14 @@ use super::{
     graph::{Edge, Label},
 };
 
-/// The number that stands for no transaction.
+/// The transaction number that means "no transaction".
 pub(super) const NOBODY: u32 = u32::MAX;
-/// The number of an unknown version.
+/// The version number that means "unknown version".
 pub(super) const UNKNOWN: u32 = u32::MAX;
 /// The version of an append that no read saw. It is ordered after all versions that reads did see.
 pub(super) const UNSEEN: u32 = u32::MAX - 1;
-/// The flag that marks the number of a hub. A hub is a helper node in the graph: it is not a transaction, and only serves to reduce
-/// the number of edges. The flag is removed when the hubs of all keys get their final numbers.
+/// The bit that is set in the node ID of a hub. A hub is a helper node in the graph: it is not a transaction, and only serves to
+/// reduce the number of edges. The bit is cleared when the hubs of all keys get their final IDs.
 pub(super) const HUB: u32 = 1 << 31;
 
 /// An anomaly that is proved without a cycle of transactions.

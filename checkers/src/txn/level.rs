@@ -18,8 +18,8 @@ pub enum Level {
     MonotonicAtomicView,
     /// A transaction sees all writes of another transaction, or none.
     ReadAtomic,
-    /// Monotonic atomic view, with one order of commits that keeps the order of each session. Biswas & Enea, Plume and AWDIT
-    /// call this read committed.
+    /// Monotonic atomic view, with one order of commits that keeps the order of each session. Biswas & Enea call this level read
+    /// committed, and so do the isolation checkers Plume and AWDIT.
     StrongSessionReadCommitted,
     /// Read atomic, with one order of commits that keeps the order of each session. A transaction also sees the earlier
     /// transactions of its own session.

@@ -1,6 +1,7 @@
-//! Tests the checker `isolation` on small random histories, in which some calls fail and some answers are lost. For each level,
-//! a search decides whether the level allows the history. The searches do not use a graph of transactions. For each transaction
-//! of unknown outcome, they try both cases: it took effect, or it did not. For each level, the search looks for:
+//! Tests the checker `isolation` on small random histories, in which some calls fail and some answers are lost. For each
+//! isolation level, a separate search decides whether the level allows the history, and the checker must agree. The searches do
+//! not use a graph of transactions. If the outcome of a transaction is unknown, they try both cases: it took effect, or it did
+//! not. Depending on the level, the search looks for:
 //!
 //! - *serializable*, *repeatable read*, *strong session* and *strict serializable*: a serial order that explains every read; see
 //!   `differential`. Repeatable read equals serializable here, because the transactions read individual keys, never predicates.

@@ -71,8 +71,8 @@ pub(super) struct Registers {
     values: Vec<i64>,
     /// The transactions that wrote the key, each with its last version, in the order of transactions.
     lasts: Vec<(u32, u32)>,
-    /// The initial value, and the transaction that read it. It is known from the first read of an absent value, or of a value
-    /// that was never written.
+    /// The initial value, and the transaction that read it. This field is set by the first read that returns either an absent
+    /// value or a value that was never written.
     first: Option<(Option<i64>, u32)>,
 }
 

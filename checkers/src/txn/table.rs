@@ -40,7 +40,7 @@ pub(super) struct Step<'h> {
 /// The type of a key, according to the steps on it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Kind {
-    /// All steps are reads that found nothing.
+    /// All steps are reads that found nothing or have no result.
     Unknown,
     List,
     Register,

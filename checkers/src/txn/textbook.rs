@@ -59,6 +59,7 @@ fn a_serial_history_passes_with_its_evidence() {
 fn a_dirty_write_is_not_reported_if_one_writer_may_have_aborted() {
     // If T1 did not commit, T2 saw an aborted value, which read uncommitted allows. If T1 committed, the writes of T1 and T3 are
     // interleaved: T2's read shows that T1 wrote y before T3 did, but T4's read shows that T3 wrote x before T1 did.
+    // The outcome of T1 is unknown, so this dirty write is not proven.
     expect(
         r#"p0: |-txn [["append","x",1],["append","y",1]] info-|
            p1: |-txn [["r","y"]] -> [["r","y",[1]]] -|

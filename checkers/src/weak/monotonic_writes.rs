@@ -5,7 +5,8 @@
 //! guarantees for weakly consistent replicated data", 1994, section 3.4. The check assumes monotonic reads: A's second read
 //! must not see an older state than its first. PRAM (pipelined RAM) consistency implies both guarantees.
 //!
-//! The check is sound. It is complete for violations that involve only one key and one reading session. O(n log n).
+//! The check is sound. It is complete for violations that involve only one key and one reading session. It takes
+//! O(n log n) time.
 
 use std::collections::BTreeMap;
 

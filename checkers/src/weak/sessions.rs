@@ -345,8 +345,8 @@ fn story(history: &History<Register>, calls: &[usize]) -> String {
     told.collect::<Vec<String>>().join(" ")
 }
 
-/// Adds to `calls` a read of the written value for each write of unknown outcome. The read proves that the write happened.
-/// Without that read, a checker that is given only `calls` would ignore the write.
+/// Adds a read to `calls` for each write whose outcome is unknown. The read returned the written value, which proves that the write
+/// happened. Without that read, a checker that is given only `calls` would ignore the write.
 fn observe(history: &History<Register>, known: &Known<'_>, calls: &mut Vec<usize>) {
     let unknown = |at: usize| matches!(history.spans()[at].outcome, Outcome::Info(_));
     let at = |op: usize| known.ops[op].at as usize;

@@ -27,7 +27,7 @@ fn a_session_that_does_not_read_what_it_wrote() {
     let drawing = "p0@n1: |--write x 1--| |--read x -> nil--|";
     expect(drawing, &[ReadYourWrites, Pram, Causal, SequentialKeys]);
     let [finding] = &findings(drawing, ReadYourWrites)[..] else {
-        panic!("one finding");
+        panic!("expected exactly one finding");
     };
     assert_eq!(finding.code, "own-write-missed");
     assert_eq!(finding.title, "own write not read on key x");
@@ -71,7 +71,7 @@ fn a_write_that_is_seen_before_what_it_follows() {
          p2: |--read x -> 2--| |--read x -> 1--|";
     expect(drawing, &[WritesFollowReads, Causal, SequentialKeys]);
     let [finding] = &findings(drawing, WritesFollowReads)[..] else {
-        panic!("one finding");
+        panic!("expected exactly one finding");
     };
     assert_eq!((finding.witness.len(), finding.minimal), (5, true));
 }

@@ -3,8 +3,10 @@
 //!
 //! So in the order of versions, each value that a session read comes before the session's later writes to the key. A violation
 //! is a cycle in this order, or a session whose reads contradict this order. The definition is in Terry et al., "Session
-//! guarantees for weakly consistent replicated data", 1994, section 3.3. The guarantee is judged together with monotonic reads,
-//! because causal consistency implies both. The check is sound. It is complete for violations that show in one key and one reading
+//! guarantees for weakly consistent replicated data", 1994, section 3.3.
+//!
+//! The check assumes that each session reads the versions from older to newer, so it also judges monotonic reads. Causal
+//! consistency implies both guarantees. The check is sound. It is complete for violations that involve one key and one reading
 //! session. It takes O(n·k) for n ops in k sessions.
 
 use super::{

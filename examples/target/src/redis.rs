@@ -144,7 +144,7 @@ impl Counter for Client {
     }
 }
 
-/// Tickets are drawn from a counter, and need no preparation of their own.
+/// Lets the client run the workload `tickets`. The body is empty, because that workload only uses a counter and needs no setup.
 impl Speaks<Tickets> for Via<Client> {}
 
 /// The Redis servers, one on each node. Clients only use the first one.

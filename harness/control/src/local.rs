@@ -53,7 +53,7 @@ impl Local {
             }
             if Instant::now() >= until {
                 let group = rustix::process::Pid::from_child(&child);
-                // Ignore errors. The group may have just ended, or its processes may belong to root and be left to `timeout`.
+                // Ignore errors. The group may have just ended, or it may run as root, in which case `timeout` kills it.
                 let _ = rustix::process::kill_process_group(group, rustix::process::Signal::KILL);
                 thread::spawn(move || child.wait());
                 return Err(Error::Deadline {

@@ -162,7 +162,7 @@ fn a_reused_pid_is_not_taken_for_the_daemon() {
 }
 
 #[test]
-fn several_starts_at_once_start_it_once() {
+fn concurrent_starts_launch_only_one_daemon() {
     let dir = tempfile::tempdir().unwrap();
     let d = sleeper(dir.path(), &["sh", "-c", "echo up >>starts; exec sleep 60"]);
     std::thread::scope(|scope| {

@@ -58,7 +58,7 @@ fn calls_go_round_the_workers() {
     );
 }
 #[test]
-fn a_lost_call_renews_the_process() {
+fn a_worker_gets_a_new_process_after_an_unknown_outcome() {
     let seen = show(simulate(
         2,
         calls([w(1), w(2), w(3), w(4)]),
@@ -195,7 +195,7 @@ fn reserve_keeps_lanes_apart() {
     );
 }
 #[test]
-fn on_keeps_to_its_workers() {
+fn the_on_combinator_uses_only_the_given_workers() {
     assert_eq!(
         on(3, calls([w(1), w(2)]).on(Workers::one(2))),
         "0 p2 +1, 10 p2 =, 10 p2 +2, 20 p2 ="

@@ -1,9 +1,9 @@
 //! Values from histories that other programs wrote.
 //!
-//! The values have the types of EDN, the data notation of Clojure. Jepsen writes its histories in EDN, and all other formats that
-//! schism reads have fewer types. A [`Datum`] is only an intermediate form: a parser produces it, and it is later converted to a
-//! call or a result. A datum takes four machine words. Equal names share one allocation, because a history can repeat a keyword
-//! such as `:append` a million times.
+//! The values have the types of EDN, the data notation of Clojure. Jepsen writes its histories in EDN. The same types serve for
+//! the other formats that schism reads, since those formats have fewer types. A [`Datum`] is only an intermediate form: a parser
+//! produces it, and it is later converted to a call or a result. A datum takes four machine words. Equal names share one
+//! allocation, because a history can repeat a keyword such as `:append` a million times.
 
 use std::{fmt, sync::Arc};
 

@@ -393,7 +393,7 @@ mod tests {
     }
 
     #[test]
-    fn time_that_runs_backwards() {
+    fn time_that_runs_backwards_is_refused() {
         let early = Event {
             time: Nanos(0),
             ..event(2, 0, ok())

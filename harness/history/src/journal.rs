@@ -32,7 +32,7 @@ use crate::{
     Reason, brief::brief, history::Pairing, lines::Lines,
 };
 
-/// Writes events as lines. Each line goes to the output in one step, and the caller must flush the output.
+/// A writer of a journal. Each line goes to the output in one step, and the caller must flush the output.
 #[derive(Debug)]
 pub struct Writer<O: Codec, W>(Lines<O, W>);
 

@@ -27,9 +27,9 @@ pub struct ClockReading {
 }
 
 impl ClockReading {
-    /// Reads the measurements of clocks from the field `detail` of a fault event. The clock probe writes one measurement for each
-    /// node there, such as `n1: 51 ms, give or take 0.1 µs`. If a measurement does not state its uncertainty, half a millisecond
-    /// is assumed, since the offset was rounded to whole milliseconds.
+    /// Reads the measurements of clocks from the field `detail` of a fault event. In that field, the clock probe writes one
+    /// measurement for each node, such as `n1: 51 ms, give or take 0.1 µs`. If a measurement does not state its uncertainty, half
+    /// a millisecond is assumed, since the offset was rounded to whole milliseconds.
     pub fn of(event: &FaultEvent) -> Vec<Self> {
         if event.kind != CLOCK {
             return Vec::new();

@@ -491,7 +491,7 @@ mod tests {
     }
 
     #[test]
-    fn knossos_spells_steps_out() {
+    fn the_knossos_step_names_read_and_write_are_accepted() {
         let long = call(r#"[["read","x",null],["write","y",2]]"#);
         assert_eq!(long, call(r#"[["r","x",null],["w","y",2]]"#));
     }

@@ -95,7 +95,7 @@ fn every_kind_of_form_is_read_and_written() {
 }
 
 #[test]
-fn what_is_not_edn_is_refused_at_its_byte() {
+fn invalid_edn_is_refused_with_its_byte_offset() {
     let cases: [(&[u8], usize, &str); 12] = [
         (b"[1 2", 4, "the text ends inside a vector"),
         (b" \"ab", 4, "the text ends inside a string"),

@@ -53,7 +53,8 @@ pub struct NodeStatus {
     pub state: NodeState,
 }
 
-/// The SSH settings for logging in to a node from inside the control network.
+/// The SSH settings for logging in to a node. They work only inside the *control network*, the lab's private network that reaches
+/// all nodes.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct SshAccess {
     /// The node, with its address.

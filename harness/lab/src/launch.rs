@@ -46,7 +46,8 @@ impl Step {
     }
 }
 
-/// Returns the command that starts this program in a hidden mode, for the lab with this run directory.
+/// Returns the command that starts this program in a hidden mode. `dir` is the lab's run directory, which holds the lab's
+/// state, keys and logs.
 pub(crate) fn ourselves(exe: &Path, mode: &str, step: Step, dir: &Path) -> Command {
     let mut command = Command::new(exe);
     command
@@ -102,7 +103,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_is_passed_is_what_is_parsed() {
+    fn the_arguments_of_a_hidden_mode_survive_a_round_trip() {
         let command = ourselves(Path::new("/x"), "lab-init", Step::Run, Path::new("/run/a"));
         let args: Vec<OsString> = command
             .get_args()

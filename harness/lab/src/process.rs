@@ -107,7 +107,7 @@ mod tests {
     }
 
     #[test]
-    fn this_process_is_alive_and_a_predecessor_of_the_same_number_is_not() {
+    fn this_process_is_alive_and_an_earlier_process_with_the_same_pid_is_not() {
         let this = Identity::of_this_process().unwrap();
         assert_eq!(this.pid, std::process::id());
         assert!(this.is_alive());

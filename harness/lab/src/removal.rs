@@ -294,7 +294,7 @@ mod tests {
 
     #[test]
     fn what_is_mounted_is_not_removed() {
-        // Every machine has something mounted below these directories.
+        // Every machine has something mounted at or below `/proc` and `/`.
         assert!(refuse_mounts(Path::new("/proc")).is_err());
         assert!(refuse_mounts(Path::new("/")).is_err());
         refuse_mounts(Path::new("/usr/share/doc")).unwrap();

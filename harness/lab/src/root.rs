@@ -39,7 +39,7 @@ const PRIVATE: [(&str, u32); 8] = [
 const DEVICES: [&str; 8] = [
     "null", "zero", "full", "random", "urandom", "tty", "fuse", "net/tun",
 ];
-/// The path of this program on a node. Some faults run the program there. It must match the path in `nemesis/src/upload.rs`.
+/// The path of the schism executable on a node, where some faults run it. `nemesis/src/upload.rs` must use the same path.
 const PROGRAM: &str = "usr/lib/schism/schism";
 /// The files in `/proc` that would affect the host's kernel.
 const MASKED: [&str; 3] = ["sysrq-trigger", "kmsg", "kcore"];

@@ -32,7 +32,7 @@ pub(crate) struct Charter {
     pub(crate) notes: Vec<String>,
 }
 
-/// The path of a run directory. Its methods return the paths in it.
+/// The path of a run directory, with methods that return the paths of the files inside.
 #[derive(Debug, Clone)]
 pub(crate) struct RunDir(PathBuf);
 

@@ -103,8 +103,8 @@ enum Seat {
 pub(crate) enum Entry<O: Operation> {
     Event(Event<O>),
     Notice(Nanos, Notice),
-    /// The index of the event that ended a call, and the position that the system itself gives to the answer, such as a
-    /// revision number.
+    /// The index of the event that ended a call, and the sequence number that the database gave to the answer, such as a
+    /// revision or an offset.
     Revision(Index, i64),
     /// A barrier: the recorder replies on this channel once all earlier entries have reached the sinks.
     Barrier(oneshot::Sender<()>),
@@ -175,8 +175,8 @@ impl<O: Operation> Log<O> {
         Some(Index(tail.next - 1))
     }
 
-    /// Records the position that the system itself gives to an answer, such as a revision number. `at` is the event that ended
-    /// the call.
+    /// Records the sequence number that the database gave to an answer, such as a revision or an offset. `at` is the event that
+    /// ended the call.
     pub(crate) fn revision(&self, at: Index, revision: i64) {
         self.append(&mut self.lock(), Entry::Revision(at, revision));
     }

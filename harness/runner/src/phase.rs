@@ -27,7 +27,7 @@ pub struct PhaseSummary {
     pub ending: Ending,
     /// The number of calls for each outcome.
     pub outcomes: Outcomes,
-    /// The number of calls that were given up after their deadline, because their clients blocked their threads.
+    /// The number of calls that the runner abandoned after the deadline because the client was blocking its thread.
     pub abandoned: usize,
 }
 

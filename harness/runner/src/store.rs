@@ -287,8 +287,8 @@ impl Store {
         }
     }
 
-    /// Replaces the text of the index by the result of `make`, which gets the old text. Runs that end in the meantime wait, and
-    /// add their lines afterwards.
+    /// Replaces the text of the index by the result of `make`, which gets the old text. If a run ends in the meantime, it waits
+    /// and adds its line afterwards.
     pub fn replace_index(&self, make: impl FnOnce(String) -> String) -> Result<(), Error> {
         let _lock = lock_index(&self.root)?;
         let text = make(self.index()?);

@@ -125,8 +125,8 @@ fn add_folder(
     let mut names = Vec::new();
     for entry in Dir::read_from(folder)? {
         let name = entry?.file_name().to_string_lossy().into_owned();
-        // Skip hidden files, because they are still being written. Also skip names that are not valid UTF-8, because no
-        // file of a run has such a name.
+        // Skip hidden names, because schism uses them for files that it is still writing. Also skip names that are not valid
+        // UTF-8, because no file of a run has such a name.
         if !name.starts_with('.') && !name.contains(char::REPLACEMENT_CHARACTER) {
             names.push(name);
         }

@@ -12,10 +12,10 @@
 //!   never to show its pages in a frame.
 //!
 //! If the server requires an access token, a browser sends it once, as `?token=` in the URL. The server stores it in a cookie
-//! that no script can read, and redirects to the URL without the token. So the token does not stay in the address bar and the
-//! history. The cookie is `SameSite=Lax`, so that links from other sites, for example in a chat, work. Browsers send a cookie to
-//! all ports of a machine. The cookie's name therefore contains the port, so that two servers on one machine do not overwrite
-//! each other's cookies.
+//! that no script can read, and redirects to the URL without the token. So the token does not stay in the address bar or the
+//! browser history. The cookie is `SameSite=Lax`, so that users can follow links from other sites, such as a chat. Browsers send a
+//! cookie to all ports of a machine. The cookie's name therefore contains the port, so that two servers on one machine do not
+//! overwrite each other's cookies.
 
 use std::{net::IpAddr, sync::Arc};
 

@@ -105,7 +105,7 @@ pub(crate) async fn events(
     (kind, body).into_response()
 }
 
-/// Sends events until the run, the client or the server ends.
+/// Sends events until the run ends, the client disconnects, or the server shuts down.
 async fn feed(
     mut watch: Watch,
     send: mpsc::Sender<Bytes>,

@@ -34,7 +34,7 @@ const OF_RUN: &str = "000000000-";
 /// The name of the undo that runs last. It may remove something that all other undos need: see loop.sh.
 const LAST: &str = "00000000";
 
-/// The timers on the nodes of a run, or none.
+/// The timers on the nodes of a run. A run whose processes end with schism has no timers.
 pub struct DeadMan(Option<Arc<Timers>>);
 
 /// A handle that ends the timers of a run that failed or was stopped before its first fault.

@@ -3,7 +3,7 @@
 //! chunks, and only that share is damaged on the node. So no chunk is ever damaged on all nodes, and a system that notices the
 //! damage can repair itself.
 //!
-//! Undoing the fault restores the damaged bytes, unless the system has overwritten them. If the damage crashed the node's
+//! Undoing the fault restores the original bytes, unless the system has overwritten the damage. If the damage crashed the node's
 //! process, the undo also restarts that process. Everything that the system wrote after the damage stays, including any copies of
 //! the damaged data.
 

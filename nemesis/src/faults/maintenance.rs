@@ -25,7 +25,8 @@ mkdir -p "$dir" || exit 1
 sh -c "$2" >"$dir/$1" || exit 1
 sh -c "$3"
 "#;
-/// Checks whether the command `LOOK` now prints something other than before the maintenance. Arguments: `MARK LOOK`.
+/// A script that checks whether the maintenance had an effect. It takes the first two arguments of `APPLY`, runs the second
+/// argument as a command, and compares the output with the output that `APPLY` saved.
 const LOOK: &str = r#"
 note=/run/schism/maintenance/$1
 now=$(sh -c "$2") || exit 1

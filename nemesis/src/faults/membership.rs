@@ -24,8 +24,8 @@ use crate::{
 };
 
 /// Records in a file that the member will be removed, and then requests the removal. Arguments: `MARK REMOVE`. `MARK` is the name
-/// of the file, which is unique to this fault and node. The file is synced to disk, because the script `UNDO` needs it even if the
-/// node has lost power in the meantime.
+/// of the file, which is unique to this fault and node. `REMOVE` is the shell command that requests the removal. The file is synced
+/// to disk, because the script `UNDO` needs it even if the node has lost power in the meantime.
 const APPLY: &str = r#"
 dir=/var/lib/schism-membership
 mkdir -p "$dir" && : >"$dir/$1" && sync -f "$dir/$1" || exit 1

@@ -1,5 +1,6 @@
-//! Puts nodes under memory pressure. A process allocates and uses so much memory that the kernel must shrink its caches and swap
-//! out idle processes. The process never takes more memory than is free. If memory runs out, the kernel kills this process first.
+//! Puts nodes under memory pressure. A helper process allocates and uses so much memory that the kernel must shrink its caches
+//! and swap out idle processes. The helper never takes more than `MemAvailable` in `/proc/meminfo`, which includes reclaimable
+//! caches. If memory runs out anyway, the kernel kills the helper first.
 
 use serde::{Deserialize, Serialize};
 use serde_json::json;
@@ -23,7 +24,7 @@ pub struct Memory {
         skip_serializing_if = "Vec::is_empty"
     )]
     pub at: Vec<Aim>,
-    /// The amount of memory to take, in MiB. The fault takes less if less is free. The default is 1024.
+    /// The amount of memory to take, in MiB. The fault takes less if less is available. The default is 1024.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub megabytes: Option<u64>,
 }

@@ -68,8 +68,8 @@ fn slow(effect: &Effect) -> Slow {
     }
 }
 
-/// Returns the probes. Every affected link is measured as a round trip, which uses both of its directions. Some unaffected links
-/// are measured too, and must not change.
+/// Returns the probes. Up to `MOST_PROBES` affected links are measured, each with a round trip that uses both directions of the
+/// link. Some unaffected links are measured too, and must not change.
 fn probes(view: &View<'_>, effects: &Effects) -> Result<Vec<Probe>, Skip> {
     let nothing = Effect::default();
     let of = |a: usize, b: usize| effects.get(&(a, b)).unwrap_or(&nothing);

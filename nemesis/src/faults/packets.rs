@@ -201,7 +201,7 @@ impl Fault for Packets {
             does: "delays, drops, duplicates, reorders, corrupts or slows down packets between nodes",
             needs: "tc netem, or iptables with NFQUEUE, and root on the nodes; or a system that delays and loses messages itself",
             verified: "pings between the nodes are late, lost, duplicated, reordered, corrupted or slow, as requested",
-            healed: "its queue and rules, or its qdisc, are removed, and pings are as they were",
+            healed: "the fault's NFQUEUE rules and queue, or its qdisc, are removed, and pings behave as before",
         }
     }
 

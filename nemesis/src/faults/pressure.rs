@@ -29,8 +29,8 @@ pub(super) fn check(case: &mut Case<'_>, at: &[Aim]) {
     case.helper();
 }
 
-/// Returns a plan that puts a load on each of the chosen nodes. A node that is short of a resource still works, so the plan need
-/// not take other active faults into account.
+/// Returns a plan that puts a load on each of the chosen nodes. A node that is short of a resource still works. So the load
+/// cannot leave the cluster without a working majority, and the plan need not take other active faults into account.
 pub(super) fn plan(
     kind: Kind,
     words: &str,

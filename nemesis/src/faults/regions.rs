@@ -94,7 +94,7 @@ mod tests {
     }
 
     #[test]
-    fn no_cloud_is_faster_than_light_and_none_is_absurdly_slow() {
+    fn cloud_round_trips_take_one_to_six_times_as_long_as_light_in_fibre() {
         for (i, a) in REGIONS.iter().enumerate() {
             assert_eq!(a.3.len(), i, "{}", a.0);
             for b in &REGIONS[..i] {

@@ -50,7 +50,8 @@ exit 0
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct RollingRestart {
-    /// The possible targets; each injection chooses one. Empty means all nodes.
+    /// The possible targets, such as one node or a minority. Each injection chooses one target. If the list is empty, all nodes
+    /// are restarted.
     #[serde(
         default,
         deserialize_with = "one_or_many",

@@ -39,7 +39,7 @@ pub(super) fn shape(
         .as_deref()
         .ok_or_else(|| Skip("there is no way to shape traffic here".into()))?;
     // Use the same mechanism for all links, so that the fault behaves uniformly. The default is netem. If any effect needs schism's
-    // own delayer, all links use the delayer.
+    // own delayer (`schism node packets`, which runs on the receiving node), all links use the delayer.
     let mut means = Means::Netem;
     for effect in effects.values() {
         let by = shaper.means(effect).ok_or_else(|| {

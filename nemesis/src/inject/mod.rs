@@ -139,7 +139,8 @@ impl Injector {
         self.capabilities.uploads.note(&self.ledger)
     }
 
-    /// Carries out an order completely. `Fail` means that no node was changed. `Info` means that something may still be in force.
+    /// Carries out an order, and returns after its last step. `Fail` means that no node was changed. `Info` means that the fault,
+    /// or a part of it, may still be in force.
     pub fn carry_out(&self, order: &Order) -> Outcome<Carried> {
         match order {
             Order::Inject { fault, spec, seed } => self.inject(*fault, spec, *seed, None),
@@ -155,8 +156,10 @@ impl Injector {
     }
 
     /// Refuses new faults from now on, heals all faults in force, and stops the undo timers on the nodes. Returns the faults that
-    /// could not be healed in time. Their undo commands stay in the ledger, and the timers of the affected nodes keep running. The
-    /// call may exceed the time limit `within` by at most [`Limits::heal_verify`], while it checks that the effects are gone.
+    /// could not be healed in time. Their undo commands stay in the ledger, and the timers of the affected nodes keep running.
+    ///
+    /// The call may exceed the time limit `within`. The check that the effects are gone can take another [`Limits::heal_verify`].
+    /// Also, if the deadline of an undo command is longer than the default of `Limits::heal`, the command gets all of that time.
     pub fn heal_all(&self, within: Duration) -> Vec<Unhealed> {
         self.registry.close();
         let until = Instant::now() + within;

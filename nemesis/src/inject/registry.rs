@@ -44,7 +44,8 @@ impl State {
             })
             .collect()
     }
-    /// Returns a fault in force that cannot share a node with this plan, and the resource that both need.
+    /// Finds a fault in force that needs the same resource as this plan, such as `the clock of n2`. Returns the fault and the
+    /// resource.
     pub(super) fn conflict(&self, plan: &Plan) -> Option<(FaultId, String)> {
         self.active
             .iter()

@@ -94,7 +94,7 @@ pub(super) fn verify(
             matches!(judged, Judged::Met | Judged::Moot)
                 || expected(probe, phase) == &Expect::Anything
         });
-        // If another fault hides the effect, continue: the effect may become visible when the other fault is healed.
+        // If another fault hides this fault's effect, keep probing: the effect may become visible when the other fault is healed.
         let hidden = phase == Phase::During
             && judged.contains(&Judged::Moot)
             && !probes

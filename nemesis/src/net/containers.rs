@@ -68,7 +68,7 @@ mod tests {
             port: 12379,
         };
         let cut = filter.cut("f3", &node, &[clients]);
-        // The cut is recorded on the host, so it is restored when the container starts.
+        // The cut is recorded on the host, so that schism can apply it again when the container restarts.
         assert_eq!(cut.argv[4..], ["0123", "false", "f3"]);
         let rules = cut.stdin.unwrap();
         assert!(

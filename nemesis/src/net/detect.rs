@@ -1,5 +1,5 @@
-//! Finds out which packet filter each node has. The filter's program must be installed, and must also work for root. For example,
-//! even root cannot use the filter in a container that lacks `CAP_NET_ADMIN`.
+//! Finds out which packet filter each node has, by running `nft` or `iptables` there as root. An installed program may still be
+//! unusable: in a container that lacks `CAP_NET_ADMIN`, for example, even root cannot use the filter.
 
 use std::{collections::BTreeMap, fmt, time::Duration};
 

@@ -62,13 +62,13 @@ pub(super) struct Step {
     pub(super) rest: TimeRange,
 }
 
-/// A fault of a script.
+/// A fault that is scheduled for an exact time.
 #[derive(Debug, Clone, PartialEq)]
 pub(super) struct Shot {
     pub(super) fault: FaultSpec,
     /// How long the fault is in force. If this is `None`, the fault lasts until the end.
     pub(super) lasting: Option<TimeRange>,
-    /// The seed from an earlier run.
+    /// A fixed seed for the fault, such as the seed that it had in an earlier run. If this is `None`, a seed is drawn.
     pub(super) seed: Option<u64>,
     pub(super) among: Among,
 }
@@ -201,7 +201,8 @@ impl Source {
         })
     }
 
-    /// Returns the shortest time for which the next fault must be in force. If less time is left, the fault is not started.
+    /// Returns the minimum duration of the next fault. The fault starts only when at least this much time is left before the run
+    /// ends or a quiet time (a period without faults) begins.
     fn least(&self, begun: u64) -> Duration {
         match self {
             Self::Every { lasting, .. } | Self::On { lasting, .. } => lasting.min,

@@ -1,5 +1,5 @@
 //! The board: a table of the findings of all runs, with one row for each fingerprint (the id by which a finding is recognized
-//! across runs). It shows the rate at which each finding occurs, and whether this rate changes.
+//! across runs). Each row shows the rate at which its finding occurs, and whether this rate changes.
 //!
 //! The rate is the number of runs that show the finding, divided by the number of runs that could have shown it. Suppose that the
 //! finding occurred during a partition. Then the divisor counts the completed runs of the same test case that had a partition. A
@@ -87,7 +87,7 @@ pub struct Board {
 }
 
 impl Board {
-    /// Creates the board. O(fingerprints × runs of their case).
+    /// Creates the board. For each test case, this takes O(fingerprints × runs) time.
     pub fn new(index: &Index) -> Self {
         let mut by_case: BTreeMap<&str, Vec<&Entry>> = BTreeMap::new();
         for entry in &index.entries {

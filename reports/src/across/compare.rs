@@ -29,12 +29,12 @@ const Z: f64 = 2.576;
 /// The smallest relative difference of interest. A smaller difference counts as noise, even if it is statistically significant.
 const LEAST: f64 = 0.05;
 
-/// A number that both runs have.
+/// The change of one number, such as the median latency, from the first run to the second.
 #[derive(Debug, Clone, PartialEq, Serialize)]
 pub struct Change {
     /// The name of the number: `p50`, `p99`, `rate`, `errors`.
     pub name: &'static str,
-    /// The value in the first run, in nanoseconds, in calls per second, or as a share.
+    /// The value in the first run. Latencies are in nanoseconds, `rate` is in calls per second, and `errors` is a share of all calls.
     pub was: f64,
     /// The value in the second run.
     pub is: f64,

@@ -46,7 +46,7 @@ impl Ending {
         }
     }
 
-    /// Returns the sign of the ending: `✓`, `?`, `!` or `✗`.
+    /// Returns the symbol for the ending: `✓`, `?`, `!` or `✗`.
     pub fn glyph(self) -> &'static str {
         match self {
             Self::Pass => "✓",
@@ -266,7 +266,7 @@ impl Entry {
             && faults.iter().all(|kind| self.verified.contains(kind))
     }
 
-    /// Returns whether the run shows a finding.
+    /// Returns whether the run has a finding with this fingerprint.
     pub fn shows(&self, fingerprint: &Fingerprint) -> bool {
         self.findings.iter().any(|f| f.fingerprint == *fingerprint)
     }

@@ -240,7 +240,7 @@ function boxes(ctx, x, X, Y, laneHeight, firstLane, count) {
     const lastEnds = (ends[lane] ||= new Array(rows).fill(-1));
     let row = lastEnds.findIndex((end) => end <= from);
     if (row < 0) row = lastEnds.indexOf(Math.min(...lastEnds));
-    // Open calls do not block a row for other calls. They take the rows in turn, starting from the bottom.
+    // A call without a known end (`open`) does not reserve its row. Open calls cycle through the rows, starting from the bottom.
     if (open) row = rows - 1 - ((opened[lane] = (opened[lane] || 0) + 1) - 1) % rows;
     else lastEnds[row] = to;
     const y = Y(lane + firstLane) + 2 + row * tall, h = tall - 2, colour = p.outcomes[d.outcome[i]];

@@ -1,4 +1,4 @@
-//! Tests reports on histories of workloads other than registers, and on histories that came from files. A report must state
+//! Tests the reports for workloads other than registers, and the reports for histories imported from files. A report must state
 //! only what is known about its history.
 
 use checkers::{Balances, Budget, Check, Checker, Isolation, txn::Level};
@@ -161,7 +161,7 @@ fn where_there_are_no_times_none_are_shown() {
 }
 
 #[test]
-fn a_run_of_another_workload_has_a_whole_page() {
+fn a_queue_run_gets_a_complete_html_page() {
     let history: History<Queue> = parse(
         "
         p0@n1: |--enqueue _ 1--|  |--enqueue _ 2 info:timeout--|

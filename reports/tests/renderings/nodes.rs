@@ -1,4 +1,4 @@
-//! Tests how reports show the logs and clocks of the nodes next to the faults. Also tests the page for a run that ended with an
+//! Tests how a report shows each node's log and clock alongside the faults. Also tests the page for a run that ended with an
 //! error before it could be judged.
 
 use schism_reports::{

@@ -126,7 +126,7 @@ fn a_violation_outranks_a_lack_of_evidence() {
 }
 
 #[test]
-fn a_pass_speaks_of_what_was_not_found() {
+fn a_pass_says_that_no_violation_was_found_and_claims_no_proof() {
     let report = fixture::passing();
     assert_eq!(report.conclusion, Conclusion::Pass);
     let text = text::summary(&report, Style::PLAIN, &[]);

@@ -1,5 +1,5 @@
-//! `schism demo --all`: runs each design of the built-in store while the network is cut into two sides. It then prints which
-//! promises each design keeps.
+//! `schism demo --all`: runs each design of the built-in store while the network is cut into two sides. It then prints a
+//! table of the promises that each design keeps, such as consistency, or availability on each side.
 
 use std::time::Duration;
 
@@ -24,7 +24,7 @@ use crate::{
     pages::{PAGE, from_here},
 };
 
-/// The file name of the page, in the folder of runs.
+/// The name of the HTML file that shows the table of designs and promises. The file is written to the folder of runs.
 const TABLE: &str = "designs.html";
 /// A side of the cut network counts as answering if it accepts at least this percentage of its calls. The limit is below 100,
 /// because even an available side may refuse some calls while the cut begins or ends.

@@ -6,7 +6,8 @@ use crate::args::RunArgs;
 /// The number of promises. A promise is a property that a design may keep or break during a partition, such as losing no writes.
 pub(super) const PROMISES: usize = 5;
 
-/// The names of the promises, in the order of [`Design::expects`].
+/// The names of the promises, in the order of [`Design::expects`]. The last two are named after what must not happen: a design
+/// keeps the promise "lost writes" if it loses no writes.
 pub(super) const NAMES: [&str; PROMISES] = [
     "consistent",
     "small side answers",

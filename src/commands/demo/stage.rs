@@ -111,8 +111,7 @@ impl<'a> Stage<'a> {
         })
     }
 
-    /// Returns the setting that injects this fault once. The fault begins after a sixth of the run's duration, and lasts for
-    /// half of that duration.
+    /// Returns the setting that injects this fault once. The fault begins after a sixth of the run, and lasts for half of the run.
     pub(super) fn once(fault: &str, run: Duration) -> String {
         script(fault, run / 6, run / 2)
     }

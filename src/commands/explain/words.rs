@@ -139,7 +139,7 @@ pub(super) fn text(word: &str) -> Option<String> {
     (!all.is_empty()).then(|| all.join("\n"))
 }
 
-/// Returns all words that this file can explain.
+/// Returns the promises, terms and faults that this file can explain. The names of checkers and anomalies are not included.
 pub(super) fn all() -> Vec<&'static str> {
     let promises = subject::all().flat_map(|subject| (subject.expects)());
     let terms = TERMS.iter().map(|(term, _)| *term);

@@ -55,10 +55,12 @@ const PARTS: [(&str, &str, &str); 7] = [
     ),
     (
         "OTHER WORKLOADS THROUGH A PROGRAM",
-        "A program that answers with version 2 lists workloads as its ops. The first line names the workload, or null if schism \
-         only asks what is served, and the space: a name that no other run uses, for a table, a prefix or a file. prepare comes \
-         before all other calls, one or more times, with the workload's settings; it must preserve existing data. Calls and the \
-         values of ok are those of history.jsonl: f, value, and key if there are several objects. schism new --workload NAME \
+        "A program that answers with version 2 lists workloads as its ops. The first line from schism has the fields \
+         workload and space. workload is null if schism only asks which workloads are served. space is a name that no other run \
+         uses; use it for a table, a prefix or a file. prepare comes \
+         before all other calls, one or more times, with the workload's settings; it must preserve existing data. Calls and \
+         results have the same format as in history.jsonl. A call has the fields f and value, and also key if there are several \
+         objects. schism new --workload NAME \
          creates such a program.",
         "schism sends  {\"hello\":{\"v\":1,\"versions\":[1,2],\"workload\":\"bank\",\"space\":\"s4f2a91c07b3e\",\"addr\":\"10.0.0.1:7000\",…}}\n\
          program says  {\"ready\":{\"v\":2,\"ops\":[\"bank\",\"list-append\"]}}\n\

@@ -143,7 +143,7 @@ fn commands_in_the_ci_examples_are_accepted() {
 }
 
 #[test]
-fn files_in_the_documents_are_read() {
+fn yaml_examples_in_the_documents_are_accepted() {
     let folder = tempfile::tempdir().expect("a temporary folder");
     for (file, least) in [
         ("README.md", 2),

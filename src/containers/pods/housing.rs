@@ -32,7 +32,7 @@ pub(crate) struct Pods {
     pub(super) part: String,
     /// The port at which the pods serve.
     pub(super) port: u16,
-    /// How often Kubernetes had restarted the container of each node before the run.
+    /// The number of times that Kubernetes had restarted each node's container before the run.
     pub(super) restarts: BTreeMap<String, u64>,
     /// Whether Kubernetes restarts the container when it does not answer (a liveness probe). If so, a restart does not show
     /// that the system crashed.

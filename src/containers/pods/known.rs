@@ -13,7 +13,7 @@ use super::{
     listing::{self, Pod},
 };
 
-/// How long the list of pods is cached, as long as every pod answers at its address.
+/// How long the list of pods is cached while every pod answers at its address.
 const LONG: Duration = Duration::from_secs(5);
 /// How long the list of pods is cached after a pod failed to answer. Kubernetes cannot recreate a pod in less time than this.
 const SHORT: Duration = Duration::from_millis(300);

@@ -1,5 +1,5 @@
 //! Uses Kubernetes pods as the nodes of a run. Schism reaches them through the user's own `kubectl`, and configures nothing in them.
-//! Clients connect to the pods directly.
+//! Clients connect to a relay on this machine, which forwards each connection directly to the pod's address.
 //!
 //! Kubernetes recreates a deleted pod, with another address and sometimes with another name. So every command looks up the
 //! address and the name when it runs.

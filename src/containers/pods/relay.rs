@@ -34,7 +34,7 @@ pub(super) struct Relays {
 /// The relay from an address of this machine to one pod.
 struct Way {
     known: Arc<Known>,
-    /// The position of the node.
+    /// The index of the pod in the list of nodes.
     node: usize,
     /// The port of the pod.
     port: u16,

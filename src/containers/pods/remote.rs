@@ -45,7 +45,8 @@ impl Remote for Pod {
         let pod = self.pods.known.pod(&self.node().name);
         let ask = ["logs", &pod, "-c", &self.pods.part, "--tail=100000"];
         let ask = self.pods.kubectl.command(ask);
-        // kubectl cannot print the last bytes of a log, only the last lines. So copy the end of a temporary file.
+        // kubectl cannot print the last bytes of a log, only the last lines. So write those lines to a temporary file, and
+        // copy at most `limit` bytes from the end of that file.
         let file = format!("{}.whole", to.display());
         let write = "file=$1; shift; exec \"$@\" >\"$file\"";
         let write = Command::script(write, [file.clone()].into_iter().chain(ask.argv));

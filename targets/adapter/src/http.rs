@@ -134,7 +134,7 @@ impl HttpClient {
                     return asked;
                 }
                 Outcome::Ok(message) => all.push(message),
-                // Earlier calls have already removed messages from the queue, so the outcome of the drain is not `fail`.
+                // The earlier dequeues of this drain have already removed messages, so the drain must not be reported as `fail`.
                 Outcome::Fail(why) if !all.is_empty() => {
                     asked.outcome = Outcome::Info(why);
                     return asked;

@@ -1,5 +1,5 @@
-//! Decides from an HTTP answer, or from the lack of one, whether a call happened, did not happen, or may have happened. Every
-//! verdict depends on this decision.
+//! Decides from an HTTP answer, or from the lack of one, whether a call happened, did not happen, or may have happened. The
+//! checkers rely on this decision when they judge a run.
 //!
 //! The rules come from the adapter's file, in which the user describes the HTTP request for each call. The rules of the individual
 //! request (`absent`, `mismatch`) are tried first. Next come the rules in `outcomes`, where a status has priority over its class
@@ -25,7 +25,7 @@ pub enum Symptom {
 }
 
 impl Symptom {
-    /// Returns the class under which reports count the symptom.
+    /// Returns the name under which reports count the symptom, such as `http-409` or `client-timeout`.
     pub fn class(self) -> String {
         match self {
             Self::Status(status) => format!("http-{status}"),
@@ -286,7 +286,7 @@ mod tests {
     }
 
     #[test]
-    fn contradictions_and_words_without_a_meaning_are_refused() {
+    fn contradictory_rules_and_unknown_symptoms_are_refused() {
         assert!(
             outcomes("{ ok: 404, fail: [404] }")
                 .unwrap_err()

@@ -86,7 +86,8 @@ impl ArtemisClient {
         if self.opened.elapsed() < LIFE {
             return Ok(());
         }
-        // Close the consumers first. Once the broker confirms a close, it knows which messages that consumer accepted.
+        // Close the consumers first. When the broker confirms that a consumer is closed, the broker knows which messages the
+        // consumer has accepted.
         for receiver in std::mem::take(&mut self.receivers).into_values() {
             receiver.close().await.map_err(|e| lost(&e))?;
         }

@@ -53,7 +53,7 @@ impl Management {
         self.ask(on, "_AMQ_OperationName", name, args).await
     }
 
-    /// Sends a request and returns the answer. The broker answers with a JSON array, whose outer brackets are removed.
+    /// Sends a request and returns the answer. The broker answers with a JSON array; this function strips the outer brackets.
     async fn ask(
         &mut self,
         of: &str,

@@ -25,8 +25,8 @@ pub(crate) fn text(options: &Options, password: &Password, files: &str) -> Strin
         "dht-enabled": false,
         "lpd-enabled": false,
         "port-forwarding-enabled": false,
-        // Peer exchange (PEX) is not needed, because each daemon has the addresses of all others. With PEX off, two nodes that
-        // both have the complete file need no connection.
+        // Peer exchange (PEX) is not needed, because each daemon has the addresses of all others. With PEX off, two nodes need
+        // no connection once both have the complete file, because there is nothing left to exchange.
         "pex-enabled": false,
         "utp-enabled": false,
         "encryption": 0,

@@ -43,7 +43,7 @@ pub enum Why {
     Refused(&'static str),
 }
 
-/// An error, and its meaning for the call that it ended.
+/// A row of the error table: an error, and whether a call with this error may have taken effect.
 pub type Row = kit::ErrorRow<Why>;
 
 const NOT_SENT: &str = "reqwest, Error::is_connect: there was no connection yet";

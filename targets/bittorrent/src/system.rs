@@ -1,4 +1,4 @@
-//! Runs a Transmission daemon on each node.
+//! Runs a daemon of Transmission, a BitTorrent client, on each node.
 
 use std::{collections::BTreeSet, io::Read as _, sync::Arc, time::Duration};
 
@@ -157,8 +157,8 @@ impl System for Transmission {
         self.await_healthy(cluster, STARTED)
     }
 
-    /// Returns the time that a recovery may take. Transmission decides only every ten seconds which peers it downloads from and
-    /// uploads to. A file may have to go through several nodes.
+    /// Returns the time that a recovery may take. The limit is long because Transmission chooses its peers for downloads and uploads
+    /// only every ten seconds, and a file may have to pass through several nodes.
     fn recovers_within(&self) -> Duration {
         Duration::from_secs(120)
     }

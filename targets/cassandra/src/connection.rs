@@ -1,4 +1,4 @@
-//! Opens connections to Cassandra. Each connection leads to a single node, and this node asks the other nodes if necessary.
+//! Opens connections to Cassandra. Each connection goes to a single node, which forwards requests to other nodes if necessary.
 
 use std::{net::SocketAddr, path::Path, sync::Arc, time::Duration};
 

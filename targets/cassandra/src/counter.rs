@@ -1,5 +1,5 @@
-//! The counter workload on Cassandra. Each counter is in a column of Cassandra's own counter type, which lightweight
-//! transactions cannot change.
+//! The counter workload on Cassandra. Each counter is stored in a column of Cassandra's `counter` type. Counter columns do not
+//! support lightweight transactions.
 
 use kit::{CallError, Counter, Key};
 use scylla::value;

@@ -74,7 +74,7 @@ pub(crate) async fn make(session: &CachingSession, space: &str) -> Result<(), St
     table(session, space, EMPTY, "key text PRIMARY KEY", true).await
 }
 
-/// Creates a table, and waits until all live nodes know it. `speculates` enables speculative retry: a node whose request to a
+/// Creates a table, and waits until all nodes know it. `speculates` enables speculative retry: a node whose request to a
 /// replica is slow also asks another replica.
 pub(crate) async fn table(
     session: &CachingSession,

@@ -245,7 +245,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_layout_of_an_earlier_release_has_the_usual_options() {
+    fn options_missing_from_an_older_layout_get_their_defaults() {
         let read = |mode: &str| serde_json::from_str::<Mode>(mode).unwrap();
         for (mode, name) in [
             (r#"{"quorum":{"r":2,"w":1}}"#, "quorum"),

@@ -10,7 +10,7 @@
 //! | [`Mode::Consensus`] | the leader, once a majority has it (Raft) | `consensus/` |
 //! | [`Mode::Quorum`] | any node, once `w` nodes have it; [`Conflicts`] says which of two writes stays | `quorum.rs` |
 //! | [`Mode::Single`] | the one node that has the data | `single.rs` |
-//! | [`Mode::Primary`] | the primary, which another node replaces if it does not answer | `primary.rs` |
+//! | [`Mode::Primary`] | the primary; if it stops answering, another node takes over | `primary.rs` |
 //! | [`Mode::MultiPrimary`] | any node, immediately; the last write by wall clock wins | `multi_primary.rs` |
 //! | [`Mode::Sharded`] | the node that the key belongs to; transactions need several nodes, and keys can move | `sharded/` |
 //! | [`Mode::Gossip`] | any node, immediately; the others learn of it by gossip (SWIM) | `gossip/` |
@@ -32,8 +32,8 @@
 //!    └─ capability commands: `schism node embedded kill --dir D n1`, like those of any other target
 //! ```
 //!
-//! The state is kept in files in one directory, so that a later command can find out which faults remain, and heal them:
-//! `cluster.json` (ports, token, mode), and for each node `pid.json`, `cuts.json`, `clock.json`, `epochs.json`,
+//! The state is kept in files in one directory, so that a later command can find the remaining faults and heal them. The files
+//! are `cluster.json` (ports, token, mode), and for each node `pid.json`, `cuts.json`, `clock.json`, `epochs.json`,
 //! `decisions.jsonl`, `log.jsonl` and `server.log`.
 
 mod chronicle;

@@ -1,6 +1,6 @@
 //! The primary-backup mode of the embedded store. The primary performs all writes. The other nodes, the replicas, poll it for the
-//! log entries that they lack. If the primary does not answer several times in a row, the next node takes over. What a client can
-//! rely on depends on [`Commits`]:
+//! log entries that they lack. If the primary does not answer several times in a row, the next node takes over. The guarantees for
+//! clients depend on the [`Commits`] setting:
 //!
 //! - *Asynchronous*: the primary acknowledges a write at once, and each node answers reads from its own copy, as in PostgreSQL's
 //!   documentation, "Log-Shipping Standby Servers". Replicas can return old values, and a failover loses the writes that no

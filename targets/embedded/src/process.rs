@@ -1,5 +1,6 @@
-//! Identifies a process by its PID and its start time, since the PID alone may be reused. Signals go through a pidfd,
-//! which is opened before the start time is compared. A signal therefore never reaches another process that got the same PID.
+//! Identifies a process by its PID and its start time, since the PID alone may be reused. To send a signal, this module opens a
+//! pidfd, checks the start time, and then signals through the pidfd. A pidfd stays bound to one process, so the signal never
+//! reaches a later process with the same PID.
 
 use std::{
     fs, io,
@@ -149,7 +150,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_number_given_to_another_process_is_not_the_same_process() {
+    fn a_process_with_the_same_pid_but_another_start_time_is_not_signalled() {
         let mut child = std::process::Command::new("/bin/sleep")
             .arg("600")
             .spawn()

@@ -37,7 +37,7 @@ impl Access {
         own.map_or(CLIENT_PORT, |server| server.port)
     }
 
-    /// Creates a client of the gateway of a member, without connecting yet.
+    /// Creates a client for a member's gateway (etcd's JSON API over HTTP), without connecting yet.
     pub(crate) fn gateway(&self, node: &Node) -> Result<Gateway, GatewayError> {
         Gateway::new(&node.address, self.port(node))
     }

@@ -1,5 +1,5 @@
 //! Runs administrative tasks on etcd, such as compaction or a change of the leader. Each task runs `etcdctl` on a node, and
-//! `etcdctl` talks only to the member on that node. So a task works even if the other members cannot be reached.
+//! `etcdctl` talks only to the member on that node. So `etcdctl` needs no connection to the other members.
 
 use control::{Administration, Chore, Command, Node};
 

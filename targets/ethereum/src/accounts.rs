@@ -1,5 +1,5 @@
 //! Creates the accounts of a run. Each node has an account with which it seals (signs) its blocks. By default, the node also pays
-//! from this account.
+//! for its transactions from this account.
 
 use std::{
     fs::File,

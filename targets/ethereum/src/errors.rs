@@ -128,7 +128,7 @@ mod tests {
     }
 
     #[test]
-    fn a_payment_that_was_accepted_may_be_made_whatever_follows() {
+    fn an_accepted_payment_has_an_unknown_outcome_after_any_later_error() {
         let error = after_payment(&RpcError::Unconnected(String::new()));
         assert_eq!(
             (error.certainty, error.class),

@@ -35,8 +35,8 @@ pub(crate) async fn look(node: &Rpc, mark: Option<usize>) -> Result<View, RpcErr
 }
 
 /// A repeated check that the chain grows on every node. The first check records the height of the longest chain as the *mark*. The
-/// nodes agree once they all have the same block at the mark, and enough blocks after it. A node that abandons a fork removes the
-/// fork's payments from its chain. The blocks after the mark give these payments time to be included again and confirmed.
+/// nodes agree once they all have the same block at the mark, and enough blocks after it. The later blocks are required because a
+/// node that abandons a fork drops the fork's payments from its chain. These payments need time to be included again and confirmed.
 #[derive(Debug)]
 pub(crate) struct Growth {
     /// The number of the block that the nodes must have in common.

@@ -13,7 +13,7 @@ pub(crate) const REST: u16 = 8080;
 const SHARED: &[(&str, &str)] = &[
     ("hbase.cluster.distributed", "true"),
     // A region server counts as dead after 10 seconds without a heartbeat, instead of 90. Other servers then take over its
-    // regions. The waits for HDFS to hand over the dead server's write-ahead log are shortened, too.
+    // regions. HBase also pauses for less time while it waits for HDFS to hand over the dead server's write-ahead log.
     ("zookeeper.session.timeout", "10000"),
     ("hbase.regionserver.msginterval", "1000"),
     ("hbase.lease.recovery.first.pause", "1000"),

@@ -1,7 +1,7 @@
 //! Decides whether an HBase call that ended with an error may have taken effect.
 //!
-//! A REST server sends each request to one region server, and never sends it again. So if that one attempt was refused, nothing was
-//! changed.
+//! Calls go through HBase's REST server, which forwards each request to one region server and never retries. So if that single
+//! attempt was refused, nothing was changed.
 
 use Certainty::{DidNotHappen, MayHaveHappened};
 use Why::{Strange, Thrown, Unanswered, Unconnected};

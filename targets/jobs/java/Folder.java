@@ -60,7 +60,7 @@ public record Folder(String namenode, String path) implements Serializable {
 
   /**
    * Sleeps to simulate the work on one record. The first call in each process also marks the job as running, and waits until the
-   * client has submitted the job by writing the file `input`.
+   * client has submitted the job by writing the file `input`. The wait is needed for the first job, which starts before the run.
    */
   void work() throws IOException {
     if (!begun) mark(Launcher.RUNNING);

@@ -4,7 +4,7 @@
 //! | entry | written by | meaning |
 //! |---|---|---|
 //! | `input` | the client | the records, one per line; the job is submitted once this file exists |
-//! | `early` | the client | the same records, written before the run to start the first job; its tasks wait for `input` |
+//! | `early` | the client | the same records, written before the run to start the first job, whose tasks then wait for `input` |
 //! | `submitting`, `id-…` | the launcher | the launcher is handing the job to the system, or has done so |
 //! | `running` | a task | the work on the records has begun |
 //! | `output/part-…` | the job | lines that each hold a record and its count; valid once `output/_SUCCESS` exists |
@@ -91,7 +91,7 @@ fn has(entries: &[String], name: &str) -> bool {
 fn state(entries: &[String]) -> JobState {
     let marks = [
         ("succeeded", JobState::Succeeded),
-        // A job may succeed after the launcher has lost track of it.
+        // `done` takes precedence over `failed`, because a job may succeed after the launcher has lost track of it.
         ("done", JobState::Succeeded),
         ("failed", JobState::Failed),
         ("running", JobState::Running),

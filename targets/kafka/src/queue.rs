@@ -34,8 +34,8 @@ const WAIT: Duration = Duration::from_millis(200);
 /// (`WAIT`). Otherwise the server could reserve a late message for a client that has stopped waiting.
 const HELD: Duration = Duration::from_millis(100);
 
-/// The settings of the run's share group that differ from the server's defaults. The group starts at the earliest offset, and a
-/// message is discarded only after the largest number of deliveries that Kafka allows.
+/// The settings of the run's share group that differ from the server's defaults. The group starts at the earliest offset. It
+/// discards an unacknowledged message only after 10 deliveries, the highest limit that Kafka allows.
 pub(crate) const SETTINGS: [(&str, &str); 2] = [
     ("share.auto.offset.reset", "earliest"),
     ("share.delivery.count.limit", "10"),
@@ -46,7 +46,7 @@ pub(crate) const SETTINGS: [(&str, &str); 2] = [
 pub(crate) struct Queues(BTreeMap<Key, ShareConsumer>);
 
 impl Drop for Queues {
-    /// Leaves the group. Otherwise the group would wait for the client, and for messages that the client has not acknowledged.
+    /// Leaves the group. Otherwise the group would keep waiting for this client to acknowledge the messages that it has taken.
     fn drop(&mut self) {
         let consumers = std::mem::take(&mut self.0);
         if let Ok(runtime) = tokio::runtime::Handle::try_current() {

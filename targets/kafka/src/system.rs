@@ -50,7 +50,7 @@ options='-Xms256m -Xmx256m -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:+ExitOnO
     -c server.properties || exit 1
 exec java $options -cp "$jars" kafka.Kafka server.properties
 "#;
-/// The ID of every cluster: 16 bytes.
+/// The ID of every cluster: 16 bytes, encoded in Base64.
 const CLUSTER: &str = "c2NoaXNtLXRhcmdldC0wMQ";
 
 /// Kafka servers, one on each node.

@@ -24,9 +24,10 @@ pub trait Groups: Session {
     fn create(&mut self) -> impl Future<Output = Result<(), Self::Error>> + Send {
         async { Ok(()) }
     }
-    /// Checks whether a group is empty and inserts a row if it is, in one transaction. Returns whether the row was inserted. Put
-    /// even-numbered and odd-numbered rows in different tables. Two inserts into a group then have no write-write conflict, so
-    /// only the check for an empty group can prevent the second insert.
+    /// Checks whether a group is empty and inserts a row if it is, in one transaction. Returns whether the row was inserted.
+    ///
+    /// An implementation should put even-numbered and odd-numbered rows in different tables. That way, two inserts into a group
+    /// have no write-write conflict, and only the check for an empty group can prevent the second insert.
     fn insert(
         &mut self,
         group: &Key,

@@ -1,4 +1,4 @@
-//! The bank workload on MariaDB, with one row for each account.
+//! The bank workload on MariaDB, with one row for each account. In the SQL, `~` stands for the name of the run's database.
 
 use std::collections::BTreeMap;
 

@@ -54,7 +54,8 @@ impl Access {
         let set = connection.query_drop(isolation).await;
         set.map_err(|e| words(&e))?;
         let switch = |on: bool| if on { "ON" } else { "OFF" };
-        // MySQL lacks some of these settings. Send each in a separate statement, so that a rejected one does not affect the rest.
+        // The server may be MySQL, which lacks some of these settings. Send each setting in a separate statement, so that a
+        // rejected setting does not affect the rest.
         let wishes = [
             // Without this limit, a client that was cut off would keep its locks for as long as the server waits for it.
             "SET SESSION idle_transaction_timeout = 5".to_owned(),

@@ -1,4 +1,5 @@
 //! The snapshot workload on MariaDB. A client reads several registers at one moment, in one statement.
+//! In the SQL, `~` stands for the name of the run's database.
 
 use std::collections::BTreeMap;
 

@@ -121,8 +121,8 @@ impl Mariadb {
     }
 
     /// Starts a node. In a cluster, waits until the node has joined the nodes that were started before it. The wait is needed
-    /// because joining nodes disturb each other if they copy the data from the same node at once. If the node exits, this function
-    /// starts it again, as an init system would.
+    /// because two nodes that join at once can disturb each other by copying the data from the same donor. If the node exits,
+    /// this function starts it again, as an init system would.
     fn join(&self, cluster: &Cluster, node: &Node, nodes: &[Node]) -> Result<(), Error> {
         const TRIES: u32 = 3;
         const JOINED: Duration = Duration::from_secs(60);
@@ -269,7 +269,7 @@ impl System for Mariadb {
 
     fn start(&self, cluster: &Cluster) -> Result<(), Error> {
         kit::clear(cluster, self, &self.nodes)?;
-        // With `--bootstrap`, the server does not load the privileges by itself.
+        // `FLUSH PRIVILEGES` is needed because this SQL runs with `--bootstrap`, where the server does not load the privileges.
         let user = format!(
             "FLUSH PRIVILEGES;\nCREATE DATABASE schism;\nCREATE USER {USER}@'%' IDENTIFIED BY '{}';\nGRANT ALL ON *.* TO {USER}@'%';\n",
             self.password.reveal()
@@ -282,7 +282,7 @@ impl System for Mariadb {
         nodes.try_for_each(|(at, node)| self.join(cluster, node, &self.nodes[..=at]))
     }
 
-    /// Returns the time that a recovery may take. A node that lost its data first has to copy the data of another node.
+    /// Returns the time that a recovery may take. If a node has lost its data, it must first copy the data of another node.
     fn recovers_within(&self) -> Duration {
         Duration::from_secs(if self.is_cluster() { 90 } else { 20 })
     }

@@ -1,4 +1,5 @@
-//! The workload for unique ids on MariaDB. The ids come from an `AUTO_INCREMENT` column.
+//! The workload for unique ids on MariaDB. The ids come from an `AUTO_INCREMENT` column. In the SQL statements, `~` stands for the
+//! name of the run's database.
 
 use kit::{CallError, Key, UniqueIds};
 

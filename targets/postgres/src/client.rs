@@ -126,8 +126,8 @@ impl PostgresClient {
         made.map_err(|e| PostgresError::of_commit(&e))?;
         for index in indexes {
             match client.batch_execute(index).await {
-                // Ignore errors that the server reports. Some databases that speak PostgreSQL's protocol, such as Redshift, do
-                // not support indexes, and the queries work without them.
+                // Fail only on client or connection errors, and ignore errors from the server. Some databases that speak
+                // PostgreSQL's protocol, such as Redshift, do not support indexes, and the queries also work without indexes.
                 Err(e) if e.as_db_error().is_none() => return Err(PostgresError::of_commit(&e)),
                 _ => {}
             }

@@ -1,8 +1,8 @@
 //! Replaces the PostgreSQL primary when its process is gone, and only then. The standby with the longest log takes over.
 //!
 //! A primary that is paused or cut off keeps leading, because replacing it would create a second primary. A failover first writes
-//! the address of the new primary to a file on the old primary's node. The old server cannot be started during this step. When it
-//! starts later, the file makes it a standby. So there is never a second primary.
+//! the address of the new primary to a file on the old primary's node. A lock keeps the old server from starting during this step.
+//! When that server starts later, the file makes it a standby. So there is never a second primary.
 
 use std::{
     sync::{

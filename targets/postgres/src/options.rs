@@ -26,7 +26,8 @@ pub struct Options {
     /// The directory on the nodes that has the programs of another version. If it is set, the fault `maintenance` upgrades
     /// servers to this version, and back, while the other servers continue to serve.
     pub upgrade: String,
-    /// The database to use on a server that schism did not start. If the setting is empty, the database name is the user name.
+    /// The database to use on a server that schism did not start. If the setting is empty, `PGDATABASE` is used. If that
+    /// variable is not set, the database has the same name as the user.
     pub database: String,
 }
 

@@ -135,7 +135,7 @@ impl Options {
         if self.program.trim().is_empty() {
             return Err("no program: name one with --program ./my-node".to_owned());
         }
-        // The path of a program may contain spaces.
+        // If the whole text is the path of a file, do not split it into words, because the path may contain spaces.
         let words = match Path::new(&self.program).is_file() {
             true => vec![self.program.clone()],
             false => shlex::split(&self.program)

@@ -192,7 +192,7 @@ impl System for Program {
         loop {
             let health = self.tell(&self.nodes[0], "health")?;
             let health = serde_json::from_value::<Vec<(String, String)>>(health);
-            let health = health.expect("the router is part of the same program");
+            let health = health.expect("the router is part of schism, so its answer is valid");
             let failed = |(node, (state, why)): (&Node, &(String, String))| {
                 let late = state != "ready" && Instant::now() > deadline;
                 (state == "broken" || late).then(|| {

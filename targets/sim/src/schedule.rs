@@ -63,8 +63,8 @@ struct Simulation<'a, O: Operation> {
     events: Vec<Event<O>>,
 }
 
-/// A run ends after this many moments per call, even if some calls are still open. Such calls wait for something that never
-/// happens.
+/// The time limit, in moments per call: a run of 10 calls ends after at most 10 × `PATIENCE` moments, not counting the final calls.
+/// A call that is still open at that point is assumed to be stuck forever.
 const PATIENCE: usize = 200;
 
 /// Runs clients against a system, and returns the history.

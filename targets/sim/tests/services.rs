@@ -46,7 +46,7 @@ fn besides(name: &str) -> &'static [&'static str] {
             "non-monotonic-read",
             "stale-read",
         ],
-        // After two clients have replaced the same value, one of the new values may come back.
+        // Two clients can both replace the same old value. To the checker, a later read may then seem to return an older value.
         "compare-then-set" => &["lost-update", "non-linearizable", "non-monotonic-read"],
         // This is a regular register (Lamport 1986): a read never misses an acknowledged write. But if two reads happen during a
         // write, the first may see the write and the second may miss it.

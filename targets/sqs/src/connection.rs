@@ -55,7 +55,7 @@ pub(crate) struct Link {
 
 impl Drop for Link {
     fn drop(&mut self) {
-        // Without this, the task would go on waiting for a server that does not answer.
+        // Abort the task that drives the connection. Otherwise it would go on waiting for a server that does not answer.
         self.driving.abort();
     }
 }
@@ -241,7 +241,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_error_is_known_by_its_name_and_anything_else_is_strange() {
+    fn a_named_error_is_a_refusal_and_any_other_bad_answer_is_malformed() {
         let said = br#"{"__type":"com.amazonaws.sqs#QueueDoesNotExist","message":"no such queue"}"#;
         let error = read(StatusCode::BAD_REQUEST, said).unwrap_err();
         assert_eq!(error.to_string(), "QueueDoesNotExist: no such queue");

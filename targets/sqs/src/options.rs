@@ -62,11 +62,11 @@ pub enum Acknowledge {
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Storage {
-    /// In a file. Each message is written to the file before it is acknowledged.
+    /// In a file. The server writes each message to the file before it answers the sender.
     #[default]
     Disk,
-    /// In a file, but the H2 database writes each message up to half a second after it is acknowledged. This is what ElasticMQ 1
-    /// does if message storage is enabled without further settings.
+    /// In a file, but the H2 database writes each message up to half a second after the server has answered the sender. This is
+    /// what ElasticMQ 1 does if message storage is enabled without further settings.
     Later,
     /// In memory only. This is the default of ElasticMQ.
     Memory,

@@ -70,8 +70,8 @@ impl Elasticmq {
         format!("{HOME}/data")
     }
 
-    /// Checks that the server answers and has restored the queues that the run created. A missing queue stops counting as an error
-    /// once it has been missing for so long that the server will not restore it.
+    /// Checks that the server answers and has restored the queues that the run created. A missing queue is an error only while
+    /// the server may still restore it. After that time, the queue counts as lost for good, and the check passes.
     fn healthy(&self) -> Result<(), String> {
         let attempt = self.queues.attempt();
         let asked = async {

@@ -92,8 +92,8 @@ impl Workload for Counters {
         shape.has("add") && (shape.reads_only_scalars() || shape.reads_nothing())
     }
 
-    /// Returns calls that add and read. By default no call subtracts, so that the checker can tell a sum that is too low from one
-    /// that is too high. The setting `subtract` changes this only for a system with a single counter.
+    /// Returns calls that add and read. By default no call subtracts, so a lost call can only make the sum too low, and a duplicated
+    /// call can only make it too high. The setting `subtract` applies only to a system with a single counter.
     fn load(settings: &CounterSettings, conditions: &Conditions) -> Option<Load<Counter>> {
         let CounterSettings { keys, amount, .. } = *settings;
         let mut rng = conditions.seed.derive("counter").rng();

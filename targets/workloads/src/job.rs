@@ -1,5 +1,5 @@
 //! The workload for batch jobs: a cluster counts records while its workers are killed. Clients submit one job after another, and
-//! read the output of each until the job has ended. Every call is short, however long its job takes.
+//! poll each job's output until the job has ended. So every call is short, however long the job takes.
 
 use std::{
     collections::{BTreeMap, BTreeSet},

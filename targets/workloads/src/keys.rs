@@ -82,7 +82,8 @@ impl Keys {
         written
     }
 
-    /// Counts a write to a key that was not chosen by [`write`](Self::write).
+    /// Counts a write to `key`. Call this method only if the key did not come from [`write`](Self::write), which counts its own
+    /// writes.
     pub(crate) fn wrote(&mut self, key: &Key) {
         let place = self.live.iter().position(|live| Key::Int(live.key) == *key);
         if let Some(place) = place {

@@ -369,7 +369,7 @@ pub fn transactions(text: Text<'_>, how: &Reading) -> Result<(Imported<Txn>, Vec
     Ok((imported, told))
 }
 
-/// Reads a history of any other operation. The codec of the operation parses the values.
+/// Reads a history whose operation type needs no special handling. The codec of that type parses the values.
 pub fn others<O: Codec>(
     text: Text<'_>,
     how: &Reading,

@@ -164,7 +164,7 @@ impl Workload for Registers {
             event
         });
         let alone = History::new(part.nodes().clone(), events);
-        let alone = alone.expect("its events are in the same order");
+        let alone = alone.expect("turning a cas into a write keeps the events in a valid order");
         let why = "a cas is shown as a write if the proof does not need the call that wrote its expected value";
         (alone, Some(why.to_owned()))
     }

@@ -62,7 +62,7 @@ enum Seen {
 }
 
 impl Shape {
-    /// Returns the shape of a file in any notation.
+    /// Returns the shape of a history file in any supported format.
     pub fn of(path: &Path) -> Result<Self, Error> {
         let mut shape = Self::default();
         let Some(file) = reading::open(path)? else {

@@ -18,8 +18,8 @@ use crate::Load;
 /// The pause between two reads of one client.
 const PAUSE: Duration = Duration::from_millis(200);
 
-/// The functions that measure how much calls add, and how large a copy is. The size of a complete copy is the sum of everything
-/// that calls have added.
+/// The functions that measure the amount that a call adds to the object, and the size of a copy. The size of a complete copy is
+/// the sum of the amounts that the calls have added.
 pub(crate) struct Sizes<O: Operation> {
     /// Returns how much a call adds.
     pub(crate) added: fn(&O::Call) -> i64,

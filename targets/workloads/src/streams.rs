@@ -390,8 +390,8 @@ mod tests {
                 _ => {}
             }
         }
-        // Each poll returns all messages from the start. For a consumer that was assigned to the logs this is a violation, and
-        // the checker finds it.
+        // Each poll of the simulated logs starts again at the first message. A consumer that chose its logs with `Assign` must
+        // never go back like this, so the checker must report a violation.
         let history = History::new(Nodes::default(), calls).unwrap();
         let verdict = Judge::default().check(&history, Budget::default());
         assert!(matches!(verdict, Verdict::Fail(_)), "{verdict:?}");

@@ -6,8 +6,8 @@
 //! locks after [`SESSION`](crate::connection::SESSION), and is not notified.
 //!
 //! The resource that a lock protects is a separate znode with a list of tokens. The resource knows nothing about sessions. If a
-//! client continues to write after its lock has passed to another client, only tokens can protect the resource: a token that is
-//! smaller than one in the list is refused.
+//! client continues to write after its lock has passed to another client, only tokens can protect the resource: a write is refused
+//! if the list already contains a larger token.
 
 use kit::{CallError, Certainty, Key, Lock};
 use zookeeper_client::{CreateMode, Error};

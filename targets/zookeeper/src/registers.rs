@@ -33,7 +33,7 @@ impl Registers for ZookeeperClient {
     }
 
     /// Writes `to` if the value is `from`. If the client's server is behind, the client may read an old version of the znode. The
-    /// write is conditional on that version, so it then changes nothing.
+    /// write is conditional on the version that was read, so after a stale read the write fails and changes nothing.
     async fn cas(&mut self, key: &Key, from: i64, to: i64) -> Result<Option<bool>, CallError> {
         let path = format!("{}/{key}", self.space);
         let version = match self.number(&path).await? {

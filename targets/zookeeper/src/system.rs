@@ -16,8 +16,8 @@ use crate::{
 const HOME: &str = "/var/lib/schism-zookeeper";
 const LOG: &str = "/var/log/schism-zookeeper.log";
 const PID_FILE: &str = "/run/schism-zookeeper.pid";
-/// The class path of the server. Debian's packages install no command that starts the server. The second library writes the log
-/// to standard error.
+/// The class path of the server. schism runs `java` directly, because Debian's packages install no command that starts the server.
+/// The library slf4j-simple writes the log to standard error.
 const CLASSES: &str = "/usr/share/java/zookeeper.jar:/usr/share/java/slf4j-simple.jar";
 /// A file of the package. If it exists, the package is installed.
 const PROGRAM: &str = "/usr/share/zookeeper/bin/zkServer.sh";

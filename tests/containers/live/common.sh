@@ -46,8 +46,8 @@ expect() {
   grep -qF -- "$2" schism.log || fail "schism did not say: $2"
 }
 
-# Checks the faults of the latest run. Each argument is a kind of fault. A fault of that kind must have taken effect and been
-# healed, and all steps of all faults of that kind must have succeeded.
+# Checks the faults of the latest run. Each argument is a kind of fault. For each kind, at least one fault must have taken
+# effect and been healed, and all steps of all faults of that kind must have succeeded.
 struck() {
   local kind steps='map(select(.kind == $kind)) | all(.ok) and ["verify", "heal-verify"] - map(.step) == []'
   for kind; do

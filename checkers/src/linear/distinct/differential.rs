@@ -97,7 +97,7 @@ impl Model for Members {
 /// take effect.
 fn intervals(rng: &mut Pcg64Mcg, n: usize) -> (Vec<(u32, u32)>, Vec<usize>) {
     let lengths = rng.random_range(1..=10u32);
-    // If there are more calls, spread them out, so that the number of concurrent calls stays the same.
+    // Above eight calls, the time span grows with `n`, so that the number of concurrent calls stays the same.
     let span = 16.max(2 * n as u32);
     let (mut points, mut moments) = (Vec::new(), Vec::new());
     for i in 0..n {

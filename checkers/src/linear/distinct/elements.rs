@@ -39,7 +39,8 @@ impl Element {
     }
 }
 
-/// All elements of a history, except those whose calls are impossible on their own.
+/// The elements of a history. An element is left out if its calls are impossible on their own. It is also left out if its insertion
+/// has an unknown outcome and no removal returned it.
 #[derive(Debug, Clone)]
 pub(super) struct Elements {
     pub(super) object: Object,

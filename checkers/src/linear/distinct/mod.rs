@@ -13,12 +13,13 @@
 //! calls of those elements. It can be reduced by removing elements one at a time.
 //!
 //! **Unknown outcomes.** If the answer to a call is lost, its outcome is unknown:
-//! - An insertion of unknown outcome happened if its element came out. Its end then counts as infinitely late. Otherwise the
-//!   insertion is ignored, because an element that never comes out can be deleted from every legal order.
+//! - An insertion of unknown outcome must have happened if its element came out, and is then treated as ending infinitely late.
+//!   Otherwise the insertion is ignored, because an element that never comes out can be deleted from every legal order.
 //! - A removal of unknown outcome may have taken any element that no other call removed. The algorithm first assumes that these
 //!   *lost removals* never happened. If the remaining calls have a legal order, so does the whole history. If they have none, the
-//!   algorithm tries again with only the answers "empty" and the elements that certainly came out. If even these calls have no
-//!   legal order, there is a violation, whatever the lost removals took. Otherwise the result is [`Decision::NotApplicable`].
+//!   algorithm tries again with fewer calls. It keeps only the removals that returned "empty", and the calls of the elements that
+//!   certainly came out. If even these calls have no legal order, there is a violation, whatever the lost removals took.
+//!   Otherwise the result is [`Decision::NotApplicable`].
 //! - A removal from a set names its element, so the algorithm for sets always reaches a decision despite unknown outcomes.
 //!
 //! **Sources.** The proofs here are our own, and all verdicts agree with the oracle of [`brute`](super::brute) on random

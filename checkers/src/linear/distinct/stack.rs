@@ -53,7 +53,7 @@ pub(super) fn violations(elements: &Elements) -> Vec<Violation> {
     found
 }
 
-/// Converts a time into a key. Earlier times have larger keys, so the largest key belongs to the earliest time.
+/// Converts a time into a key for a `Largest` tree. Earlier times get larger keys, so the tree finds the earliest time.
 fn early(time: u32) -> u32 {
     u32::MAX - time
 }

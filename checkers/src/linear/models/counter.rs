@@ -7,8 +7,8 @@ use history::{
 
 use crate::linear::{Calls, Effect, Model, Object, once};
 
-/// The value of a counter. When the calls that prove a violation are reduced to a smaller set, only reads may be removed,
-/// because every addition affects all later values.
+/// The value of a counter. When the checker shrinks a violation to a smaller set of calls, it may remove only reads, because
+/// every addition affects all later values.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Hash)]
 pub struct Count(i64);
 

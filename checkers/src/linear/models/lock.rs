@@ -34,8 +34,10 @@ impl<O: Operation> Operation for Owned<O> {
     type Return = O::Return;
 }
 
-/// A lock that any process may release. No call may be removed from a witness (the calls that prove a violation), since it is
-/// unknown which release belongs to which acquire.
+/// A lock that any process may release.
+///
+/// The checker normally shrinks a *witness* (the calls that prove a violation) by removing calls. With this model it must not
+/// remove any, because the history does not show which release belongs to which acquire.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Hash)]
 pub struct Mutex {
     held: bool,
@@ -65,10 +67,12 @@ impl Object for Mutex {
 
 /// A lock that only its owner may release.
 ///
-/// For this model and the two below, a *tenure* consists of a process's calls from acquiring the free lock to freeing it again. A
-/// whole tenure may be removed from a witness (the calls that prove a violation), because a legal order stays legal without it.
-/// In any legal order, no other process has a call inside the tenure, and the lock is free before and after the tenure. If the
-/// process never frees the lock, no other process has a call after the tenure.
+/// For this model and the two below, a *tenure* consists of a process's calls from acquiring the free lock to freeing it again.
+/// To shrink a witness (the calls that prove a violation), the checker may remove a whole tenure. This cannot turn a legal order
+/// into an illegal one, for two reasons:
+/// - In a legal order, no other process has a call inside the tenure.
+/// - The lock is free both before and after the tenure. If the process never frees the lock, no other process has a call after
+///   the tenure.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Hash)]
 pub struct OwnerMutex(Option<Process>);
 

@@ -167,7 +167,8 @@ impl<M: Model> Search<'_, M> {
         }
     }
 
-    /// Returns whether an open call could take effect right after a call that leads to the state `target`.
+    /// Returns whether an open call could make use of the state `target`, by observing or updating it. Overwriting calls do not
+    /// count, because they are possible in any state.
     fn useful(&mut self, row: &[u64], target: u32) -> bool {
         self.look(target);
         let n = self.layout.words;

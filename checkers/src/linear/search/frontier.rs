@@ -1,5 +1,5 @@
 //! The frontier of the linearizability search: a set of configurations in which none dominates another. The search moves from one
-//! frontier to the next. The parent module defines configurations and domination.
+//! frontier to the next. The parent module defines the terms: configuration, domination, slot, and free, used or due call.
 
 use super::NONE;
 
@@ -8,8 +8,8 @@ use super::NONE;
 pub(super) struct Layout {
     /// The number of words in one mask over the slots.
     pub(super) words: usize,
-    /// The number of words in a row. A row starts with two masks: the free calls and the used calls. One counter follows for each
-    /// class of identical calls with unknown outcomes. It counts how many calls of the class were used.
+    /// The number of words in a row. A row starts with two masks: the free calls and the used calls. The masks are followed by
+    /// counters, one for each class of identical calls with unknown outcomes. Each counts how many calls of its class were used.
     pub(super) stride: usize,
 }
 
@@ -94,8 +94,8 @@ impl Frontier {
         compared
     }
 
-    /// Keeps only the `width` rows that used the fewest calls with unknown outcomes. Dominated rows must have been removed
-    /// before.
+    /// Keeps only the `width` rows that used the fewest calls with unknown outcomes. The caller must first remove the dominated
+    /// rows with `compact`.
     pub(super) fn keep_simplest(&mut self, width: usize) {
         let counts = 2 * self.layout.words;
         let mut order: Vec<(u64, usize)> = (0..self.states.len())

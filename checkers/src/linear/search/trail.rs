@@ -113,8 +113,8 @@ impl Trails {
         Some(order)
     }
 
-    /// Returns the calls of a trail, each with the return at which the search applied it. A step may name only a class of
-    /// identical calls of unknown outcome. The calls of that class are then assigned to its steps in order of invocation.
+    /// Returns the calls of a trail, each with the return at which the search applied it. Some steps name a class of identical
+    /// calls of unknown outcome instead of a single call. The calls of each class are assigned to these steps in order of invocation.
     fn trail<M: Model>(self, problem: &Problem<M>, last: u32) -> Vec<(u32, u32)> {
         let mut trail = Vec::new();
         let mut at = last;

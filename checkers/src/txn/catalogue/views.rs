@@ -37,7 +37,7 @@ pub(super) fn entry(view: View, row: Row) -> Entry {
         View::SessionAtomic => row(
             "session-past-missed",
             "own session's past not seen",
-            "a transaction did not see what its own session had written, or, given session order, saw only half of another transaction",
+            "a transaction missed an earlier write of its own session, or session order shows that it saw only part of another transaction",
             "process 1: w x 1, then r x → nothing",
             &[StrongSessionReadAtomic],
             "a session that moves to a replica which has not caught up",

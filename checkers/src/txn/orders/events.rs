@@ -2,9 +2,9 @@
 //! known constraints on this order, and the choices that are still open.
 //!
 //! In a serial order, each transaction is one event. If transactions read from snapshots, each has two events: its beginning and
-//! its commit. If R reads the version of a key that W wrote, there is a choice for every other writer of that key: it comes
-//! either before W or after R. With snapshots, there is also a choice for each pair of writers of a key: one of the two must
-//! commit before the other begins.
+//! its commit. Suppose that transaction W writes a key, and transaction R reads W's version. Every other writer of that key must
+//! come either before W or after R, which is one choice per writer. With snapshots, there is also a choice for each pair of
+//! writers of a key: one of the two must commit before the other begins.
 
 use std::{cmp::Reverse, collections::BinaryHeap};
 

@@ -2,10 +2,10 @@
 //! The dependency graph of the transactions is not always enough to judge these levels, because it contains only the dependencies
 //! that are certain.
 //!
-//! A cycle in the graph proves that no valid order exists. But an acyclic graph does not prove the opposite. The graph orders the
-//! versions of a register only partially, and every way to complete that order may create a cycle. So [`search`] looks for a
-//! valid order of transactions at each level, from the strongest to the weakest. If it finds an order, the level allows the
-//! history. If no order exists, the search returns a set of transactions that cannot be ordered, and [`proof`] explains why.
+//! A cycle in the graph proves that no valid order exists. But an acyclic graph does not prove that one exists. The graph orders
+//! the versions of a register only partially, and it can happen that all ways to complete that order create a cycle. So [`search`]
+//! looks for a valid order of transactions at each level, from the strongest to the weakest. If it finds an order, the level allows
+//! the history. If no order exists, the search returns a set of transactions that cannot be ordered, and [`proof`] explains why.
 
 mod events;
 mod proof;

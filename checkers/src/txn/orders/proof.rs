@@ -32,7 +32,7 @@ pub(super) enum Because {
     Left(Why),
     /// The fact is an assumption.
     Supposed(Why),
-    /// The fact is one option of a choice. The lines assume the other option, and end in a contradiction.
+    /// The fact is one option of a choice. The nested proof assumes the other option, and ends in a contradiction.
     Refuted(Why, Vec<Line>),
 }
 

@@ -1,11 +1,11 @@
 //! Judges causal consistency of transactions, with one order of commits for all sessions. This level is also called
 //! transactional causal consistency (TCC) or causal convergence.
 //!
-//! The rule of the level (Biswas & Enea 2019): there is an order of commits that keeps the order of each session, and in which
-//! writers come before their readers. *If T3 read the value that T1 wrote to x, and T2 also wrote x and happened before T3, then
-//! T2 comes before T1.* A transaction A happened before B if a chain of edges leads from A to B. Each edge goes to a later
-//! transaction of the same session, or from a writer to its reader. Bouajjani et al., "On verifying causal consistency", POPL
-//! 2017, call this level causal convergence. It differs from causal memory, where each session may have its own order: see
+//! The level requires an order of commits that keeps the order of each session and puts writers before their readers. The order
+//! must also obey this rule (Biswas & Enea 2019): *if T3 read the value that T1 wrote to x, and T2 also wrote x and happened
+//! before T3, then T2 comes before T1.* A transaction A happened before B if a chain of edges leads from A to B. Each edge goes to
+//! a later transaction of the same session, or from a writer to its reader. Bouajjani et al., "On verifying causal consistency",
+//! POPL 2017, call this level causal convergence. It differs from causal memory, where each session may have its own order: see
 //! [`weak`](crate::weak).
 //!
 //! For each transaction, a vector clock stores the prefix of each session that happened before the transaction. Among the writers

@@ -139,7 +139,13 @@ impl Case<'_> {
     fn explains(&self, order: &[usize]) -> bool {
         let sessions = ![Level::MonotonicAtomicView, Level::ReadAtomic].contains(&self.level);
         let place = |i: usize| order.iter().position(|o| *o == i).expect("it committed");
-        let small = |i: usize| self.committed.iter().find(|(j, _)| *j == i).expect("one").1;
+        let small = |i: usize| {
+            self.committed
+                .iter()
+                .find(|(j, _)| *j == i)
+                .expect("a committed transaction")
+                .1
+        };
         let kept = |(at, a): (usize, &usize)| !order[at..].iter().any(|b| self.in_session(*b, *a));
         if sessions && !order.iter().enumerate().all(kept) {
             return false;

@@ -256,7 +256,7 @@ impl Facts {
         writers.get(until).copied()
     }
 
-    /// Returns a transaction as the writer of a key.
+    /// Builds the `Writer` for one write of `txn`.
     pub(super) fn writer(&self, txn: u32, write: &Write) -> Writer {
         Writer {
             txn,
@@ -277,13 +277,13 @@ impl Facts {
             && self.place[a as usize] < self.place[b as usize]
     }
 
-    /// Returns the elements of a list that a read shows, with their writers.
+    /// Returns the list elements that `read` saw, as pairs of a position and the appending transaction.
     pub(super) fn elements(&self, read: Read) -> &[(u32, u32)] {
         let list = self.lists[read.key as usize].as_deref().unwrap_or_default();
         &list[..list.partition_point(|(version, _)| *version <= read.version)]
     }
 
-    /// Returns the transactions whose writes a read shows. For a list, these are the writers of all elements that it saw.
+    /// Returns the transactions that wrote what `read` saw. For a list, these are the writers of all elements in the result.
     pub(super) fn shown(&self, read: Read) -> impl Iterator<Item = u32> {
         let source = Some(read.source).filter(|source| *source != NOBODY);
         let elements = self.elements(read).iter().map(|(_, txn)| *txn);

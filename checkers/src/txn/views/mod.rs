@@ -169,7 +169,7 @@ pub(super) struct Ought {
 }
 
 impl Ought {
-    /// Collects the ties. O(n·k), with only one search for a cycle.
+    /// Collects the ties. Takes O(n·k) time, and searches for a cycle only once.
     pub(super) fn of(seen: &Seen<'_>) -> Self {
         let facts = Facts::new(seen.table, seen.versions, seen.committed);
         let (mut ties, mut fine) = (Ties::default(), false);
@@ -185,7 +185,7 @@ impl Ought {
     }
 
     /// Collects the ties if the history has registers, which can only be checked with ties. Returns `None` if there are only
-    /// lists, because the dependency graph alone may then show that no write was missed.
+    /// lists. Lists often need no ties, because the dependency graph alone can prove that no write was missed (`lists_are_fine`).
     pub(super) fn of_registers(seen: &Seen<'_>) -> Option<Self> {
         let registers = seen.table.kinds.contains(&Kind::Register);
         registers.then(|| Self::of(seen))

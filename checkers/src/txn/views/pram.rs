@@ -11,9 +11,9 @@
 //! module instead follows Viotti & Vukolić ("Consistency in non-transactional distributed storage systems", 2016, 3.5), who require
 //! one order for all sessions. Under their definition, causal consistency implies PRAM.
 //!
-//! The check keeps a vector for each session S. For every other session, the vector stores the last of its transactions that S has
-//! read from. For causal consistency, S would also merge in the vectors of the transactions that it reads from. For PRAM, S does
-//! not merge them. The check takes O(n·k) for n steps in k sessions.
+//! The check keeps a vector for each session S. For every other session R, the vector stores the last transaction of R that S has
+//! read from. A check of causal consistency would also merge in the vectors of the transactions that S reads from; the check of PRAM
+//! does not. The check takes O(n·k) for n steps in k sessions.
 
 use super::{Ties, View, facts::Facts};
 use crate::txn::incident::NOBODY;

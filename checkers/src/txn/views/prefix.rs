@@ -1,7 +1,7 @@
 //! Judges prefix consistency: all commits form one order, and each transaction sees a prefix of that order. The prefix includes the
 //! earlier transactions of the same session.
 //!
-//! The rule of the level: there is an order of commits that keeps the order of each session, and in which writers come before
+//! Formally, this isolation level requires an order of commits that preserves the order within each session and puts writers before
 //! their readers. A transaction T3 must see the transactions that it read from, the earlier transactions of its session, and all
 //! transactions that come before one of these in the order of commits. Suppose that T1 and T2 both wrote x, and that T3 read T1's
 //! value. *If T3 must see T2, then T2 comes before T1* (Biswas & Enea 2019). Burckhardt et al. 2015 call this level the global
@@ -14,7 +14,7 @@
 //!
 //! The check is exact if the order of versions is known, as for lists. For registers, the problem is NP-complete, and the check
 //! only uses anti-dependencies that are certain. These have four sources: the initial value, a transaction that read a key and
-//! then wrote it, the constraints of causal consistency (ties), and the order of sessions. The check is sound. It takes O(n) time
+//! then wrote it, the constraints of causal consistency (ties), and the session order. The check is sound. It takes O(n) time
 //! for n reads and writes.
 
 use super::{

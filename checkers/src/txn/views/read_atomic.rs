@@ -1,9 +1,9 @@
 //! Checks the isolation level read atomic, with sessions. A transaction must see either all writes of another transaction or
 //! none. It must also see the earlier writes of its own session.
 //!
-//! The rule of the level: there is an order of commits that keeps the order of each session. Suppose that T1 and T2 both wrote x,
-//! and that T3 read T1's value. *If T3 read something from T2, or comes after T2 in the same session, then T2 comes before T1*
-//! (Biswas & Enea 2019). Without sessions, this is the definition of Bailis et al. 2014, 3.1.
+//! Formally, there must be a commit order that keeps the order of each session and obeys the following rule. Suppose that T1 and
+//! T2 both wrote x, and that T3 read T1's value. *If T3 read something from T2, or comes after T2 in the same session, then T2
+//! commits before T1* (Biswas & Enea 2019). Without sessions, this is the definition of Bailis et al. 2014, 3.1.
 //!
 //! Among the transactions that precede T3 in its session, only the last writer of x needs to be checked: the order of the session
 //! already puts all earlier writers before it. This last writer is found by a look-up. Like the check for read committed, this

@@ -1,5 +1,5 @@
-//! Judges the isolation level read committed, with sessions: once a transaction has seen a write of another transaction, its
-//! later reads see all writes of that transaction, or newer ones.
+//! Judges the isolation level read committed, with sessions. Once a reader has seen one write of a transaction T, the reader's
+//! later reads must see all writes of T, or newer ones.
 //!
 //! The level requires an order of commits that keeps the order of each session and obeys the following rule. *Suppose that T1 and T2
 //! both wrote x. If T3 read something from T2, and afterwards read x from T1, then T2 comes before T1.* This is the definition of read
@@ -18,7 +18,8 @@ use super::{
     overlap::{Keys, each_shared},
 };
 
-/// Finds transactions whose writes the reader saw in one read, but missed in a later read.
+/// Applies the rule above with `reader` as T3. For each T2 that the reader read from and each key x that T2 wrote, finds the next
+/// read of x from another writer. Records in `ties` that this read must see T2's write, or a newer one.
 pub(super) fn find(facts: &Facts, reader: u32, keys: &Keys, ties: &mut Ties) {
     let reads = facts.reads(reader);
     for (seen_at, source) in super::overlap::sources(reads, reader) {

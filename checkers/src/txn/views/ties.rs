@@ -3,8 +3,9 @@
 //!
 //! For most levels, a cycle is a contradiction if each step is a session-order edge, a write-read edge, a write-write edge or a
 //! tie. For prefix consistency, the cycle may also contain anti-dependencies, which lead from a read to the write that replaced
-//! the value. Each anti-dependency must come directly after a session-order or write-read edge. The reason is that if T2 sees T1,
-//! then T2 also sees everything that was committed before T1. So a write that T2 does not see was committed after T1.
+//! the value. Each anti-dependency must come directly after a session-order or write-read edge, because such a pair of steps implies
+//! a commit order. A session-order or write-read edge from T1 to T2 means that T2 sees T1, and so sees everything that was committed
+//! before T1. An anti-dependency from T2 to T3 means that T2 does not see T3. So T3 was committed after T1.
 //!
 //! To find such cycles, the search keeps two copies of each node, called states. A path reaches the second copy if its last step
 //! was a session-order or write-read edge. Only the second copy of a transaction has outgoing anti-dependencies.

@@ -1,5 +1,5 @@
-//! The keeper: a daemon that keeps the clocks of a process tree wrong. It scans the tree periodically, and changes the clocks of
-//! new processes, too. For a *strobe*, it also switches the clocks back and forth between two offsets.
+//! The keeper: a daemon that makes every process of a process tree see a wrong time. It scans the tree periodically, and changes
+//! the clocks of new processes, too. For a *strobe*, it also switches the clocks back and forth between two offsets.
 //!
 //! Each keeper has a directory, [`PLACE`]`/NAME`. It contains the request (`asked.json`), the identity of the keeper (`pid`: its
 //! process ID and start time), and its results (`done.json`).

@@ -31,8 +31,8 @@
 //!   later, each clock would first jump, by an amount that depends on how long its process has been running.
 //!
 //! # How it is measured
-//! `probe` starts a small process with the same variables. This process prints its time, which `probe` compares with the true
-//! time. To see whether the system under test uses the same clock, `probe` first waits until another process opens the clock
+//! `probe` starts a small process with the variables in ENVIRONMENT. This process prints its time, which `probe` compares with the
+//! true time. To see whether the system under test uses the same clock, `probe` first waits until another process opens the clock
 //! file (inotify(7)).
 
 use std::{

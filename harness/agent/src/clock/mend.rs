@@ -76,7 +76,7 @@ pub(super) fn mend(name: &str) -> Result<Mended, String> {
 pub(super) fn held(vdso: &Vdso, name: &str) -> Result<Vec<Victim>, String> {
     let mut held = Vec::new();
     for who in tree::all().map_err(|e| format!("/proc: {e}"))? {
-        // Changing a clock needs access to the process. So a process that cannot be opened or read still has its true clock.
+        // Skip a process that cannot be opened or read. The fault needs the same access, so it cannot have changed that clock.
         let Ok(Some(victim)) = Victim::open(who) else {
             continue;
         };

@@ -2,7 +2,7 @@
 //! shows a wrong time to the processes that load it. It needs these objects for fake clocks that advance by a fixed step
 //! each time they are read.
 //!
-//! Schism does not use such clocks, but version 0.9.10 of libfaketime creates the objects in any case. This causes two
+//! Schism does not use such clocks, but version 0.9.10 of libfaketime creates the objects anyway. This causes two
 //! problems. First, only the user who created the objects may open them. A process that changes its user (`su`, `setpriv`) loses
 //! access, and libfaketime then ends the process. Second, killed processes leave the objects behind. So schism creates the
 //! objects itself in `/dev/shm`, in advance and accessible to all users, and removes them afterwards.

@@ -177,8 +177,8 @@ impl Vdso {
     }
 }
 
-/// Returns the position at which the shim will begin. This is after the whole image if there is enough space, and otherwise
-/// after the segments, which are the only parts that running programs use.
+/// Returns the position at which the shim will begin. If the mapping has enough space, the shim goes after the whole ELF file.
+/// Otherwise, it goes right after the file's segments, which are the only parts that running programs use.
 fn place(elf: &ElfFile64<'_>, mapped: usize, length: usize) -> Result<usize, String> {
     let segments = elf.segments().map(|s| s.address() + s.size()).max();
     let header = elf.elf_header();
@@ -190,7 +190,7 @@ fn place(elf: &ElfFile64<'_>, mapped: usize, length: usize) -> Result<usize, Str
         let at = usize::try_from(end).ok()?.next_multiple_of(64);
         (at.checked_add(length)? <= mapped).then_some(at)
     };
-    // Section headers may be overwritten: only debuggers read them, and running programs do not.
+    // It is safe to overwrite the section headers: only debuggers read them, and running programs do not.
     room(segments.max(sections))
         .or_else(|| room(segments))
         .ok_or_else(|| "the vDSO has no free space after its code".to_owned())

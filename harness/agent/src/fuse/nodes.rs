@@ -23,7 +23,7 @@ use super::file::Content;
 
 /// The inode number of the root directory.
 const TOP: u64 = 1;
-/// The first inode number that this filesystem assigns itself. A file usually keeps its inode number from the disk. The file
+/// The lower bound for the inode numbers that this filesystem allocates. A file usually keeps its number from the disk. The file
 /// gets a new number only if the disk's number is already in use or reserved.
 const OWN: u64 = 1 << 56;
 

@@ -123,7 +123,7 @@ impl Rules {
         self.count.store(all.len(), Ordering::Relaxed);
     }
 
-    /// Removes the rule of this fault, or all rules.
+    /// Removes the rule of the fault `name`. Removes all rules if `name` is `None`.
     pub(super) fn clear(&self, name: Option<&str>) {
         let mut all = lock(&self.all);
         all.retain(|(r, _)| name.is_some_and(|n| n != r.name));

@@ -96,8 +96,8 @@ fn delay(t: &Treatment, rng: &mut impl Rng) -> Duration {
             (u.powf(-1.0 / 3.0) - 1.5) / 0.75_f64.sqrt()
         }
     };
-    // Cut the delays off at four standard deviations, like netem's tables. Otherwise, one packet in a million could decide how
-    // long a test takes.
+    // Cut the delays off at four standard deviations, like netem's tables. Otherwise, one rare, extreme delay would hold up all
+    // later packets on the link, and could make a test take much longer.
     let spread = spread.clamp(-4.0, 4.0) * t.jitter.as_secs_f64();
     Duration::from_secs_f64((t.delay.as_secs_f64() + spread).max(0.0))
 }
@@ -234,7 +234,7 @@ mod tests {
     }
 
     #[test]
-    fn the_same_seed_decides_the_same() {
+    fn the_same_seed_gives_the_same_fates() {
         let text = "delay=1000 jitter=500 loss=10 duplicate=10 corrupt=10 reorder=10";
         assert_eq!(fates(text, 9, 500), fates(text, 9, 500));
         assert_ne!(fates(text, 9, 500), fates(text, 10, 500));

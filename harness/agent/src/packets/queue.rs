@@ -42,7 +42,8 @@ const HEADERS: u32 = 128;
 const WHOLE: u32 = 0xffff;
 
 impl Queue {
-    /// Opens the first free queue of this network namespace, starting with the number `first`.
+    /// Opens the first free queue of this network namespace, starting with the number `first`. With `singly`, packets arrive one
+    /// by one instead of merged into larger ones (GSO). With `whole`, the queue delivers entire packets, not only their headers.
     pub(super) fn open(first: u16, singly: bool, whole: bool) -> io::Result<Self> {
         let socket = socket_with(
             AddressFamily::NETLINK,

@@ -7,7 +7,7 @@
 #![expect(
     clippy::unwrap_used,
     clippy::print_stdout,
-    reason = "a panic is the right way to fail a test; how long systems were stopped is worth knowing, and never asserted"
+    reason = "a panic is the right way to fail a test; the tests print how long each system was stopped, because no assertion checks that time"
 )]
 
 mod agent;

@@ -29,7 +29,7 @@ const FRESH: Duration = Duration::from_millis(300);
 pub struct Engine(Vec<String>);
 
 impl Engine {
-    /// Creates an engine from the words that start its program.
+    /// Creates an engine from the command that runs it: the program name, followed by any leading arguments.
     pub fn new<S: Into<String>>(words: impl IntoIterator<Item = S>) -> Self {
         Self(words.into_iter().map(Into::into).collect())
     }
@@ -118,7 +118,7 @@ impl Container {
 
     /// Returns a command that runs a script. The script can call the container engine.
     fn script(&self, script: &str, args: impl IntoIterator<Item = String>) -> Command {
-        let engine = quote(&self.engine.0).expect("our own words have no NUL in them");
+        let engine = quote(&self.engine.0).expect("the engine command has no NUL byte");
         let words = [self.id.clone(), engine].into_iter().chain(args);
         Command::script(&format!("{ENGINE}{script}"), words)
             .root()
@@ -166,7 +166,7 @@ impl Container {
             deadline,
             ..
         } = command;
-        let line = |words: &[String]| quote(words).expect("our own words have no NUL in them");
+        let line = |words: &[String]| quote(words).expect("schism's commands have no NUL byte");
         let mut cut = line(&argv);
         if let Some(text) = stdin {
             cut = format!("printf %s {} | {cut}", line(&[text]));

@@ -34,7 +34,7 @@ fn run(told: &Told, mut command: Command) -> Output {
 }
 
 #[test]
-fn a_process_that_is_not_the_containers_is_never_touched() {
+fn a_process_outside_the_container_is_never_touched() {
     // The engine reports the ID of an unrelated local process: this test. That can happen if the engine runs on another machine.
     let own = told(&std::process::id().to_string());
     let within = own.container.within(Command::new(["echo", "inside"]));

@@ -1,5 +1,5 @@
 # Defines a function that kills all processes of a daemon and waits until they are gone. The variable `family` must list their IDs
-# (see family.sh).
+# (see family.sh). The function `left` from family.sh sets `$left` to the IDs of the processes that are still alive.
 end() {
   n=0
   while left; do

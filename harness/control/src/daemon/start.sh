@@ -1,6 +1,6 @@
 # Starts a daemon, unless it is already running. The arguments are the daemon's working directory, a file with additional
-# environment variables, and the command. The functions lock, find and end come from the scripts of the same names in this
-# directory; family and left come from family.sh.
+# environment variables, and the command. The functions `lock`, `find` and `end` come from the scripts of the same names in this
+# directory; `family` and `left` come from family.sh.
 dir=$1 environment=$2
 shift 2
 mkdir -p "$dir" "${pid_file%/*}" "${log%/*}" && cd "$dir" || exit 1

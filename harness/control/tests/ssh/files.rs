@@ -66,7 +66,7 @@ fn a_connection_that_breaks_on_the_way_leaves_the_file_as_it_was() {
 }
 
 #[test]
-fn at_most_the_end_of_a_file_is_fetched() {
+fn a_download_with_a_size_limit_fetches_only_the_end_of_the_file() {
     let Some(sshd) = Sshd::start().filter(is_root_or_not_run) else {
         return;
     };

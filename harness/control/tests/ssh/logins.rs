@@ -75,7 +75,7 @@ fn secrets_are_hidden_in_errors_and_debug_output() {
 
 #[test]
 fn a_password_is_accepted() {
-    // The password belongs to a user who exists only in the namespace of the sshd, as in the tests of sudo.
+    // As in the sudo tests, log in as a test user who exists only in the mount namespace of the sshd.
     let Some(sshd) = Sshd::with_sudo("") else {
         return;
     };

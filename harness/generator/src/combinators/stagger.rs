@@ -1,7 +1,7 @@
 //! Limits the rate of calls.
 //!
-//! The generators in this file ask their inner generator for a call only when the call is due. A call that was generated
-//! earlier might no longer fit the state of the run.
+//! The generators in this file ask their inner generator for a call only when the call is due. If they asked in advance, the
+//! call might no longer fit the state of the run by the time it is made.
 
 use std::time::Duration;
 

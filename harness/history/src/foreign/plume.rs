@@ -250,7 +250,7 @@ fn usual(text: &[u8]) -> Option<(usize, bool, [i64; 4])> {
         let minus = text.get(at) == Some(&b'-');
         at += usize::from(minus);
         let digits = text[at..].iter().take_while(|byte| byte.is_ascii_digit());
-        // Numbers of up to eighteen digits always fit.
+        // Numbers of up to eighteen digits always fit in an `i64`.
         let (mut n, mut length) = (0, 0);
         for digit in digits.take(19) {
             length += 1;

@@ -39,8 +39,8 @@ pub fn read_registers<R: Read>(
 ) -> Result<Imported<Register>, ForeignError> {
     let mut registers = Registers::new(assumptions);
     loop {
-        // Read one op with the general parser first. The parser learns from the text before the first op whether the ops are
-        // enclosed in a list.
+        // Read one op with the general parser first. This also reads the text before the first op, which shows whether the ops
+        // are enclosed in a list.
         match text.pull()? {
             Pulled::Op(op) => registers.take(&op)?,
             Pulled::Txn(ended, place) => {

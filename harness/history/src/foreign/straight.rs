@@ -37,7 +37,7 @@ pub(super) enum Found<T> {
 
 /// The ops of a block.
 struct Ops<S: Straight> {
-    /// The data that the calls share.
+    /// The converter, which also holds any data that the converted ops of the block refer to.
     shared: S,
     /// The ops, each with the offset in the block at which it begins.
     all: Vec<(usize, Found<S::Said>)>,

@@ -30,7 +30,7 @@ pub struct Log;
 /// A call of a client.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum LogCall {
-    /// Consumes exactly these logs from now on. Logs that the client already had continue from their current position.
+    /// Consumes exactly these logs from now on. If a log was already assigned, the client keeps its position in that log.
     Assign {
         /// The logs.
         keys: Vec<Key>,

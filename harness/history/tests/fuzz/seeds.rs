@@ -1,4 +1,4 @@
-//! Seed inputs for the fuzz tests: valid examples of each format that this crate parses, and calls of many operations.
+//! Seed inputs for the fuzz tests: valid examples of each format that this crate parses, including encoded calls and their results.
 
 pub(crate) const REGISTER: &[&[u8]] = &[
     br#"{"index":0,"time":10,"process":0,"type":"invoke","f":"write","key":"x","value":17,"node":"n1"}

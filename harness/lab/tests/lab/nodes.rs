@@ -1,4 +1,5 @@
-//! Tests that a node of a lab behaves like a separate machine that is reached by SSH, although it is only a set of namespaces.
+//! Tests the nodes of a lab, a cluster that schism creates on this machine. Each node is only a set of namespaces, but must behave
+//! like a separate machine that is reached by SSH.
 
 use std::{fs, path::Path};
 

@@ -1,8 +1,8 @@
 //! Writes the journal, `history.jsonl`, which records every event of a run while the run is in progress.
 //!
-//! The recorder's thread writes the journal, so that a slow disk delays neither the workers nor the driver. (`log.rs` says what
-//! happens if the disk stays slow.) The journal is flushed to the operating system about every 20 ms. Flushed events are not
-//! lost if this process is killed. At the end of the run, the file is also synced to the disk.
+//! A separate thread, the recorder, writes the journal, so that a slow disk does not delay the tasks that schedule and make the
+//! calls. (`log.rs` says what happens if the disk stays slow.) The journal is flushed to the operating system about every 20 ms.
+//! Flushed events are not lost if this process is killed. At the end of the run, the file is also synced to the disk.
 
 use std::{
     fs::{File, OpenOptions},

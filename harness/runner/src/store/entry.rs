@@ -77,7 +77,7 @@ impl RunEntry {
 }
 
 /// Describes the run in a directory. Returns `None` if the name of the directory is not the id of a run. Missing and incomplete
-/// files are not errors: they mean that the run was interrupted.
+/// files are not errors: they mean that the run is still in progress or was interrupted.
 pub(super) fn read(path: &Path) -> Option<RunEntry> {
     let part = |p: &Path| Some(p.file_name()?.to_str()?.to_owned());
     let id = part(path)?;

@@ -90,7 +90,7 @@ impl Shaper {
         }
     }
 
-    /// Records that the kernel lets netem duplicate packets only if the device has no other netem qdisc.
+    /// Records a restriction of the kernel: netem can duplicate packets only if the device has no other netem qdisc.
     pub fn without_doubling(mut self) -> Self {
         self.doubles = false;
         self

@@ -29,6 +29,7 @@ called() {
 #   added     the name of the tools container that schism added
 #   ready     the start time of the tools container
 #   why       the reason why the tools container is not running
+#   addresses the IP addresses of the pod
 look() {
     called "$1"
     while IFS='|' read -r name ending started restarts id ready added why addresses; do
@@ -59,7 +60,8 @@ equipped() { [ "$tools" != schism ] || [ -n "$added" ]; }
 # Makes sure that the pod has the tools. Kubernetes can add a container to a running pod, but cannot remove it again.
 equip() {
     [ "$tools" = schism ] || return 0
-    # Another fault may add the container at the same moment. Then this attempt fails.
+    # `kubectl debug` fails if another fault adds the container at the same moment. So after a failure, check whether the
+    # container exists anyway.
     if [ -z "$added" ] && ! kubectl debug "$pod" "--image=$image" --profile=netadmin -c schism -- sleep infinity >/dev/null; then
         list
         look "$node" && [ -n "$added" ] || exit 1

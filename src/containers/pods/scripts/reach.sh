@@ -1,6 +1,6 @@
 # Checks whether a node's pod can reach the pod of another node. $1 is the other node, $2 is a TCP port, and $3 is a probe script
-# that connects from inside the pod. The probe prints its result instead of using its exit status, because kubectl also
-# fails if it cannot run anything in the pod. In that case the state of the link is unknown, and this script exits with 127.
+# that connects from inside the pod. The probe prints its result, because an exit status would be ambiguous: kubectl also
+# exits with an error if it cannot run the probe. In that case the state of the link is unknown, and this script exits with 127.
 list
 look "$1"
 to=$addresses

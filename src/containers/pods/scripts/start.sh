@@ -1,5 +1,5 @@
-# Waits until Kubernetes has recreated the pod of a node, and the system under test runs in it. pods.sh defines the functions
-# and variables that are used here.
+# Waits until Kubernetes has recreated the pod of a node, and until the system under test is running in the new pod. pods.sh
+# defines the functions and variables that are used here.
 rm -f "$ended"
 list
 await "$node" || { echo "the cluster has not recreated its pod" >&2; exit 1; }

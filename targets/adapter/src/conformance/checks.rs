@@ -438,8 +438,8 @@ async fn independent(bench: &Bench) -> Seen {
             (free.write(other, 2).await, began, began.elapsed(), waited)
         };
         let (over, (told, began, took, waited)) = tokio::join!(waits, goes_on);
-        // It is not enough to see which call ended first, because the two ends may be noticed in the wrong order. So the call of
-        // `free` counts as late if it took more than half as long as `stuck` waited.
+        // If `stuck` blocks `free`, both calls end at almost the same time, and may be seen to end in either order. So compare
+        // durations instead: the call of `free` counts as late if it took more than half of the time that `stuck` still had to wait.
         let late = waited.is_err() || took * 2 > over.saturating_duration_since(began);
         if matches!(told, Outcome::Ok(_)) && !late {
             return good("one worker continues while another waits");

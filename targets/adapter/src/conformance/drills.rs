@@ -160,7 +160,7 @@ impl Drill {
     }
 }
 
-/// Pauses the node for longer than a call may take. The node carries out the call later.
+/// Sends a write to a paused node, and waits until the write times out. Then resumes the node, which carries out the write late.
 async fn paused(bench: &Bench, node: &OwnNode) -> Option<Drilled> {
     let mut worker = bench.worker().await.ok()?;
     let key = bench.key();

@@ -74,7 +74,7 @@ pub struct Trial {
     pub complaints: PathBuf,
 }
 
-/// Makes all checks, and passes each result to `tell` when the check is done. Returns `Err` if there is no node for the test.
+/// Runs all checks, and passes each result to `tell` when the check is done. Returns `Err` if there is no node for the test.
 pub fn conduct(trial: &Trial, tell: &mut dyn FnMut(&Checked)) -> Result<Vec<Checked>, String> {
     let Trial {
         file,

@@ -116,8 +116,8 @@ impl Drop for OwnNode {
     }
 }
 
-/// Reserves a free port. If possible, the port is below the kernel's ephemeral port range. An outgoing connection could take an
-/// ephemeral port before the node binds to it, or while the node is dead.
+/// Reserves a free port, if possible below the kernel's ephemeral port range. A port inside that range is unsafe: an outgoing
+/// connection could take it before the node binds to it, or while the node is dead.
 fn held() -> io::Result<TcpListener> {
     let range = std::fs::read_to_string("/proc/sys/net/ipv4/ip_local_port_range");
     let first = range

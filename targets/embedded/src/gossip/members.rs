@@ -21,7 +21,7 @@ pub(crate) enum Health {
     Failed,
 }
 
-/// A rumour about a member. A greater rumour replaces a smaller one.
+/// A rumour about a member. Rumours are ordered by incarnation and then by health, and a greater rumour replaces a smaller one.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub(super) struct Rumour {
     incarnation: u64,

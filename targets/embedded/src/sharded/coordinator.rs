@@ -22,7 +22,7 @@ use crate::{
     wire::Answer,
 };
 
-/// The parts of a transaction, each with the position of its node.
+/// The parts of a transaction, each with the index of its node in the list of members.
 pub(super) type Parts = Vec<(usize, Task)>;
 
 /// The outcome of an attempt to perform a transaction.

@@ -27,7 +27,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn counters_add_up_each_by_itself() {
+    fn each_counter_has_its_own_sum() {
         let mut counters = Counters::default();
         assert_eq!(counters.add(Key::Int(0), 5), 5);
         assert_eq!(counters.add(Key::Int(0), -7), -2);

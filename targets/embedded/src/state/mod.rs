@@ -146,7 +146,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn commands_come_back_from_a_log() {
+    fn commands_round_trip_through_json() {
         let one = Key::Int(1);
         let commands = [
             Command::NewId,

@@ -43,7 +43,7 @@ const CONSENSUS: Mode = Mode::Consensus {
 /// The time limit for a client's call.
 const CALL: Duration = Duration::from_secs(3);
 
-/// Returns the mode without a leader, with its default options.
+/// Returns the leaderless mode with the read quorum `r` and the write quorum `w`. Its other options have their default values.
 const fn quorum(r: usize, w: usize) -> Mode {
     Mode::Quorum {
         r,
@@ -358,7 +358,7 @@ fn paused_leader() {
     run(&up.cluster.pause(&leader));
     assert_eq!(run(&up.cluster.state(&leader)), "paused");
     for node in &others {
-        until("another leads", || up.write(node, "x", 2).ok());
+        until("another node is the leader", || up.write(node, "x", 2).ok());
     }
     assert!(matches!(up.read(&leader, "x"), Err(ClientError::Lost(_))));
     run(&up.cluster.resume(&leader));
@@ -410,7 +410,7 @@ fn overlapping() {
         Err(ClientError::Unavailable(_))
     ));
     let refused = |e| matches!(e, ClientError::Unavailable(_));
-    until("a definite no", || {
+    until("the minority refuses a write", || {
         up.write(&nodes[0], "y", 1)
             .is_err_and(refused)
             .then_some(())

@@ -1,4 +1,4 @@
-//! Starts real members of etcd for the tests, on loopback addresses that nothing else uses. Their data is removed at the end.
+//! Starts real etcd members for the tests, on loopback addresses that nothing else uses. The members' data is removed at the end.
 
 #![expect(clippy::print_stderr, reason = "a test that did not run must say so")]
 

@@ -10,9 +10,9 @@ temporary() {
 }
 # Prints the links that make services start at the next boot.
 services() { find /etc/systemd/system /etc/rc[S2-5].d -type l 2>/dev/null | LC_ALL=C sort; }
-# Installs packages, but prevents them from starting a service, now (Debian policy, invoke-rc.d(8)) or at the next boot. To do
-# so, it creates temporary configuration files. A separate process removes these files once no installation is running, even if
-# this script was killed.
+# Installs packages without starting their services, now or at the next boot. Temporary configuration files keep the services from
+# starting now (Debian policy, invoke-rc.d(8)). Once no installation is running, a separate process removes these files and the new
+# links that would start services at boot. That process does its work even if this script was killed.
 quietly() {
   notes=/run/schism-install
   mkdir -p "$notes" && exec 9>"$notes/lock" && timeout 250 flock 9 || { echo "another process is installing packages on this node" >&2; return 1; }

@@ -14,7 +14,7 @@ use crate::{
     system::{Clients, Progress, Rng},
 };
 
-/// The rules for which data a node keeps after a crash. The default methods describe honest nodes, which have no bug.
+/// The rules that decide which data a node keeps after a crash. The default methods describe honest nodes, which have no bug.
 pub(crate) trait Rules {
     /// Returns whether a vote survives a crash.
     fn remembers_votes(&self) -> bool {

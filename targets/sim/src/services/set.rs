@@ -16,11 +16,11 @@ use crate::{
 
 /// The behaviour of a set without replicas. The default methods describe a correct set; an override introduces a bug.
 pub(crate) trait Rules {
-    /// Returns how many of the `all` elements a read sees.
+    /// Returns how many elements a read sees. `all` is the number of stored elements.
     fn visible(&self, all: usize, _: &mut Rng) -> usize {
         all
     }
-    /// Returns how many of the `all` elements survive a crash.
+    /// Returns how many elements survive a crash. `all` is the number of stored elements.
     fn durable(&self, all: usize, _: &mut Rng) -> usize {
         all
     }

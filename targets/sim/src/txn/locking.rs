@@ -1,6 +1,6 @@
 //! Simulates a store that locks items, writes in place, and undoes the writes on abort. Its levels are Gray's degrees of
 //! consistency, as given by Berenson et al. 1995, table 2. The anomalies that a store allows depend only on how long it keeps
-//! each kind of lock. In the table, a short lock is kept during the access, and a long lock until the end of the transaction:
+//! each kind of lock. A *short* lock is kept only during the access, and a *long* lock until the end of the transaction:
 //!
 //! | read locks | write locks | level |
 //! |---|---|---|

@@ -32,7 +32,7 @@ struct Running {
     wrote: Vec<(usize, i64)>,
     /// The version that was read, by key. Version `n` is the state of the key after the first `n` commits.
     seen: BTreeMap<usize, usize>,
-    /// The oldest version that may still be read, by key. It follows from what the transaction has read from other keys.
+    /// The oldest version that may still be read, by key. The transaction's reads of other keys determine this limit.
     least: BTreeMap<usize, usize>,
 }
 

@@ -12,8 +12,8 @@
 //! | what the replica must have | both may commit | level |
 //! |---|---|---|
 //! | all that the transaction's own replica had | no | parallel snapshot isolation (Sovran et al. 2011) |
-//! | the same, including what the session did and saw | yes | causal (Lloyd et al. 2011, COPS) |
-//! | what the session wrote before, and what the transaction's writes replace | yes | PRAM (Lipton & Sandberg 1988) |
+//! | all that the transaction's own replica had, including all that the session wrote or saw | yes | causal (Lloyd et al. 2011, COPS) |
+//! | the session's earlier writes, and the writes that the transaction overwrites | yes | PRAM (Lipton & Sandberg 1988) |
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -139,7 +139,8 @@ func (n *Node) Ask(dest string, body Body, answer any) error {
 	}
 }
 
-// Every calls action periodically, at intervals of pause. The calls begin once the node knows its name.
+// Every starts a timer that calls the function action periodically, with pause as the interval. The calls begin once the node
+// knows its name.
 func (n *Node) Every(pause time.Duration, action func()) {
 	go func() {
 		<-n.ready
