@@ -15,7 +15,7 @@ const LARGE: usize = 4 << 20;
 /// machine.
 const PAGE: usize = 64 << 10;
 
-/// Asks the kernel for large pages for each block of at least [`LARGE`] bytes, and leaves everything else to [`System`].
+/// An allocator that gets all its memory from [`System`], and requests large pages for each block of at least [`LARGE`] bytes.
 pub(crate) struct LargePages;
 
 // SAFETY: all blocks come from the system's allocator. madvise(2) changes neither their contents nor their owner.

@@ -1,5 +1,5 @@
-//! Records the order of events according to the system itself: the revision, offset or commit time that came with an
-//! answer. This is additional evidence next to the history.
+//! Records the revision, offset or commit time that the system under test sends with an answer. These numbers show how the
+//! system itself ordered the calls. They are saved next to the history, as additional evidence.
 
 use std::{
     fs::File,

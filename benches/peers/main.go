@@ -4,7 +4,7 @@
 //	peers [-timeout 60s] FILE...
 //
 // Each file has one of three formats:
-//   - Jepsen's EDN, with one op map on each line, whose value is a plain value or a [key value] pair;
+//   - Jepsen's EDN, with one op map on each line (an op's :value is a plain value or a [key value] pair);
 //   - Porcupine's key-value history, with the key under :key;
 //   - Jepsen's log.
 //

@@ -12,7 +12,8 @@ use rand::{RngExt, SeedableRng};
 use rand_pcg::Pcg64Mcg;
 use schism_checkers::{Budget, Checker, Isolation, Verdict, txn::Level};
 
-/// Returns the history of a store that runs one transaction at a time. If `stale`, one read near the end is stale.
+/// Returns the history of a store that runs one transaction at a time. The keys hold lists if `lists` is true, and are registers
+/// otherwise. If `stale` is true, one read of a list near the end is stale.
 fn history(txns: usize, lists: bool, stale: bool) -> History<Txn> {
     let mut rng = Pcg64Mcg::seed_from_u64(1);
     let mut keys: Vec<(i64, i64)> = (0..10).map(|k| (k, 0)).collect();

@@ -1,6 +1,6 @@
 //! The checker `coverage`: decides whether the run made calls at the times when violations would show. The verdict is never
-//! `fail`. It is `unknown` if the run injected no fault, did not read while a fault was in force, or did not read after the last
-//! fault was healed. O((n + f) log n) for n calls and f faults.
+//! `fail`. It is `unknown` if the run injected none of the requested faults, did not read while a fault was in force, or did not
+//! read after the last fault was healed. The check takes O((n + f) log n) time for n calls and f faults.
 //!
 //! A *window* begins when a fault is certainly in force, and ends when this fault is healed. A read belongs to a window if the
 //! two overlap.

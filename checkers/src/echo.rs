@@ -68,7 +68,7 @@ mod tests {
     use super::*;
 
     fn verdict(drawing: &str) -> Verdict {
-        let history = dsl::parse::<Echo>(drawing).expect("a drawing");
+        let history = dsl::parse::<Echo>(drawing).expect("a valid history diagram");
         Repeats.check(&history, Budget::default())
     }
 

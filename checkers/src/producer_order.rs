@@ -1,8 +1,8 @@
 //! The checker `producer-order`: the messages of each client come out of a queue in the order in which the client put them in.
 //!
 //! This is weaker than a total order of all messages. Partitioned queues, for example, only keep the order of each producer. A
-//! client makes no more calls after a call whose outcome is unknown. So if a client sent two messages, the first was
-//! acknowledged before the second was sent. Two messages of a client came out in the wrong order if one of these is true:
+//! client makes one call at a time, and stops after a call whose outcome is unknown. So if a client sent two messages, the first
+//! was acknowledged before the second was sent. Two messages of a client came out in the wrong order if one of these is true:
 //! - A call that received the second message ended before any call that received the first message began.
 //! - One drain (a call that takes all messages) returned the second message before the first, and no other call received either
 //!   of them.

@@ -180,7 +180,7 @@ mod tests {
     }
 
     #[test]
-    fn an_honest_store_passes_and_one_that_looks_at_a_snapshot_is_caught() {
+    fn a_correct_store_passes_and_a_store_with_stale_reads_is_caught() {
         let run = |seed, skewed| {
             let mut rng = Pcg64Mcg::seed_from_u64(seed);
             let (mut full, mut row) = ([false; 8], 0);

@@ -11,7 +11,7 @@ use schism_checkers::{Budget, Checker, Linearizable, Verdict};
 
 /// Returns the largest amount of memory that this process has used so far, in bytes, as Linux counts it.
 fn most_memory() -> u64 {
-    let status = std::fs::read_to_string("/proc/self/status").expect("Linux");
+    let status = std::fs::read_to_string("/proc/self/status").expect("the test runs on Linux");
     let line = status.lines().find(|line| line.starts_with("VmHWM:"));
     let kibibytes: u64 = line
         .and_then(|line| line.split_whitespace().nth(1)?.parse().ok())

@@ -29,8 +29,8 @@ def never_began(code, transaction):
     """Says whether an error proves that the statement had no effect and never will. The codes are Couchbase's SQL++ error codes.
 
     After any other error, the statement may have taken effect. For example:
-    - 12009 says that somebody else changed the document. But the service retries a write if the answer is lost, and the retry can
-      conflict with the first attempt.
+    - 12009 reports a conflict with another write to the document. That write may be the statement's own first attempt, because the
+      service retries a write if the answer is lost.
     - 1080 is a timeout.
     - 17007, 17010, 17018 and 17019 can come from a commit.
     """

@@ -8,7 +8,7 @@ target: nats
 cluster: { lab: 1 }
 run: { time: 10s }
 fault_sets:
-  # The only server is down during these faults. They are so short that schism does not expect a read to succeed during them.
+  # These faults stop the cluster's only server. Each outage is so short that schism does not expect a read to succeed during it.
   crash: { kill: { every: 3s, for: 200ms } }
   power: { lose-unsynced: { every: 3s, for: 200ms } }
 cases:

@@ -2,8 +2,9 @@
 //! schism runs. An undo is written to the ledger, and synced to disk, before its fault is applied. After the undo has run, the
 //! ledger records that too. If schism dies, `schism heal` needs only this file to heal all faults.
 //!
-//! The format is JSON Lines. Lines are only appended, and each is synced before the call returns. For each fault, the journal
-//! has the whole plan, and the [`Order`] that led to it. So the faults of a run can be repeated from this file.
+//! The format is JSON Lines. Lines are only appended, and each is synced as soon as it is written. For each fault, the ledger
+//! also stores the [`Order`] that told the nemesis to inject the fault, and the whole plan for the injection. So the faults of a
+//! run can be repeated from this file.
 
 use std::{
     collections::BTreeMap,

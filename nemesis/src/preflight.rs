@@ -30,7 +30,7 @@ pub struct Capabilities {
 /// The reason for starting the processes of a node with libfaketime.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Faketime {
-    /// A fault explicitly asks for libfaketime. Only the faults that ask for the library use it.
+    /// A fault explicitly asks for libfaketime. The other faults do not use the library.
     Asked,
     /// There is no other way to change the clocks of the node's running processes.
     Needed,

@@ -59,8 +59,8 @@ impl Uploads {
         }
         let mut files = self.files.lock().unwrap_or_else(PoisonError::into_inner);
         for copy in files.iter_mut() {
-            // Remove the copy as root, like the undos that need it. All root commands on a node share one timer, so that timer
-            // can run the undos first and the removal last.
+            // The removal runs as root, and so do the undos that need the copy. All root commands on a node share one timer,
+            // which can therefore run the undos first and the removal last.
             deadman.arm_last(&copy.node, &remove(&copy.path))?;
             std::mem::replace(&mut copy.timer, DeadMan::none()).stop(&BTreeSet::new());
         }

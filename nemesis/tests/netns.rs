@@ -215,7 +215,7 @@ impl WithWord for Command {
 }
 
 #[test]
-fn clients_are_cut_off_from_the_systems_port_alone() {
+fn cutting_off_clients_blocks_the_client_port_but_not_ssh() {
     for filter in FILTERS {
         let Some(world) = World::new(1, four) else {
             return;

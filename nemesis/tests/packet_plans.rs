@@ -29,8 +29,8 @@ fn a_seed_decides_the_effect_and_every_effect_is_measured() {
         for seed in 0..60 {
             let plan = planned(&spec, &nodes, &capabilities, 3, seed);
             assert_eq!(plan, planned(&spec, &nodes, &capabilities, 3, seed));
-            // A link is shaped on one node only: the delayer acts on the receiver, and netem on the sender. A probe has the role
-            // `Effect` if and only if its link is shaped in at least one direction.
+            // A link is shaped on one node only: the delayer (`schism node packets`) acts on the receiver, and netem on the sender.
+            // A probe has the role `Effect` if and only if its link is shaped in at least one direction.
             let ends = |(from, to): &(String, String)| match means {
                 Means::Delayer => to.clone(),
                 Means::Netem => from.clone(),

@@ -111,9 +111,9 @@ fn narrowest_gap<O: Codec>(witness: &[&Span<O>]) -> Option<Nanos> {
     narrowest
 }
 
-/// Checks whether a call on the finding's key returned a value that only failed calls had tried to write. If so, the adapter
-/// probably reports `fail` where it should report `info`. A failed call is examined only if its argument is a single value, not
-/// a list.
+/// Checks whether a call on the finding's key returned a value even though every attempt to write that value was reported as
+/// failed. If so, the adapter probably reports `fail` where it should report `info`. A failed call is examined only if its argument
+/// is a single value, not a list.
 fn refused_values<O: Codec>(finding: &Finding, history: &History<O>) -> Option<Doubt> {
     let key = finding.key.as_ref()?;
     let on_key = |s: &&Span<O>| O::key(&s.call) == Some(key);

@@ -5,7 +5,7 @@ use crate::{Doubt, Report, number::grouped};
 /// The largest number of lines in the list.
 const MAX_LINES: usize = 40;
 
-/// Returns what the run tested and what it did not test. A pass says nothing about what was not tested.
+/// Returns what the run tested and what it did not test. The gaps are listed because the verdict `pass` does not cover them.
 pub(crate) fn lines(report: &Report) -> Vec<Doubt> {
     let Some(check) = report.checks.iter().find(|c| c.name == "coverage") else {
         return Vec::new();

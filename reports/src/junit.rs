@@ -405,7 +405,7 @@ impl Xml {
     }
 }
 
-/// Removes the characters that XML 1.0 §2.2 does not allow, not even escaped.
+/// Removes the characters that XML 1.0 §2.2 forbids, even in escaped form.
 fn legal(text: &str) -> String {
     text.chars()
         .filter(|c| {

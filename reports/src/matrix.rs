@@ -35,7 +35,8 @@ pub struct Column {
     /// The number of calls that overlapped this part of the run. In the column for a kind of fault, a fault counts only if a
     /// probe confirmed its effect. The column `no fault` counts only the calls that overlapped no fault at all.
     pub calls: u64,
-    /// Whether the run had such a part. For a kind of fault, this is true if a probe confirmed the effect of at least one fault.
+    /// Whether the run had the part that this column stands for. For a kind of fault, this is true if a probe confirmed the effect
+    /// of at least one fault.
     pub seen: bool,
 }
 

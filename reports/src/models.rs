@@ -37,7 +37,7 @@ const LINEARIZABLE: &str = "linearizable";
 const STRICT: &str = "strict-serializable";
 
 impl Family {
-    /// Returns the family of models that checks with these names are about.
+    /// Returns the family of models for a run, given the names of the run's checks.
     pub(crate) fn of<'a>(checks: impl IntoIterator<Item = &'a str>) -> Self {
         let mut family = Self::Others;
         for name in checks {

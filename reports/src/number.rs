@@ -51,7 +51,7 @@ pub(crate) fn span(d: Duration) -> String {
     }
 }
 
-/// Returns a duration in nanoseconds with a suitable unit, as [`span`] does.
+/// Formats a `Nanos` value in the same way as [`span`].
 pub(crate) fn nanos(n: Nanos) -> String {
     span(Duration::from_nanos(n.0))
 }

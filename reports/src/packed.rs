@@ -44,8 +44,8 @@ pub struct Packed {
     pub of: u64,
 }
 
-/// The tables that the columns refer to, and the faults and findings that are drawn beside the calls. The script reads
-/// these fields, so their names are short.
+/// The tables that the columns refer to, and the faults and findings that are drawn beside the calls. This struct is
+/// embedded in the page as JSON for the page's script, so the field names are kept short.
 #[derive(Serialize)]
 struct Tables<'a> {
     run: &'a str,

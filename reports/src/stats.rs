@@ -147,8 +147,8 @@ pub struct Stats {
     pub calls: Vec<CallStats>,
     /// The classes of errors, the most frequent first.
     pub errors: Vec<ErrorClass>,
-    /// The number of error classes beyond the first [`Stats::MAX_ERRORS`]. There are many if a system puts values into
-    /// its error classes.
+    /// The number of error classes beyond the first [`Stats::MAX_ERRORS`]. A run can have that many classes if the system
+    /// puts varying values, such as keys, into the class names.
     pub errors_left_out: u64,
     /// How each node answered its clients, in the order in which the run names the nodes.
     pub nodes: Vec<NodeUse>,

@@ -1,4 +1,4 @@
-//! The values of command-line arguments that take one of a few words: CI services and shells.
+//! The allowed values of the command-line arguments that select a CI service or a shell.
 
 use clap::ValueEnum;
 

@@ -27,7 +27,7 @@ pub(crate) enum ConfigCommand {
 /// The arguments of `schism man`.
 #[derive(Debug, Args)]
 pub(crate) struct ManArgs {
-    /// A subcommand; or schism.yaml or adapter.yaml for the page of that file.
+    /// The page to show: the name of a subcommand, schism.yaml or adapter.yaml.
     #[arg(conflicts_with = "out")]
     pub(crate) command: Option<String>,
     /// Folder to write all pages to.

@@ -36,8 +36,8 @@ struct Service {
     total: &'static str,
 }
 
-/// The services that `--shard auto` knows. `SHARD_INDEX` and `SHARD_TOTAL` come first. Users set these two if their service has
-/// no variables for jobs. An Indexed Job of Kubernetes gives only the index of the job, so users have to add `SHARD_TOTAL`.
+/// The services that `--shard auto` knows. The first entry is generic: if a service has no job variables of its own, users set
+/// `SHARD_INDEX` and `SHARD_TOTAL` themselves. A Kubernetes Indexed Job gives only the index, so users have to add `SHARD_TOTAL`.
 ///
 /// Sources: GitLab "Predefined CI/CD variables", Buildkite "Environment variables", CircleCI "Built-in environment variables",
 /// Slurm "Job Array Support", Kubernetes "Indexed Job for Parallel Processing with Static Work Assignment".

@@ -58,13 +58,13 @@ pub(crate) struct Suite {
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct Options {
-    /// How often to run each case. With `until_fail` this is the maximum number of repetitions, and 0 means no limit.
+    /// The number of times to run each case. With `until_fail` this is the maximum number of repetitions, and 0 means no limit.
     pub(crate) repeat: u32,
     /// True if the campaign continues until it finds a violation.
     pub(crate) until_fail: bool,
     /// The time limit in seconds.
     pub(crate) budget: Option<u64>,
-    /// How often to retry a run that ended with an error whose cause lies outside the target.
+    /// The number of times to retry a run after an error that the target did not cause.
     pub(crate) retry_errors: u32,
     /// How many runs may be active at the same time.
     pub(crate) jobs: u32,

@@ -77,7 +77,7 @@ pub(crate) fn check(args: &CheckArgs, terminal: &Terminal) -> Result<Exit, Failu
             let style = terminal.report_style();
             if args.json {
                 let noted = serde_json::to_string_pretty(&Noted::of(&judged, exit));
-                terminal.print(&format!("{}\n", noted.expect("it is plain data")));
+                terminal.print(&format!("{}\n", noted.expect("plain data serializes")));
             } else if let Some(number) = args.finding {
                 let card = text::card(report, number, style);
                 let card = card.ok_or_else(|| no_finding(one, number, report))?;
@@ -297,7 +297,7 @@ fn told_in_a_line(
     let (exit, known) = exit_of(report, args, terminal)?;
     if args.json {
         let noted = serde_json::to_string(&Noted::of(judged, exit));
-        terminal.print(&format!("{}\n", noted.expect("it is plain data")));
+        terminal.print(&format!("{}\n", noted.expect("plain data serializes")));
         return Ok(exit);
     }
     terminal.print(&line(what, report, width, terminal));

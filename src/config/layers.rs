@@ -299,7 +299,7 @@ impl Layers {
         });
         Config::deserialize(&tree).map_err(|e| {
             let said = said(&e.to_string());
-            // The message begins with the path of the value, which the user has just given. Leave it out.
+            // The message begins with the path of the value. Strip the path, because the user has just typed it.
             let why = said
                 .strip_prefix(path)
                 .map_or(said.as_str(), |s| s.trim_start_matches(": "));

@@ -14,7 +14,7 @@ use super::{
 };
 use crate::exit::Failure;
 
-/// The configuration keys that apply to a whole campaign, and not to a single run.
+/// The configuration keys that apply to a whole campaign (a suite of runs), and not to a single run.
 const OF_MANY: [&str; 7] = [
     "cases",
     "fault_sets",
@@ -25,7 +25,7 @@ const OF_MANY: [&str; 7] = [
     "jobs",
 ];
 
-/// The layers as they are stored in the record of a campaign (a suite).
+/// The configuration as it is stored in the record of a campaign: the merged values, and the origin of each non-default value.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub(crate) struct RecordedLayers {
     tree: Value,

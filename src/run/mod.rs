@@ -4,6 +4,10 @@
 //! ```text
 //! order ─► reach ─► refuse ─► start ─► drive ─► heal ─► judge ─► seal
 //! ```
+//! `order` describes the requested run. `reach` creates or finds the nodes, and `refuse` rejects workloads and faults that cannot
+//! work with the target. `start` starts the system, `drive` runs the workload and the faults, and `heal` undoes the faults.
+//! `judge` checks the recorded calls, and `seal` writes the verdict of a run that ended early.
+//!
 //! The recorded calls are always checked, even if an earlier step failed. Errors are reported separately from findings. The
 //! verdict is written last, and a failure to write a report such as `report.html` does not change it.
 

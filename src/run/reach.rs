@@ -224,7 +224,8 @@ fn served(config: &Config, ui: &Ui) -> Result<Reached, Failure> {
     })
 }
 
-/// Prepares a system that runs in containers. Schism only calls the system, and injects faults into its containers.
+/// Prepares a system that runs in containers. Schism does not install the system. It only sends calls to the system and injects
+/// faults into the containers.
 fn contained(entry: &Entry, config: &Config, ui: &Ui) -> Result<Reached, Failure> {
     let file = match entry.target {
         Target::Adapter => Some(adapter_file(config)?),

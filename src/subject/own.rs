@@ -86,7 +86,7 @@ impl Program {
         let (lines, said) = mpsc::channel();
         std::thread::spawn(move || {
             let all = BufReader::new(output).lines().map_while(Result::ok);
-            // The receiver may be gone.
+            // Forward the program's lines until its output ends or the receiver is dropped.
             let _ = all.map(|line| lines.send(line)).find(Result::is_err);
         });
         Ok(Self {

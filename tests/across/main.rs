@@ -288,7 +288,7 @@ fn config_origins_man_pages_schemas_and_completions_work() {
 
 #[test]
 #[ignore = "long"]
-fn runs_of_several_machines_merge_into_the_index_that_one_would_have_made() {
+fn merging_runs_of_several_machines_gives_the_same_index_as_a_single_machine() {
     let shell = Shell::new();
     // Create twelve runs of three cases. The folder `one` has all twelve, and `shard1` and `shard2` have six each.
     for n in 0..12 {

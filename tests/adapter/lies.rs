@@ -1,4 +1,5 @@
-//! Tests `schism adapter test`, which checks whether an adapter tells the truth about a database.
+//! Tests `schism adapter test`, which checks that an adapter reports a database's answers correctly. An adapter *lies* if it reports
+//! a wrong outcome, such as `fail` for a call that took effect. The check `lie drill` injects faults to expose such lies.
 
 use super::{Shell, bad, have, tested, with};
 
@@ -148,7 +149,7 @@ const MISTAKES: [Mistake; 12] = [
 
 #[test]
 #[ignore = "long"]
-fn each_mistake_is_caught_by_the_check_that_is_for_it() {
+fn each_mistake_is_caught_by_the_intended_check() {
     if !have(&REDIS) {
         return;
     }

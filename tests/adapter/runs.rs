@@ -21,14 +21,14 @@ impl Redis {
     pub(super) fn start(shell: &Shell) -> Self {
         // Try several times, because another process may take the port before Redis does.
         let started = (0..5).find_map(|_| Self::try_to_start(shell));
-        started.expect("Redis serves")
+        started.expect("Redis starts within five attempts")
     }
 
     fn try_to_start(shell: &Shell) -> Option<Self> {
         let port = TcpListener::bind("127.0.0.1:0")
             .expect("a port")
             .local_addr()
-            .expect("bound")
+            .expect("the listener has an address")
             .port();
         let child = Command::new("setpriv")
             .args([

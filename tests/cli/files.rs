@@ -133,7 +133,7 @@ fn unusual_configuration_files_are_read_or_rejected_with_a_clear_error() {
 }
 
 #[test]
-fn the_usual_file_may_end_in_yml() {
+fn the_default_config_file_may_end_in_yml() {
     let shell = Shell::new();
     shell.write("schism.yml", "run: { time: 7s }\n");
     shell
@@ -167,7 +167,7 @@ fn a_history_comes_through_a_pipe() {
 }
 
 #[test]
-fn what_is_written_leaves_links_modes_and_pipes_as_they_were() {
+fn writing_output_preserves_symlinks_file_modes_and_pipes() {
     let shell = Shell::new();
     let at = |name: &str| shell.path().join(name);
     shell.write("h.jsonl", STALE);

@@ -49,7 +49,10 @@ fn checkers_are_listed_with_their_workloads_and_limits() {
     // Every name in the list can be used in a command, exactly as it is written there.
     shell.write("h.jsonl", super::STALE);
     let of_registers = all.iter().filter(|c| c["checker"] == "linearizable");
-    assert!(of_registers.count() > 1, "listed for registers and models");
+    assert!(
+        of_registers.count() > 1,
+        "`linearizable` must be listed for both registers and models"
+    );
     shell
         .schism(&["list", "checkers"])
         .code(0)

@@ -71,7 +71,7 @@ fn a_stale_read_fails_and_the_report_names_its_value_key_and_node() {
 }
 
 #[test]
-fn the_json_verdict_is_one_of_four_words() {
+fn the_json_output_has_the_verdict_and_the_code_of_the_finding() {
     let shell = Shell::new();
     shell.write("h.jsonl", STALE);
     let said = shell.schism(&["check", "h.jsonl", "--json"]).code(1);

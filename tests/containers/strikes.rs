@@ -1,4 +1,5 @@
-//! Tests how faults affect containers, and which containers schism refuses. The effects are measured without schism.
+//! Tests how faults affect containers, and which containers schism refuses. The tests do not trust schism's own report of a
+//! fault: they measure the effects themselves, by polling the health of the etcd members in the containers.
 
 use std::{
     io::{Read as _, Write as _},

@@ -71,7 +71,7 @@ fn answer(verdict: &Value) -> &str {
     let circumstance = |check: &&Value| check["name"] == "stats" || check["name"] == "coverage";
     let mut judging = checks.iter().filter(|check| !circumstance(check));
     let judge = judging.next().expect("a checker");
-    assert_eq!(judging.next(), None, "one checker judges a file");
+    assert_eq!(judging.next(), None, "only one checker should run");
     match judge["verdict"].as_str().expect("a word") {
         "unknown" if judge["cause"]["code"] == "counter/never-read" => "pass",
         word => word,

@@ -93,7 +93,9 @@ fn drawn<O: Codec>(drawing: &str) -> Result<String, dsl::DrawingError> {
     let mut writer = journal::Writer::new(Vec::new(), history.nodes().clone());
     for event in history.events() {
         let time = Nanos(event.time.0 * COLUMN);
-        writer.write(&Event { time, ..event }).expect("into memory");
+        writer
+            .write(&Event { time, ..event })
+            .expect("writing to memory cannot fail");
     }
     Ok(String::from_utf8(writer.into_inner()).expect("JSON is UTF-8"))
 }

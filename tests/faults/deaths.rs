@@ -272,7 +272,7 @@ fn a_program_that_was_sent_to_the_nodes_is_gone_whenever_schism_dies() {
     // do so, `heal` copies the program to the nodes once more. This new copy must be removed too.
     shell.schism(&["heal"]).code(0);
     heals_by_itself(&lab, &before, "a death under a fault and heal");
-    std::fs::remove_file(shell.path().join("runs/latest/faults.jsonl")).expect("it was there");
+    std::fs::remove_file(shell.path().join("runs/latest/faults.jsonl")).expect("file exists");
 
     // `heal` works at once, without waiting until the nodes heal themselves.
     faulty();

@@ -205,7 +205,7 @@ fn soon_within_the_lease(world: &World<Postgres>) {
         format!("ls {ENVIRONMENT} {ENVIRONMENT}.clock /dev/shm/*schism-clock* 2>/dev/null | wc -l");
     let gone = || ["n1", "n2"].map(|node| world.on(node, &left)) == ["0", "0"];
     // Wait twice as long as usual. The nodes heal themselves only after their lease (a timeout for contact with schism) has
-    // expired, and they then have two faults to undo.
+    // expired. They must then undo both the clock fault and the preloading of libfaketime.
     if !crate::support::eventually(Duration::from_secs(120), gone) {
         soon("nothing of libfaketime is left", gone);
     }

@@ -279,10 +279,10 @@ fn terminate_crash_loop_and_restart_affect_only_their_targets() {
     let Some(_alone) = root::or_skip() else {
         return;
     };
-    apart(processes_end_crash_and_restart_only_where_they_shall_in_a_lab);
+    apart(process_faults_hit_only_the_chosen_nodes_in_a_lab);
 }
 
-fn processes_end_crash_and_restart_only_where_they_shall_in_a_lab() {
+fn process_faults_hit_only_the_chosen_nodes_in_a_lab() {
     let world = World::new(
         "processes",
         "{ terminate: { at: n1 }, crash-loop: { at: n2, up: 300ms, down: 100ms }, rolling-restart: { gap: 1s } }",
@@ -347,10 +347,10 @@ fn cpu_memory_and_descriptor_faults_take_effect_and_heal() {
     let Some(_alone) = root::or_skip() else {
         return;
     };
-    apart(nodes_are_short_of_time_memory_and_descriptors_and_then_no_more_in_a_lab);
+    apart(cpu_memory_and_descriptor_faults_take_effect_and_heal_in_a_lab);
 }
 
-fn nodes_are_short_of_time_memory_and_descriptors_and_then_no_more_in_a_lab() {
+fn cpu_memory_and_descriptor_faults_take_effect_and_heal_in_a_lab() {
     let world = World::new(
         "short",
         "{ cpu: { at: n1, threads: 1, nice: 19 }, memory: { at: n2, megabytes: 200 }, descriptors: { at: n3 } }",
@@ -514,10 +514,10 @@ fn leader_transfer_compaction_and_member_replacement_take_effect() {
     let Some(_alone) = root::or_skip() else {
         return;
     };
-    apart(operators_hand_over_clean_up_and_replace_members_in_a_lab);
+    apart(leader_moves_maintenance_and_member_replacement_work_in_a_lab);
 }
 
-fn operators_hand_over_clean_up_and_replace_members_in_a_lab() {
+fn leader_moves_maintenance_and_member_replacement_work_in_a_lab() {
     let world = World::new(
         "operators",
         "{ move-leader: , maintenance: { at: n1, chore: compact }, membership: { at: n3 } }",
@@ -590,10 +590,10 @@ fn only_a_small_dedicated_file_system_is_filled() {
     let Some(_alone) = root::or_skip() else {
         return;
     };
-    apart(a_disk_is_filled_where_it_is_small_and_its_own_in_a_lab);
+    apart(a_small_separate_disk_is_filled_in_a_lab);
 }
 
-fn a_disk_is_filled_where_it_is_small_and_its_own_in_a_lab() {
+fn a_small_separate_disk_is_filled_in_a_lab() {
     let world = World::new("full", "{ fill: { at: n1 } }");
     let write = "head -c 200000 /dev/zero 2>/dev/null >/var/lib/schism-etcd/data/probe && echo written; rm -f /var/lib/schism-etcd/data/probe";
     let files = "cd /var/lib/schism-etcd/data && find . | sort";

@@ -29,7 +29,7 @@ export CC="musl-gcc -idirafter $work/include" CFLAGS=-O0 MAKEFLAGS=${MAKEFLAGS:-
 )
 (
   cd dropbear
-  # Debian's musl has no crypt().
+  # Disable password login, which needs crypt(). Debian's musl lacks that function.
   echo '#define DROPBEAR_SVR_PASSWORD_AUTH 0' >localoptions.h
   CFLAGS=-O2 ./configure --prefix=/usr --disable-harden --disable-zlib --enable-bundled-libtom
   make PROGRAMS='dropbear dropbearkey' DESTDIR="$root" install

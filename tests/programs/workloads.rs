@@ -23,7 +23,7 @@ passes! {
     a_set_that_is_merged_passes: "g_set.py", "g-set", "partition";
     a_counter_that_only_grows_passes: "counter.py", "g-counter", "partition";
     a_counter_that_goes_up_and_down_passes: "counter.py", "pn-counter", "partition";
-    logs_with_owners_pass: "kafka.py", "kafka", "none";
+    kafka_style_logs_pass: "kafka.py", "kafka", "none";
     transactions_on_lists_pass: "txn.py", "txn-list-append", "partition";
     transactions_on_registers_pass: "txn.py", "txn-rw-register", "partition";
     registers_in_a_linearizable_service_pass: "lin_kv.py", "lin-kv", "partition";

@@ -167,7 +167,10 @@ fn a_run_is_followed_while_it_goes_on_until_its_verdict_is_there() {
     let all = lines(&read_until(&server, &path, None, |_| false));
     let log = std::fs::read_to_string(shell.path().join("runs/latest/log.txt")).expect("a log");
     assert_eq!(all.len(), log.lines().count().min(all.len()));
-    assert!(all.ends_with(&lines(&again)), "the rest of the log");
+    assert!(
+        all.ends_with(&lines(&again)),
+        "a reader that reconnects gets the rest of the log"
+    );
     for made_up in [
         "0.0",
         "99999999999.0",

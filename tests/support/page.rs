@@ -85,7 +85,10 @@ impl Page {
                 .iter()
                 .fold(body.to_owned(), |body, head| without(&body, head));
             let drawn = ["<svg", "<canvas"].iter().any(|tag| body.contains(tag));
-            assert!(drawn || !text(&body).is_empty(), "nothing in {attributes}");
+            assert!(
+                drawn || !text(&body).is_empty(),
+                "empty section: {attributes}"
+            );
         }
         for list in ["dl", "ul", "table", "tbody", "figure", "details"] {
             for part in static_part.split(&format!("<{list}")).skip(1) {

@@ -39,7 +39,7 @@ fn json_lines(text: &str) -> Vec<Value> {
 /// Tests a database that is not built into schism. The database is described only by an adapter file.
 #[test]
 #[ignore = "long"]
-fn a_database_of_the_users_own_passes_under_faults_and_leaves_nothing() {
+fn a_database_described_by_an_adapter_passes_under_faults_and_leaves_nothing_behind() {
     let Some(_alone) = root::or_skip() else {
         return;
     };

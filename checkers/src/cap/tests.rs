@@ -47,7 +47,7 @@ fn drawn(drawing: &str) -> History<Register> {
 }
 
 /// Judges a history for linearizability, and returns its card: the report of what the system gave up during partitions. Time is
-/// measured in columns of the drawing, and a pause of more than twenty columns counts as an outage.
+/// measured in columns of the drawing. More than twenty columns without an answer count as an outage.
 fn card(drawing: &str, faults: Vec<FaultSpan>) -> Card {
     let history = drawn(drawing);
     let verdict = Linearizable::default().check(&history, Budget::default());

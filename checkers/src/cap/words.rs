@@ -76,7 +76,7 @@ pub(super) fn partition(partition: &Partition) -> String {
     said.join(" ")
 }
 
-/// Describes the answers: `12 of 40 writes were answered, none in the last 8.0 s`.
+/// Describes the answers: `12 of 40 writes were answered, but none at the end`.
 fn answered(of: Use, access: &Access) -> String {
     let Access {
         tried, accepted, ..

@@ -116,8 +116,8 @@ pub(super) const DOUBTS: &[Doubt] = &[
     },
     Doubt {
         code: "staleness/undecided",
-        words: "the number of versions by which reads were stale is known only within bounds, and the promise lies \
-                between them",
+        words: "the checker found only a lower and an upper bound for how many versions the reads were behind, and the \
+                promised limit lies between these bounds",
         remedy: "expect fewer or more versions, or set a time limit instead",
     },
     Doubt {

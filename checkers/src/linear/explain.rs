@@ -11,8 +11,8 @@ use super::{
 };
 use crate::Finding;
 
-/// The minimum number of distinct values written before a read that finds the register empty. With fewer values, the read is not
-/// taken as a sign of data loss.
+/// The threshold for suspecting data loss. An empty register is taken as a sign of data loss only if at least this many distinct
+/// values were written before the read.
 const WRITES_BEFORE: usize = 3;
 
 /// A finding, and the time between the two calls that contradict each other. The longer this time, the clearer the finding.

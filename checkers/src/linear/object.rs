@@ -73,9 +73,9 @@ pub fn once<O: Operation>(span: &Span<O>) -> Calls<O> {
 }
 
 /// The rules for removing a call from a witness (the calls that prove a violation). Each call can make marks and see marks. For
-/// example, a write makes the mark of its value, and a read of this value sees the mark. Calls that make the same mark must be
-/// removed together, and only if no remaining call sees that mark. A model must choose its marks so that a legal history stays
-/// legal after any removal that follows these rules.
+/// example, a write makes the mark of its value, and a read of this value sees the mark. A call may be removed only if no
+/// remaining call sees a mark that it makes. Calls that make the same mark must be removed together. A model must choose its marks
+/// so that a legal history stays legal after any removal that follows these rules.
 #[derive(Debug, Clone)]
 pub struct Marks {
     /// The marks that the call makes; `None` if the call may not be removed at all.

@@ -5,7 +5,7 @@ use super::prepare::{FastMap, INITIAL, Kind, Op, Register1};
 
 /// The kind of violation in a witness.
 pub(super) enum Story {
-    /// A call observed a value that no call wrote, or that only failed calls would have written.
+    /// A call observed a value that was never written: either no call tried to write it, or every call that tried failed.
     FromNowhere { seen: Op, failed: Option<u32> },
     /// A call observed a value, and ended before the write of this value began.
     Future { seen: Op, made: Op },

@@ -27,12 +27,12 @@
 //! - The jump follows a call of unknown outcome.
 //! - The history does not show whether the consumer subscribed to its logs or was assigned them.
 //!
-//! Findings with certain codes can be allowed, too, with [`Streams::allowing`]. Jepsen decides once for the whole run which
-//! jumps are allowed, whereas this checker decides for each consumer. The checker ignores gaps between the offsets that one
-//! transaction wrote, since Kafka does not promise consecutive offsets.
+//! Jepsen decides once for the whole run which jumps are allowed, whereas this checker decides for each consumer. In addition,
+//! [`Streams::allowing`] allows all findings with a given code. The checker ignores gaps between the offsets that one transaction
+//! wrote, since Kafka does not promise consecutive offsets.
 //!
 //! **Sound** (all reported violations are real) if offsets and messages are reported correctly. One rule needs further
-//! assumptions, and its findings say so. This rule reports a message as lost if no call saw it, but a later message was polled.
+//! assumptions, and its findings say so. This rule reports a message as lost if it was never polled although a later one was.
 //! The loss is certain only if each consumer begins at the start of a log or where another consumer stopped. The rule also needs
 //! the answer to every poll, so it is skipped if a poll has an unknown outcome.
 //!

@@ -1,7 +1,7 @@
 //! A *watch* (a checker that judges calls during the run) for the linearizability of registers. The calls are reads, writes and
 //! compare-and-sets, and each value must be written at most once.
 //!
-//! The method is that of the module `zones` in [`linear`](crate::linear), after Gibbons & Korach 1997. Here, it is applied to
+//! The watch uses the same method as the module `zones` in [`linear`](crate::linear) (Gibbons & Korach 1997), but handles
 //! one completed call at a time. The *cluster* of a value consists of the call that wrote the value and of the reads that
 //! returned it. A compare-and-set connects the cluster of the value that it replaced with the cluster of the new value. Clusters
 //! that are connected in this way form a chain, which is called a *block*. In every possible order of the calls, the calls of a

@@ -84,7 +84,7 @@ fn registers(seed: u64, cas: bool, lie: f64) -> History<Register> {
         },
         |rng, call| {
             let held = held.entry_ref(&call.key).or_insert_with(|| vec![None]);
-            let now = *held.last().expect("never empty");
+            let now = *held.last().expect("a register has an initial value");
             match call.op {
                 RegisterOp::Read if rng.random_bool(lie) => {
                     let past = rng.random_range(0..=held.len());
@@ -130,7 +130,7 @@ fn a_key_with_a_value_written_twice_is_given_up() {
     let drawing = "
         p0: |--write x 1--| |--write x 1--|
         p1:                                  |--read x -> 7--|";
-    let history = history::dsl::parse::<Register>(drawing).expect("a drawing");
+    let history = history::dsl::parse::<Register>(drawing).expect("a valid history diagram");
     let [offline, online] = first(
         &history,
         Registers::default(),
@@ -144,7 +144,7 @@ fn an_alarm_names_the_calls_that_show_it() {
     let drawing = "
         p0@n1: |--write x 1--| |--write x 2--|
         p1@n2:                                   |--read x -> 1--|";
-    let history = history::dsl::parse::<Register>(drawing).expect("a drawing");
+    let history = history::dsl::parse::<Register>(drawing).expect("a valid history diagram");
     let mut watcher = Watcher::new(Registers::default());
     let alarms: Vec<Alarm> = events(&history)
         .iter()
@@ -152,7 +152,7 @@ fn an_alarm_names_the_calls_that_show_it() {
         .collect();
     let expected = Alarm {
         index: Index(5),
-        time: history.spans()[2].end.expect("it ended"),
+        time: history.spans()[2].end.expect("the read has ended"),
         watch: "registers",
         what: "key x had the value 1 both before and after 2".to_owned(),
         calls: vec![Index(0), Index(2), Index(4)],
@@ -203,7 +203,7 @@ fn chains_of_compare_and_sets() {
         ),
     ];
     for (drawing, what, calls) in drawings {
-        let history = history::dsl::parse::<Register>(drawing).expect("a drawing");
+        let history = history::dsl::parse::<Register>(drawing).expect("a valid history diagram");
         let mut watcher = Watcher::new(Registers::default());
         let alarms: Vec<Alarm> = events(&history)
             .iter()
@@ -364,7 +364,7 @@ fn a_client_that_misses_an_element_it_has_read_raises_an_alarm() {
             p1:               |--read _ -> [1]--| |--read _ -> {second}--|
             p2:                                                            |--read _ -> []--|"
         );
-        let history = history::dsl::parse::<Set>(&drawing).expect("a drawing");
+        let history = history::dsl::parse::<Set>(&drawing).expect("a valid history diagram");
         let mut watcher = Watcher::new(MonotonicReads::default());
         let raised: Vec<String> = events(&history)
             .iter()

@@ -3,9 +3,9 @@
 //! Serializability allows violations of this rule. Strict serializability does not, because each write takes effect between its
 //! call and its answer.
 //!
-//! **Sound** for strict serializability if each key is written once. **Complete** for a pair of writes if a single read covers both
-//! keys. The check takes O(n·k) time for n reads of k keys. It follows Jepsen's `causal-reverse`, which found this anomaly in
-//! CockroachDB.
+//! The checker is **sound** for strict serializability if each key is written once. It is **complete** for a pair of writes if a
+//! single read covers both keys. The check takes O(n·k) time for n reads of k keys. It follows Jepsen's `causal-reverse`, which
+//! found this anomaly in CockroachDB.
 
 use history::{History, ops::Snapshot};
 

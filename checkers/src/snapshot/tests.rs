@@ -99,8 +99,8 @@ fn each_checker_reports_only_its_own_anomaly() {
     assert_eq!(words(&twice), ["unknown", "unknown", "unknown"]);
 }
 
-/// Simulates groups of three keys. Each key is written once, by any client, and a group is read as a whole. If `broken`, some
-/// reads miss one of the writes.
+/// Returns a random history of a simulated store. Each key is written once, by any client, and each read covers a group of three
+/// keys. If `broken` is true, some reads miss one of the writes.
 fn run(seed: u64, broken: bool) -> History<Snapshot> {
     let mut rng = Pcg64Mcg::seed_from_u64(seed);
     let mut store: BTreeMap<Key, i64> = BTreeMap::new();

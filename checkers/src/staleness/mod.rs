@@ -133,8 +133,9 @@ fn measure(history: &History<Register>, calls: &[usize]) -> Result<Measured, Unc
     Ok((found, pair, proof))
 }
 
-/// Returns the stale read with the write that it missed. Also returns the calls that determine the latest start and the earliest
-/// end of the two conflicting clusters. A cluster consists of one value's write and its reads.
+/// Returns the stale read with the write that it missed, and the calls that prove the staleness. A cluster consists of one value's
+/// write and its reads. `behind` names two clusters that conflict: each would have to come before the other. The proof has up to
+/// three calls from each of the two: the write, the read that starts last, and the call that ends first.
 fn told(clusters: &[Cluster], behind: Behind) -> (Option<[usize; 2]>, Vec<usize>) {
     let mut calls = Vec::new();
     let mut limits = |i: usize| {

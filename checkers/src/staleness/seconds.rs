@@ -40,7 +40,7 @@ pub(super) fn behind(clusters: &[Cluster]) -> Option<Behind> {
         }
     }
     let (a, b) = conflict(clusters, &order, &last, low).expect("`low` has a conflict");
-    // The conflict disappears when the reads of just one of the two clusters start `high` earlier. That cluster is the stale one.
+    // The stale cluster is the one whose reads resolve the conflict when their starts are moved earlier by `high`.
     let enough = |x: usize, y: usize| clusters[x].last_start(high) <= clusters[y].end;
     let (stale, newer) = if enough(a, b) { (a, b) } else { (b, a) };
     Some(Behind {

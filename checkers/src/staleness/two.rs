@@ -1,12 +1,12 @@
 //! Decides whether a register is 2-atomic: in some order of the calls, every read returns the last value written or the one
-//! before it. O(n log n + c·n) for n calls, where c is the largest number of concurrent writes.
+//! before it. The check takes O(n log n + c·n) time for n calls, where c is the largest number of concurrent writes.
 //!
 //! The algorithm is limited backtracking, from Golab, Hurwitz & Li, "On the k-atomicity-verification problem" (ICDCS 2013),
 //! section III. It builds the order of the writes from the end to the beginning:
 //! - It guesses which of the remaining writes is the last one. A write can be the last one if no other remaining write began
 //!   after it had certainly happened. (A write has certainly happened once it has ended, or once a read of its value has ended.)
-//! - Reads that began after this write had certainly happened come after it in the order. Each of these reads must therefore
-//!   return the value of this write, or the value of the write before it.
+//! - If a read began after the guessed write had certainly happened, the read comes after that write in the order. All such reads
+//!   must therefore return the value of the guessed write, or the value of the write before it.
 //! - If some of these reads return another value, the write of that value must come directly before the guessed one. The same
 //!   step is then repeated for that write.
 //! - If these reads return two or more other values, the guess was wrong.

@@ -1,6 +1,6 @@
-//! Measures by how many versions the reads of a register are stale. The module finds bounds on the smallest k for which the register
-//! is k-atomic. If k is 1 or 2, the result is exact. The cost is O(n log n), plus the time that the module `two` needs to decide
-//! whether k is 2.
+//! Measures how stale the reads of a register are, counted in versions. The module finds bounds on the smallest k for which the
+//! register is k-atomic. If k is 1 or 2, the result is exact. The cost is O(n log n), plus the time that the module `two` needs to
+//! decide whether k is 2.
 //!
 //! A history is k-atomic if its calls have an order that respects real time, and in which every read returns one of the last k
 //! values written (Aiyer, Alvisi & Bazzi 2005). For k above 2, we know of no polynomial algorithm, but these bounds always hold:

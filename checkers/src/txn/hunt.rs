@@ -203,9 +203,9 @@ impl<'g> Hunt<'g> {
         let size = (self.graph.nodes() * STATES) as usize;
         self.stamps = vec![0; size];
         self.parents = vec![(0, Label::Ww); size];
-        // After the first edge, a G-single cycle has no anti-dependencies. So ignore those edges, and let `rank` number the
-        // components of the remaining graph in reverse topological order. The rank never grows along a path, so a node with a
-        // lower rank than the start cannot lead back to the start.
+        // After the first edge, a G-single cycle has no anti-dependencies. So ignore all anti-dependencies, and let `rank`
+        // number the components of the remaining graph in reverse topological order. The rank never grows along a path, so a node
+        // with a lower rank than the start cannot lead back to the start.
         let rank = match self.kind {
             CycleKind::GSingle => components(self.graph.with(self.path)).0,
             _ => Vec::new(),

@@ -1,5 +1,6 @@
-//! The isolation levels, and the implications between them. Strong-session levels also order the transactions of one process.
-//! Strong and strict levels also order two transactions if one ended before the other began.
+//! The isolation levels, and the implications between them. Levels named `strong-session-…` require that the transactions of each
+//! process keep their order. The other `strong-…` and `strict-…` levels also respect real time: if a transaction ended before
+//! another began, it must be ordered first.
 //!
 //! Sources: Adya 1999 (PL-1, PL-2, PL-2.99, PL-3), Bailis et al. 2013 and 2014 (monotonic atomic view, read atomic),
 //! Biswas & Enea 2019 (read committed and read atomic with sessions, causal, prefix), Cerone & Gotsman 2018 (parallel and

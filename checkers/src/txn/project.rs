@@ -1,10 +1,12 @@
 //! Reduces a history to some of its transactions. This is used to find a small set of transactions that proves a violation.
 //!
 //! If a transaction is removed but its writes remain in the results of other transactions, these results look like violations. So
-//! the writes are removed, too. An element is deleted from every read of its list if all transactions that appended it are
-//! removed. If a read of a register saw a value of a removed transaction, the whole read is removed. Values that were written
-//! more than once are removed everywhere: otherwise, if one of two writers were removed, the other would look wrong. If a read
-//! returned a value that nobody wrote, the value stays.
+//! the writes are removed, too:
+//! - The elements that a removed transaction appended to a list are deleted from every read of that list.
+//! - If a read of a register saw a value of a removed transaction, the whole read is removed.
+//! - A value that was written more than once is removed from all reads and writes. Otherwise, a read that saw the removed writer
+//!   would be attributed to the remaining writer, which could look like a violation.
+//! - If a read returned a value that nobody wrote, the value stays.
 //!
 //! **A legal history stays legal** at every isolation level that is defined by an order of events. The levels *monotonic atomic
 //! view* and *read atomic* are exceptions if the keys hold lists (see below).

@@ -36,7 +36,7 @@ use super::{
 /// The assumptions about the order of a register's versions, in addition to what is certain at any level.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub(super) struct Assumed {
-    /// Each process writes and sees the versions of a register in their order, at every level.
+    /// Each process writes and sees the versions of a register from older to newer, at every isolation level.
     pub(super) sequential_keys: bool,
     /// Each single register is linearizable, at every level.
     pub(super) linearizable_keys: bool,
@@ -52,7 +52,7 @@ struct Writer {
     txn: u32,
     last: bool,
     ambiguous: bool,
-    /// The number of the value, from 1.
+    /// The version number of the value. Written values are numbered from 1.
     version: u32,
 }
 

@@ -57,7 +57,7 @@ fn every_witness_proves_its_anomaly_and_is_minimal() {
             assert_eq!(alone.spans().len(), witness.len(), "{}", told());
             assert!(
                 shows(&alone, anomaly),
-                "no proof: {}{}",
+                "the witness alone does not show the anomaly: {}{}",
                 told(),
                 shown(&alone)
             );
@@ -68,8 +68,11 @@ fn every_witness_proves_its_anomaly_and_is_minimal() {
             }
         }
     }
-    assert!(whole * 1000 <= total, "{whole} of {total} not shrunk");
-    assert!(seen.len() >= 20, "only these were seen: {seen:?}");
+    assert!(
+        whole * 1000 <= total,
+        "{whole} of {total} witnesses were not minimized"
+    );
+    assert!(seen.len() >= 20, "too few kinds of anomaly: {seen:?}");
 }
 
 #[test]
@@ -103,5 +106,5 @@ fn any_part_of_a_legal_history_is_legal() {
             assert!(accused(&whole) || !accused(&part), "{level}, {}", told());
         }
     }
-    assert!(legal > cases(10_000) / 2, "{legal} legal");
+    assert!(legal > cases(10_000) / 2, "too few legal cases: {legal}");
 }

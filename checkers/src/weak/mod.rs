@@ -5,11 +5,11 @@
 //! a history into sessions and selects the reads to check. A session consists of the calls of one process, up to its first call
 //! of unknown outcome. Real time is ignored: a session that receives no updates may read old values forever.
 //!
-//! The checker must know which write each read saw. That is possible only if the value read was written to the key exactly
-//! once. All other reads, except those of the initial value, are counted but left out of the check.
+//! The checker must know which write each read saw. It therefore checks only reads that returned the initial value, or a value
+//! that was written to the key exactly once. All other reads are only counted.
 //!
-//! PRAM implies the first three guarantees in the list above, and causal consistency implies the first four. Sequential
-//! consistency of each key also implies the first four, but only among the calls on a single key.
+//! PRAM implies *read your writes*, *monotonic reads* and *monotonic writes*. Causal consistency implies these three guarantees and
+//! *writes follow reads*. Sequential consistency of each key also implies all four, but only among the calls on a single key.
 
 mod causal;
 mod monotonic_reads;

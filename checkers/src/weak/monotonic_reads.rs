@@ -1,6 +1,6 @@
 //! Checks the guarantee of monotonic reads: once a session has read a value of a key, it never reads an older value of this key.
 //!
-//! A violation shows in the session's own reads: it read one version, then another, and then the first again. It is also a
+//! A session violates the guarantee if it reads one version, then another, and then the first again. It is also a
 //! violation to read the initial value after another version. The definition is in Terry et al., "Session guarantees for weakly
 //! consistent replicated data", 1994, section 3.2. The check is sound. It is complete for violations that show within one
 //! session and one key. It takes O(n log n) time.

@@ -14,8 +14,8 @@ use super::{
     versions::{Edge, Key, acyclic, cycle},
 };
 
-/// Returns the ops of each violation. For each key, a graph leads from the values that a session read to the session's later
-/// writes. A violation is a cycle in this graph, either as it is or after adding the order of one session's reads.
+/// Returns the ops of each violation. For each key, builds a graph with a path from each value that a session read to the session's
+/// later writes. A violation is a cycle in this graph, or a cycle that appears when the order of one session's reads is added.
 pub(super) fn find(known: &Known<'_>) -> Vec<Vec<u32>> {
     let mut found: Vec<Vec<u32>> = Vec::new();
     // Besides the ops, the graph has auxiliary nodes, called hubs. Their numbers begin after those of the ops.

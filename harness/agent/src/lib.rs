@@ -15,12 +15,12 @@ use std::{ffi::OsString, process::ExitCode};
 
 /// Runs the helper that the first argument names, and returns its exit code. Returns `None` if there is no such helper.
 ///
-/// - `clock` makes the clocks of processes wrong.
+/// - `clock` makes processes see a wrong time.
 /// - `fuse` mounts a filesystem that can fail like a disk.
 /// - `packets` delays, loses and damages packets.
 /// - `ping` prints `pong`, which shows that this program can run on the node.
 /// - `power` simulates a power loss of the node.
-/// - `pressure` makes the node short of processor time, memory or file descriptors.
+/// - `pressure` starves the node of processor time, memory or file descriptors.
 /// - `spoil` damages files.
 pub fn node_main(args: &[OsString]) -> Option<ExitCode> {
     let (name, rest) = args.split_first()?;

@@ -28,7 +28,7 @@ pub enum Step<C> {
     Finished,
 }
 
-/// Decides which call starts when, and on which worker.
+/// The state machine that decides which call starts when, and on which worker.
 ///
 /// Workers take turns: a call goes to the first free worker after the one that received the previous call. So every worker gets
 /// its share of the calls, and the choice of the worker does not depend on chance.

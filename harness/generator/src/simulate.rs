@@ -71,7 +71,9 @@ pub fn simulate<O: Operation>(
             && at <= now
         {
             ends.pop();
-            let outcome = outcomes.remove(&worker).expect("an open call has an end");
+            let outcome = outcomes
+                .remove(&worker)
+                .expect("every open call has an outcome");
             events.push(scheduler.complete(at, worker, outcome));
         }
         let before = now;

@@ -51,7 +51,7 @@ pub enum Malformed {
         /// The position of the call that was open.
         open: Index,
     },
-    /// A process makes a call although its previous call had an unknown outcome (`info`), which ends a process.
+    /// A process makes another call after a call with an unknown outcome (`info`). Such an outcome must be the process's last.
     #[error("event {at}: process {process} makes a call after the outcome of its last one was lost (info ends a process)", at = .index.0, process = .process.0)]
     Revenant {
         /// The position of the event.

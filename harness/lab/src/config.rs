@@ -70,7 +70,7 @@ pub struct LabConfig {
 }
 
 impl LabConfig {
-    /// Returns the default configuration: data in memory, not owned, the default directories.
+    /// Returns the default configuration. The lab keeps its data in memory, outlives its owner, and uses the default directories.
     pub fn new(name: impl Into<String>, nodes: u8, exe: impl Into<PathBuf>) -> Self {
         let name = name.into();
         Self {

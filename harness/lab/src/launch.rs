@@ -1,6 +1,6 @@
 //! Starts a process in new Linux namespaces, as their first process (PID 1).
 //!
-//! A process cannot enter a new PID namespace itself: only its children start there. So every first process is started by
+//! A process cannot enter a new PID namespace itself: only its children start there. So the new PID 1 must be started by
 //! another process, the launcher. Both processes run this program in the same hidden mode, which is a subcommand that users
 //! never call. The launcher creates the new namespaces, starts the program again inside them, and exits. It does not just fork,
 //! because a fork without exec is not safe in Rust.

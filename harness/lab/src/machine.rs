@@ -136,7 +136,7 @@ impl Machine {
             Err(_) => None,
         };
         *slot = None;
-        // The kernel reports the restart of a PID namespace by this signal (pid_namespaces(7)).
+        // If a PID namespace restarts itself, the kernel reports that its first process died of SIGHUP (pid_namespaces(7)).
         if status.and_then(|s| s.terminating_signal()) == Some(Signal::HUP.as_raw()) {
             self.restarting.store(true, Ordering::Relaxed);
         }
@@ -147,7 +147,8 @@ impl Machine {
         self.first.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Starts the node's launcher. Also returns the output of the launcher and of the node's first process.
+    /// Starts the launcher, the process that starts the node's first process. Returns the launcher and the output of both
+    /// processes.
     fn launch(&self) -> Result<(Child, Lines<impl Read + AsFd>), LabError> {
         let path = self.dir.log(&node_name(self.number));
         let log = File::options()

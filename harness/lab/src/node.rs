@@ -33,7 +33,7 @@ use crate::{
     sshd::{self, Kit},
 };
 
-/// The name of the hidden mode, which is a subcommand of `schism node` that users never call.
+/// The name of a hidden subcommand of `schism node`. Users never call it.
 pub(crate) const MODE: &str = "lab-init";
 /// The shortest normal lifetime of an sshd. If an sshd exits sooner, its restart is delayed for the rest of this time.
 const SHORT_LIFE: Duration = Duration::from_millis(100);
@@ -49,8 +49,8 @@ pub(crate) enum Said {
     Ready,
 }
 
-/// Runs the hidden mode `node lab-init`; `args` are the arguments after these words. Only the supervisor of a lab starts this
-/// mode.
+/// Runs the hidden subcommand `node lab-init`; `args` are the arguments after these words. Only the supervisor of a lab starts this
+/// subcommand.
 pub fn node_init_main(args: &[OsString]) -> ExitCode {
     let done = match launch::parse(args) {
         Some((step, dir, [number])) => number_of(number).and_then(|number| match step {

@@ -1,6 +1,6 @@
-//! Drops the Linux capabilities that would let root in a lab node affect the host. Also raises the limit on open files. A lab node
-//! is only a set of namespaces on this machine, and namespaces do not isolate the clock, kernel modules, devices, the kernel's log
-//! or auditing. If root had all capabilities, a program in a node could, for example, set the clock of the host. Root keeps the
+//! Drops the Linux capabilities with which a lab node's root user could affect the host. Also raises the limit on open files. A lab
+//! node is only a set of namespaces on this machine, and namespaces do not isolate the clock, kernel modules, devices, the kernel's
+//! log or auditing. If root had all capabilities, a program in a node could, for example, set the clock of the host. Root keeps the
 //! capabilities that database tests need: those for network rules, mounts, tracing and niceness.
 
 use rustix::{

@@ -1,4 +1,4 @@
-//! The supervisor of a lab, which is a cluster of namespaces on this machine. The supervisor is the first process in the lab's
+//! The supervisor of a lab. A lab is a cluster of namespaces on this machine. The supervisor is the first process in the lab's
 //! PID namespace, and the parent of the nodes. The lab lives as long as the supervisor.
 //!
 //! The supervisor creates the bridge between the nodes, starts all nodes at the same time, and reports when all of them answer. It

@@ -399,8 +399,8 @@ impl Store {
         {
             return Err(Error::NotARun { path });
         }
-        // Treat a run outside of this store as its own store, because a new verdict on the run must not change the index of this
-        // store.
+        // A new verdict on a run outside of this store must not change this store's index. For such a run, the run directory
+        // itself serves as the store.
         let store = if path.starts_with(&self.root) {
             self.root.clone()
         } else {

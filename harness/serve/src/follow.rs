@@ -93,8 +93,8 @@ mod tests {
         add("o\nthree\n");
         assert_eq!(lines(&tail.read(&reader).unwrap()), ["two", "three"]);
         assert_eq!(tail.at(), 14);
-        // A client that lost its connection continues at its last position. Any other position also gives only whole
-        // lines.
+        // Reading can resume at an earlier position, as it does when a client of `schism serve` reconnects. Even a position in the
+        // middle of a line gives only whole lines.
         let again = |at| {
             let added = Tail::from(at).read(&reader).unwrap();
             added

@@ -52,7 +52,7 @@ const PATIENCE: Duration = Duration::from_secs(30);
 const LATELY: u64 = 16 * 1024;
 /// The greatest length of a log line, in characters.
 const LINE: usize = 500;
-/// The greatest number of bytes to read from a small file.
+/// The greatest number of bytes to read from the JSON files that hold the run's state and verdict.
 const SMALL: u64 = 4 << 20;
 /// The start of every stream. It tells the browser to wait two seconds before reconnecting if the connection is lost.
 const GREETING: &str = "retry: 2000\n\n";

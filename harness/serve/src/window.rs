@@ -254,7 +254,7 @@ impl Lines {
             };
             match time {
                 Some(time) if time < from => before = start.max(before + 1),
-                // An unreadable line has no time, so the search continues in the first half.
+                // If the line is unreadable, also continue in the first half. Starting to read too early cannot miss an event.
                 _ => beyond = middle,
             }
         }

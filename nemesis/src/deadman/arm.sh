@@ -1,7 +1,8 @@
 # Registers an undo with the dead-man's timer. An undo is a script that heals a fault; it is read from standard input. The timer is
-# a shell loop on the node, which runs all undos if schism dies. $1 is the name of the timer, $2 is its lease (how many seconds it
-# waits for a heartbeat from schism), $3 is the name of the undo, and $4 is the script of the loop. This script starts the loop if
-# it is not running.
+# a shell loop on the node, which runs all undos if schism dies. This script also starts the loop if the loop is not running yet.
+#
+# $1 is the name of the timer, and $2 is its lease (how many seconds it waits for a heartbeat from schism). $3 is the name of the
+# undo, and $4 is the source code of the loop.
 #
 # Exits with 75 if the lease has run out, because it is then too late for a new undo. No undo can be missed: the loop first creates
 # a marker file when the lease runs out, and then looks for undos. This script first stores the undo, and then looks for the marker.

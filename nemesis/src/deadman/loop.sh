@@ -1,5 +1,5 @@
 # The loop of the dead-man's timer, which undoes the faults on a node if schism dies. The loop runs on the node as
-# `sh -c TEXT_OF_THIS_FILE schism-deadman DIR LEASE`, detached from any session. While schism is alive, it regularly writes the time
+# `sh -c TEXT_OF_THIS_FILE schism-deadman DIR LEASE`, detached from any session. As a heartbeat, schism regularly writes the time
 # to DIR/beat. Once LEASE seconds pass without an update, the loop runs the scripts in DIR/undo, newest first. It tries each script
 # until the script succeeds, at most 100 times. When all scripts have succeeded, the loop removes DIR.
 #

@@ -310,7 +310,7 @@ fn undo_name(fault: FaultId) -> String {
     format!("{:010}", fault.0)
 }
 
-/// Returns the name of a run and a node in a form that can be part of a path.
+/// Makes a timer's name safe to use in a path: replaces every character except ASCII letters and digits with `-`.
 fn file_name(name: &str) -> String {
     name.chars()
         .map(|c| if c.is_ascii_alphanumeric() { c } else { '-' })

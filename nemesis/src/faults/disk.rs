@@ -57,8 +57,8 @@ pub struct Disk {
     /// The delay of a slow disk. The default is 100 ms.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub delay: Option<Time>,
-    /// Whether changes are kept after their fsync has failed, so that the next fsync writes them. If false, later fsyncs succeed
-    /// without writing these changes. This option matters only if `how` is set. Without `how`, the changes are always kept,
+    /// Whether unsynced writes are kept after a failed fsync, so that the next fsync stores them. If false, the writes are dropped,
+    /// and later fsyncs succeed without them. This option matters only if `how` is set. Without `how`, the writes are always kept,
     /// because dropping them can break a system for good. For example, etcd cannot restart after losing acknowledged data.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub keep_unsynced: bool,

@@ -76,7 +76,7 @@ pub struct LoseUnsynced {
     pub survive: Vec<Survive>,
 }
 
-/// The unsynced changes of a file that survive.
+/// The rule that decides which of a file's unsynced changes survive the power failure.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Survive {

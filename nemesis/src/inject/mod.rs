@@ -159,7 +159,7 @@ impl Injector {
     /// could not be healed in time. Their undo commands stay in the ledger, and the timers of the affected nodes keep running.
     ///
     /// The call may exceed the time limit `within`. The check that the effects are gone can take another [`Limits::heal_verify`].
-    /// Also, if the deadline of an undo command is longer than the default of `Limits::heal`, the command gets all of that time.
+    /// Also, an undo command may run until its own deadline if that deadline is longer than the default of `Limits::heal`.
     pub fn heal_all(&self, within: Duration) -> Vec<Unhealed> {
         self.registry.close();
         let until = Instant::now() + within;

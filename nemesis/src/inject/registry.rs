@@ -51,9 +51,9 @@ impl State {
             .iter()
             .find_map(|(fault, active)| Some((*fault, plan.both_want(&active.plan)?)))
     }
-    /// Returns the nodes that active partitions have cut off from a majority. The second value is true if a partition does not
-    /// simply cut off a minority. An example is a ring, in which each node reaches only a bare majority. In that case, the cluster
-    /// has no node to spare for another fault.
+    /// Returns the nodes that active partitions have cut off from a majority, and a flag. The flag is true if a partition does more
+    /// than cut off a minority, so that the cluster has no node to spare for another fault. For example, a ring partition sets the
+    /// flag, because each node reaches only a bare majority.
     pub(super) fn apart(&self, size: usize) -> (BTreeSet<String>, bool) {
         let (mut apart, mut tight) = (BTreeSet::new(), false);
         let partitions = self
@@ -63,8 +63,8 @@ impl State {
         for Active { plan, .. } in partitions {
             let members: usize = plan.sides.iter().map(Vec::len).sum();
             let largest = plan.sides.iter().max_by_key(|side| side.len());
-            // If the sides have more members than the cluster has nodes, the sides overlap, as in a bridge, and none is
-            // isolated.
+            // If the sides together have more members than the cluster has nodes, the sides overlap, as in a bridge partition. In
+            // that case, no side is isolated.
             match largest.filter(|side| side.len() > size / 2 && members == size) {
                 Some(largest) => {
                     let others = plan.sides.iter().filter(|side| *side != largest);

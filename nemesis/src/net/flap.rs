@@ -21,8 +21,8 @@ while :; do
     sleep "$1"
 done"#;
 
-/// Defines `alive`, which reads `pid` from the pid file `$1`, and succeeds if that loop is still running. Another process that
-/// has received the same PID does not count.
+/// Defines the shell function `alive`, which succeeds if the loop is still running. The function reads the loop's PID from the
+/// file `$1` into the variable `pid`. Another process that has since received the same PID does not count.
 const ALIVE: &str = r#"
 alive() {
     read -r pid start 2>/dev/null <"$1" || return 1

@@ -202,7 +202,7 @@ impl Source {
     }
 
     /// Returns the minimum duration of the next fault. The fault starts only when at least this much time is left before the run
-    /// ends or a quiet time (a period without faults) begins.
+    /// ends or a quiet time (a period without faults) begins. For a mix of faults, returns the largest of their minimum durations.
     fn least(&self, begun: u64) -> Duration {
         match self {
             Self::Every { lasting, .. } | Self::On { lasting, .. } => lasting.min,

@@ -70,7 +70,8 @@ impl Alignment {
     pub(super) fn place(&mut self, stamp: i64) -> (i64, bool) {
         let plain = stamp.saturating_sub(self.shift);
         let last = self.last;
-        // For the first line, there is no line before it to compare with.
+        // Ranks a candidate time; the lowest rank wins. Prefer a time that does not precede the previous line, and then the time
+        // closest to that line. For the first line of a log, all candidates tie, so the uncorrected time wins.
         let strange =
             |at: i64| last.map(|last| (at < last.saturating_sub(JITTER), at.abs_diff(last)));
         let corrected = self.wrong.iter().filter_map(|wrong| {

@@ -97,7 +97,7 @@ impl Firefox {
         let mut length = Vec::new();
         self.stream
             .read_until(b':', &mut length)
-            .expect("Firefox speaks");
+            .expect("Firefox sends a message");
         length.pop();
         let length: usize = String::from_utf8_lossy(&length).parse().expect("a length");
         let mut message = vec![0; length];
@@ -109,7 +109,7 @@ impl Firefox {
     pub(crate) fn call(&mut self, command: &str, parameters: Value) -> Value {
         self.next += 1;
         let message = json!([0, self.next, command, parameters]).to_string();
-        write!(self.stream.get_mut(), "{}:{message}", message.len()).expect("Firefox listens");
+        write!(self.stream.get_mut(), "{}:{message}", message.len()).expect("the socket is open");
         let answer = self.receive();
         assert_eq!(answer[1], json!(self.next), "{answer}");
         assert!(answer[2].is_null(), "{command}: {}", answer[2]);

@@ -16,7 +16,7 @@ pub(super) const LESSON: Lesson = Lesson {
            accept writes, there are two versions of the data. When the partition heals, only one can survive, although the store \
            acknowledged both.",
     scenes: &[Scene {
-        says: "Five nodes have no leader, and a single one may acknowledge a write (W=1) and answer a read (R=1). For half \
+        says: "There are five nodes and no leader. Any single node may acknowledge a write (W=1) or answer a read (R=1). For half \
                of the run, two of them cannot reach the other three.",
         run: |stage| RunArgs {
             mode: Some("quorum".to_owned()),

@@ -1,6 +1,6 @@
 //! The three runs of `schism demo`. The first run tests a store that uses Raft, and passes. The second run tests a store in which
-//! a single node may answer a read or a write, and finds and explains a violation. The third run tests a bank on that second
-//! store, and shows that the bank loses money.
+//! a single node may answer a read or a write. This run finds a violation and explains it. The third run tests a bank on the
+//! second store, and shows that the bank loses money.
 
 use nemesis::Time;
 

@@ -81,8 +81,8 @@ async fn keep_fresh(known: Arc<Known>) {
     }
 }
 
-/// Returns a loopback address that only this process uses. On 127.0.0.1, another program could take the port while a relay does
-/// not listen.
+/// Returns a loopback address that only this process uses. On 127.0.0.1, another program could take the port while a relay is
+/// not listening.
 fn own_address() -> Ipv4Addr {
     let [_, high, middle, low] = std::process::id().to_be_bytes();
     Ipv4Addr::new(127, 64 + (high & 63), middle, low)

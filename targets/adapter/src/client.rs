@@ -21,7 +21,7 @@ use crate::{
     stdio::{Opening, READY, StdioClient},
 };
 
-/// Opens clients of an adapter.
+/// A factory for the clients of an adapter.
 #[derive(Debug, Clone)]
 pub struct AdapterTarget {
     file: Arc<AdapterFile>,
@@ -66,8 +66,8 @@ impl AdapterTarget {
         }
     }
 
-    /// Returns the same target, but with keys that begin at this number instead of 0. The node may already have other data at
-    /// lower keys.
+    /// Returns the same target, but with keys that begin at this number instead of 0. This avoids any data that the node
+    /// already has at lower keys.
     pub fn keys_from(self, first_key: i64) -> Self {
         Self { first_key, ..self }
     }

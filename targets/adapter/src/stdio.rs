@@ -146,7 +146,7 @@ impl StdioClient {
                 None => Stdio::piped(),
             })
             .kill_on_drop(true)
-            // With a process group, the processes that the program starts can be killed together with it.
+            // Give the program its own process group, so that one signal kills the program and every process that it starts.
             .process_group(0)
             .spawn()
             .map_err(|e| format!("cannot start {program}: {e}"))?;

@@ -86,8 +86,8 @@ impl ArtemisClient {
         if self.opened.elapsed() < LIFE {
             return Ok(());
         }
-        // Close the consumers first. When the broker confirms that a consumer is closed, the broker knows which messages the
-        // consumer has accepted.
+        // Close the consumers before dropping the old connection. The broker's confirmation of a close proves that the broker has
+        // also received all acknowledgements from that consumer.
         for receiver in std::mem::take(&mut self.receivers).into_values() {
             receiver.close().await.map_err(|e| lost(&e))?;
         }

@@ -4,9 +4,9 @@ use control::Node;
 
 use crate::{Options, PORT};
 
-/// The port at which brokers talk to each other. This port has its own acceptor (listener), because all threads of the clients'
-/// acceptor may be blocked on the journal. They can block because a broker stops writing to its journal while it finishes copying
-/// its data to a new backup.
+/// The port at which brokers talk to each other. A broker stops writing to its journal while it finishes copying its data to a new
+/// backup. During that pause, all threads of the clients' acceptor (listener) may be blocked on the journal. So the traffic between
+/// brokers needs its own port and acceptor.
 const BROKERS: u16 = 61617;
 
 /// The settings that all brokers share. The journal uses Java NIO, so it needs no native library for asynchronous I/O. A message

@@ -2,7 +2,7 @@
 //!
 //! - [`Product`] is the entry point of `schism run artemis`, and [`Options`] are its settings.
 //! - [`Artemis`] manages the brokers on their nodes: it installs, starts and kills them, finds the active one, and collects logs.
-//! - [`ArtemisClient`] makes the calls of the workload `queue`, by AMQP 1.0.
+//! - [`ArtemisClient`] makes the calls of the workload `queue` over AMQP 1.0.
 //! - [`errors`] says what each error means for the affected queue message.
 
 mod client;

@@ -8,7 +8,7 @@ use workloads::Queues;
 
 use crate::{Artemis, Options, client::Clients, connection::Access, others::Others};
 
-/// The time within which a client must connect. It may have to try both brokers of a pair.
+/// The time within which a client must connect. A client may have to try both brokers of a pair.
 const CONNECTS: Duration = Duration::from_secs(4);
 
 /// The target `artemis`.

@@ -21,7 +21,7 @@ use crate::{
 };
 
 /// The base of the pause between publications. After publishing a file, a node waits for this time multiplied by the number of
-/// nodes. The pause grows with the swarm because all nodes must add each new torrent, and can only do so one after another.
+/// nodes. The pause grows with the swarm because each node must add the torrents of all other nodes, one torrent at a time.
 const PAUSE: Duration = Duration::from_millis(700);
 /// The longest time that a node waits between publishing two files.
 const LONGEST: Duration = Duration::from_secs(3);

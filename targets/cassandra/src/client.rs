@@ -81,8 +81,8 @@ impl CassandraClient {
         }
     }
 
-    /// Returns whether speculative retry is allowed, which lets a node ask a second replica when the first is slow. It is turned
-    /// off for the consistency `one`, because the second replica may lag behind.
+    /// Returns whether speculative retry is allowed. Speculative retry lets a node ask a second replica when the first is slow.
+    /// The client disables it for the consistency `one`, because the second replica may lag behind.
     fn speculates(&self) -> bool {
         self.clients.consistency != Consistency::One
     }

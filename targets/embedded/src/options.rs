@@ -81,7 +81,7 @@ pub enum Reshard {
     Careful,
 }
 
-/// How often a message of a queue can be delivered.
+/// How many times a message in a queue can be delivered.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Delivery {
@@ -91,7 +91,7 @@ pub enum Delivery {
     /// A message is leased to a consumer, and removed when the consumer acknowledges it. If the lease ends first, the message is
     /// delivered again.
     AtLeastOnce,
-    /// Messages are removed before they are delivered, several at once. If the consumer stops, the messages that it has not yet
+    /// Messages are removed in batches, before they are delivered. If the consumer stops, the messages that it has not yet
     /// handled are lost.
     AtMostOnce,
 }

@@ -148,8 +148,8 @@ impl<V: Merge> Replica<V> {
         order
     }
 
-    /// Returns the homes of a key if this node is one of them. Otherwise, returns an empty list: a copy on a node that is not a
-    /// home says nothing about what the homes should have.
+    /// Returns the homes of a key if this node is one of them. Otherwise, returns an empty list, because two nodes compare an
+    /// entry only if both are homes of its key.
     fn sharing(&self, key: &str) -> Vec<usize> {
         let homes = self.homes_of(key);
         match homes.contains(&self.me) {

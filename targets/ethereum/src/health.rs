@@ -46,7 +46,7 @@ pub(crate) struct Growth {
 }
 
 impl Growth {
-    /// Begins to watch. A payment is confirmed when `confirmations` blocks follow its block.
+    /// Creates the check, without a mark yet. A payment is confirmed when `confirmations` blocks follow its block.
     pub(crate) fn new(confirmations: usize) -> Self {
         Self {
             mark: None,

@@ -24,8 +24,8 @@ struct Drops {
 }
 
 impl Replaced {
-    /// Reads the reorgs from the logs of the nodes. Reorgs that happened before the first call are not counted, so make that
-    /// call before the clients make any payment. If a node cannot be reached, its earlier numbers are kept.
+    /// Reads the reorgs from the logs of the nodes. Call this method once before the clients make any payment, because the reorgs
+    /// that it finds the first time are not counted. If a node cannot be reached, its earlier numbers are kept.
     pub(crate) fn read(&self, cluster: &Cluster, nodes: &[Node], log: &str) {
         let ask = Command::script(DROPPED, [log]).root().idempotent();
         let said = cluster.on_each(nodes, |_, remote| remote.run(&ask));

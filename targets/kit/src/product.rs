@@ -19,7 +19,7 @@ pub trait Product: Send + Sync + 'static {
     /// The name and description of each option, for the manual.
     const OPTIONS: &'static [(&'static str, &'static str)];
 
-    /// The settings of a run for which this system has its own defaults. Each is a configuration key with a value, such as
+    /// This system's own defaults for the settings of a run. Each entry is a configuration key with a value, such as
     /// `("workload", "queue")` or `("run.time", "2m")`.
     const DEFAULTS: &'static [(&'static str, &'static str)] = &[];
 

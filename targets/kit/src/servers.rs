@@ -7,7 +7,7 @@ use control::{Node, Password};
 /// A server that other people run.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Server {
-    /// The host, and the name of the server in a run.
+    /// The server's host address, and the node name (such as `n1`) by which a run refers to the server.
     pub node: Node,
     /// The port for clients.
     pub port: u16,

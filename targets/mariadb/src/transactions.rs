@@ -1,5 +1,5 @@
 //! MariaDB's client for the transaction workloads, which use lists or registers. A list is stored as a string of comma-separated
-//! numbers, as in Jepsen's tests.
+//! numbers, as in Jepsen's tests. In the SQL statements, `~` stands for the database's name.
 
 use history::{Seen, TxnOp, TxnReturn, TxnStep};
 use kit::{CallError, Transactions};

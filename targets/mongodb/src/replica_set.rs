@@ -25,7 +25,7 @@ pub(crate) async fn begin(access: &Access, nodes: &[Node]) -> Result<(), String>
         doc! { "_id": at as i64, "host": address(node), "votes": votes, "priority": votes }
     };
     let members: Vec<Document> = nodes.iter().enumerate().map(member).collect();
-    // By default, the other members replace a lost primary only after ten seconds.
+    // Shorten the election timeout. By default, the other members replace a lost primary only after ten seconds.
     let settings = doc! { "electionTimeoutMillis": 3000, "heartbeatIntervalMillis": 500 };
     let set = doc! { "_id": NAME, "members": members, "settings": settings };
     let first = access.own(&nodes[0])?;

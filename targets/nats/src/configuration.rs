@@ -69,7 +69,7 @@ mod tests {
     }
 
     #[test]
-    fn messages_are_on_disk_before_they_are_acknowledged_unless_somebody_says_otherwise() {
+    fn the_sync_interval_defaults_to_always() {
         assert!(said(1, "").contains("\n  sync_interval: \"always\"\n"));
         assert!(said(1, "2m").contains("\n  sync_interval: \"2m\"\n"));
     }

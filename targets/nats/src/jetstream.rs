@@ -20,7 +20,8 @@ pub(crate) struct Stored {
     pub(crate) value: i64,
 }
 
-/// A message that a consumer delivered. The client must acknowledge it.
+/// A message that the client must acknowledge. In JetStream, messages are delivered by a *consumer*, which is an object on the
+/// server that tracks deliveries and acknowledgements.
 pub(crate) struct Delivery {
     pub(crate) value: i64,
     /// The subject for the acknowledgement.

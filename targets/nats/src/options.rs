@@ -57,7 +57,7 @@ mod tests {
     }
 
     #[test]
-    fn what_would_be_more_than_a_value_in_the_configuration_is_refused() {
+    fn values_that_could_inject_settings_are_refused() {
         let interval = |text: &str| Options {
             sync_interval: text.to_owned(),
             ..Options::default()

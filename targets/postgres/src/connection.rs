@@ -46,7 +46,7 @@ pub(crate) struct Connection {
 
 impl Drop for Connection {
     fn drop(&mut self) {
-        // Without this, the task would go on waiting for a server that does not answer.
+        // Abort the background task that drives the connection. Otherwise, it would keep waiting for a server that does not answer.
         self.driving.abort();
     }
 }

@@ -1,5 +1,7 @@
 //! The write-skew workload on PostgreSQL, with groups of rows. Each group is allowed to contain at most one row. Write skew
 //! happens if two transactions both find a group empty, and both insert a row.
+//!
+//! In the SQL statements, `~` stands for the schema.
 
 use kit::{Groups, Key};
 use tokio_postgres::types::Type;

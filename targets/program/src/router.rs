@@ -135,7 +135,7 @@ struct Router {
     network: Network,
     services: Services,
     connections: BTreeMap<u64, Connection>,
-    /// The names under which the router itself sent requests to nodes, each with the index of the node.
+    /// The client names that the router used as the sender of its own requests, each with the index of the node that was asked.
     own: BTreeMap<String, usize>,
     /// How many names for clients were given out so far: `c0`, `c1` and so on. The router also uses such names for its own
     /// requests.

@@ -164,7 +164,7 @@ impl Messages {
         telling
     }
 
-    /// Converts a time of the record to the time since the beginning of the run.
+    /// Converts a recorded timestamp (nanoseconds since 1970) to the time since the beginning of the run.
     fn at(&self, time: i64) -> Nanos {
         Nanos(u64::try_from(time - self.zero).unwrap_or(0))
     }

@@ -103,7 +103,7 @@ impl Program {
         }
     }
 
-    /// Returns the nodes. They have no addresses: messages go through the router.
+    /// Returns the nodes. Their address, 127.0.0.1, is only a placeholder: messages go through the router.
     pub fn nodes(&self) -> &[Node] {
         &self.nodes
     }

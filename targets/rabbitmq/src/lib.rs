@@ -3,7 +3,7 @@
 //! - [`Product`] is the entry point of `schism run rabbitmq`, and [`Options`] are its settings.
 //! - [`Rabbitmq`] manages the servers on their nodes: it installs, starts and kills them, finds the leaders, and collects logs.
 //! - [`RabbitmqClient`] makes the calls to one server. The calls of each workload are in a file with the name of the workload.
-//! - [`errors`] says for each error whether the message of the failed call may be in a queue anyway.
+//! - [`errors`] decides whether a call that returned an error may still have put its message in a queue.
 
 mod client;
 mod configuration;

@@ -113,7 +113,7 @@ impl Rabbitmq {
 
     /// Checks whether each node serves and is connected to all other nodes.
     fn healthy(&self, cluster: &Cluster) -> Result<(), String> {
-        // With this setting, nodes that a partition separated stay apart, but they still serve.
+        // If the partition handling is `ignore`, the nodes do not reconnect after a partition, but each node still serves clients.
         let apart = self.options.partition_handling == PartitionHandling::Ignore;
         let question = expressions::healthy(self.nodes.len(), apart);
         let answers = cluster.on_each(&self.nodes, |node, _| {

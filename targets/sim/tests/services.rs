@@ -1,4 +1,4 @@
-//! Runs the checkers on simulated services of single objects, such as registers and sets. For a service without a bug (an
+//! Runs the checkers on simulated services: registers, sets, counters, queues and so on. For a service without a bug (an
 //! "honest" service), the checkers must report no violation. For a broken service, they must report the anomaly that its bug causes.
 
 mod cases;

@@ -219,7 +219,7 @@ fn encryption(tls: &Tls) -> Result<Option<Encryption>, String> {
         Tls::Unverified => builder.set_verify(SslVerifyMode::NONE),
         Tls::Verified { ca: Some(file) } => trust(&mut builder, file)?,
         Tls::Verified { ca: None } => {
-            // An OpenSSL that is built into the program does not know where the system keeps its certificates.
+            // A statically linked OpenSSL does not know where the system keeps its certificates.
             if let Some(file) = &openssl_probe::probe().cert_file {
                 trust(&mut builder, file)?;
             }

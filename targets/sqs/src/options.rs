@@ -17,7 +17,7 @@ pub struct Options {
     pub acknowledge: Acknowledge,
     /// Where ElasticMQ keeps messages.
     pub storage: Storage,
-    /// The directory on the nodes that has the jars of another version of ElasticMQ, directly or in its subdirectory `libs`. If
+    /// A directory on each node, with the jars of another version of ElasticMQ. The jars may also be in the subdirectory `libs`. If
     /// the setting is empty, Maven downloads the jars.
     pub binaries: String,
 }

@@ -14,8 +14,8 @@ use crate::{
 /// The time within which a client must connect.
 const CONNECTS: Duration = Duration::from_secs(3);
 
-/// A note for reports of runs with FIFO queues. The cause is in ElasticMQ's `toInternalMessage` (DBMessage.scala): a message
-/// that is loaded from the database is no longer marked as belonging to a FIFO queue.
+/// A note for reports: FIFO queues lose their order when ElasticMQ restarts. The cause is in ElasticMQ's `toInternalMessage`
+/// (DBMessage.scala): a message that is loaded from the database is no longer marked as belonging to a FIFO queue.
 const RESTORED: &str = "ElasticMQ 1.7.1 does not keep the order of a FIFO queue when it restarts: a message that was in flight \
                         is delivered after later ones";
 

@@ -1,4 +1,4 @@
-//! A bank: clients move money between accounts and read all balances at once. The workload follows `bank` of Jepsen.
+//! A bank: clients move money between accounts and read all balances at once. The workload is based on Jepsen's `bank`.
 //!
 //! Half of all calls are reads, since only a read can show that money was lost or created. Amounts are small, so that few
 //! transfers are refused for lack of money.

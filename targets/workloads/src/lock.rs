@@ -212,7 +212,7 @@ impl Generator<Protected> for Holder {
                     self.rests = Nanos(event.time.0 + self.pause.as_nanos() as u64);
                 }
             }
-            // Another client has the lock, or had it in the meantime.
+            // The call failed, typically because another client holds the lock or has held it since this client acquired it.
             Moment::Complete(Outcome::Fail(_)) => {
                 self.writes = 0;
                 let pause = self.rng.random_range(0..PAUSE.as_nanos() as u64);

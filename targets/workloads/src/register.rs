@@ -122,9 +122,9 @@ impl Workload for Registers {
         reading::registers(text, how)
     }
 
-    /// Adjusts the excerpt `part` so that it proves the violation without the rest of the history. If a compare-and-set expects a
-    /// value that was written outside `part`, turns the compare-and-set into a plain write of its new value. If a write was lost,
-    /// also adds a second read that does not see this write.
+    /// Adjusts the excerpt `part` so that it proves the violation without the rest of the history. A compare-and-set becomes a
+    /// plain write of its new value if its expected value was written outside `part`. If a write was lost, the excerpt also gets
+    /// a second read that misses the lost write.
     fn alone(
         whole: &History<Register>,
         part: History<Register>,

@@ -193,7 +193,7 @@ impl Shape {
         self.functions.contains(function)
     }
 
-    /// Returns whether some transaction has this step.
+    /// Returns whether some transaction has a step with this name: `r`, `w` or `append`.
     pub fn step(&self, name: &str) -> bool {
         self.steps.contains(name)
     }

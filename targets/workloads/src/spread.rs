@@ -18,14 +18,14 @@ use crate::Load;
 /// The pause between two reads of one client.
 const PAUSE: Duration = Duration::from_millis(200);
 
-/// The functions that measure the amount that a call adds to the object, and the size of a copy. The size of a complete copy is
-/// the sum of the amounts that the calls have added.
+/// The functions that measure calls and copies. Each call adds an amount to the object, and the size of a complete copy is the
+/// sum of these amounts.
 pub(crate) struct Sizes<O: Operation> {
     /// Returns how much a call adds.
     pub(crate) added: fn(&O::Call) -> i64,
     /// Returns the size of the copy that an answer contains, or `None` if the answer contains no copy.
     pub(crate) shown: fn(&O::Return) -> Option<i64>,
-    /// Whether calls may also take something away. In this case, a copy that is too large is also incomplete.
+    /// Whether calls may also subtract. If so, a copy that is too large also counts as incomplete: it may lack a subtraction.
     pub(crate) shrinks: bool,
 }
 

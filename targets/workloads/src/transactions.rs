@@ -82,7 +82,7 @@ pub(crate) fn writes(call: &TxnCall) -> bool {
 /// Returns the checker for the isolation level named by `expect`.
 pub(crate) fn checkers(assumed: &Assumed, expect: &str) -> Checks<Txn> {
     let level = Level::ALL.into_iter().find(|l| l.name() == expect);
-    let level = level.expect("one of the workload's expectations");
+    let level = level.expect("the expectation is the name of an isolation level");
     if level.needs_real_time() && !assumed.real_time {
         return Err(Error::Asked(format!(
             "{level} depends on real time, which this notation does not record; expect {} instead",

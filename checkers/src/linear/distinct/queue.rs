@@ -21,9 +21,11 @@
 //!    - The insertion of c ends no later than the insertion of a ends. Since a → b, the insertion of c also ends before the
 //!      insertion of b begins. So c → b, which forms a cycle of two edges with b → c.
 //! 4. So a shortest cycle has two edges: a went in first, but b came out first. This is the wrong order described above. The
-//!    shortening in step 1 cannot have created this cycle. If step 1 made the insertion of a end earlier, then a was out before b
-//!    went in, so b did not come out first. If step 1 made the removal of a start later, then b was out before a went in, so a did
-//!    not go in first.
+//!    shortening in step 1 cannot have created this cycle:
+//!    - If step 1 shortened the insertion of a, this insertion now ends when the removal of a ends. The edge a → b then means that
+//!      a was out before b went in, so b did not come out first.
+//!    - If step 1 shortened the removal of a, this removal now starts when the insertion of a starts. The edge b → a then means
+//!      that b was out before a went in, so a did not go in first.
 //!
 //! **Not empty**: a call returned "empty", but at each moment of the call, some element was certainly in the queue. If there is
 //! no such violation, the "empty" answers do not restrict the order of the other calls. Proof:

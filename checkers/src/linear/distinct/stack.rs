@@ -32,10 +32,10 @@
 //!
 //! **Complexity.** A component begins where the earliest insertion ends. It ends at the next gap in which no element is
 //! certainly inside (a *hole*), which the tree `depth` finds. The candidates for the bottom are the elements whose insertion
-//! starts early enough. Among them, the tree `candidates` finds the one whose removal ends last. The other elements are in the
-//! tree `waiting`. Components only shrink, so a candidate remains a candidate, and each element is moved from `waiting` to
-//! `candidates` only once. Each time that a component is judged, it loses an element or is a violation. So the algorithm takes
-//! O(n log n).
+//! starts before the component begins. Among them, the tree `candidates` finds the one whose removal ends last. Elements that are
+//! not yet candidates are in the tree `waiting`. Components only shrink, so the beginning of an element's component can only move
+//! later. A candidate therefore remains a candidate, and each element is moved from `waiting` to `candidates` only once. Each
+//! time that a component is judged, it loses an element or is a violation. So the algorithm takes O(n log n).
 //!
 //! The idea of removing harmless elements one at a time is from Lee & Mathur (2024). The trees and the proof are ours.
 //! Abdulla et al. (2025) decide stacks in O(n²).
@@ -89,7 +89,7 @@ fn wrong_order(elements: &Elements) -> Vec<Violation> {
         {
             waiting.set(place, 0);
             let item = &items[at[place as usize]];
-            // In the tree, the key 0 means "no key". `taken.end` is never 0, because the earliest time is the start of a call.
+            // In the tree, the key 0 means "no key". `taken.end` is never 0, because time 0 is the start of the first call.
             candidates.set(place, item.taken.end);
         }
         match candidates.within(first, hole) {

@@ -114,7 +114,7 @@ fn a_stack_that_takes_from_below() {
             Pattern::WrongOrder,
             vec![1, 2],
             vec![0, 1, 2, 3],
-            "popped in the wrong order: 2 was pushed on top of 1, and while it was still there 1 was popped."
+            "popped in the wrong order: 2 was pushed on top of 1, but 1 was popped while 2 was still there."
                 .to_owned()
         )
     );

@@ -34,9 +34,9 @@ pub enum Pattern {
     /// - Priority queue: the first value came out. But at each moment at which this can have happened, one of the other values
     ///   was certainly inside. All the other values are smaller than the first.
     WrongOrder,
-    /// Stack: at every moment, at least one of these values was certainly inside. So one value must have been below all others
-    /// during the whole time. But no value can have been at the bottom. Each value was either pushed when another value had already
-    /// been pushed, or popped before any call tried to pop some other value.
+    /// Stack: from the first push of these values to their last pop, at least one of them was certainly inside at every moment. So
+    /// one of them must have stayed at the bottom all that time: it was pushed first and popped last. But no value qualifies. Each
+    /// was certainly pushed after another one, or certainly popped before another one.
     NoBottom,
     /// Set: the value was seen after it had been removed.
     TooLate,
@@ -54,7 +54,8 @@ pub struct Violation {
     /// The values concerned.
     pub values: Vec<i64>,
     /// The calls that form the violation, as positions among the judged calls, in order of their starts. These calls are impossible
-    /// even without the rest of the history. Removing all calls about any one value makes the remaining calls possible.
+    /// even without the rest of the history. If `is_minimal` is true, removing all calls about any one value makes the remaining
+    /// calls possible.
     pub calls: Vec<usize>,
     /// The distance by which the starts and ends of the calls would have to move to make the calls possible, counted in events of
     /// the history. It is `u32::MAX` if the calls are impossible whatever their times are. A violation with a wide margin is

@@ -32,7 +32,7 @@ pub struct Text {
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 enum Has {
     Whole(Arc<str>),
-    /// The text is the first `length` bytes of the returned texts `first..end`, and no other returned text begins with it.
+    /// A prefix of `length` bytes. The returned texts `seen[first..end]` begin with this prefix, and no other returned text does.
     Begins {
         first: u32,
         end: u32,

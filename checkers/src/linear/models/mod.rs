@@ -1,8 +1,8 @@
 //! The models for linearizability checks. A model is the sequential specification of an object, such as a register or a queue.
 //! Each file has one family of models. This module lists the names that `schism check --model NAME` accepts.
 //!
-//! Histories of different models have different types. So the caller of [`by_name`] passes a visitor, and the visitor gets the
-//! checker of the right type:
+//! The checkers of different models have different types, so [`by_name`] cannot simply return a checker. Instead, the caller
+//! passes a visitor, and the visitor gets the checker of the right type:
 //!
 //! ```
 //! use history::{Codec, dsl};

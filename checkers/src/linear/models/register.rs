@@ -9,8 +9,8 @@ use history::{
 
 use crate::linear::{Calls, CasRegister, Effect, Model, Object, once};
 
-/// A witness is the set of calls that prove a violation. This model needs no special rules for reducing a witness, because
-/// [`Linearizable`](crate::Linearizable) has its own code for reducing the witnesses of registers.
+/// This model needs no special rules for shrinking a witness (the calls that prove a violation), because
+/// [`Linearizable`](crate::Linearizable) has its own code for shrinking the witnesses of registers.
 impl Object for CasRegister {
     const NAME: &'static str = "cas-register";
     type Recorded = Register;

@@ -34,8 +34,8 @@
 //! - An overwriting call is used only if it is the returning call, or if some open call can make use of the resulting state.
 //!   Otherwise, the call can wait until the next overwriting call makes it free.
 //!
-//! Calls of unknown outcome stay open forever, and often one of them can explain the same results as another. So there may
-//! still be many configurations that are not dominated, and most of them are unlikely. The search therefore starts with a
+//! Calls of unknown outcome stay open forever, and often several of them can explain the same result. So many configurations
+//! may remain even after these rules, and most of them are unlikely to be what really happened. The search therefore starts with a
 //! bounded *width*: if there are too many configurations, it only follows those that used the fewest calls of unknown outcome
 //! (a beam search). If this search finds an order, the order is valid. If all the configurations that it follows reach a dead
 //! end, the search is repeated with a larger bound, and finally without a bound.
@@ -323,8 +323,9 @@ impl<'a, M: Model> Search<'a, M> {
         self.epoch += 1;
     }
 
-    /// Adds a configuration in which the returning call is not used. If the call is free there, the configuration is valid as
-    /// it is. Further calls may also extend it.
+    /// Handles a configuration in which the returning call is due or free. If the call is free, it can return at once, so the
+    /// configuration is added to `next`. The configuration is also queued in `work`, where further open calls will extend it.
+    /// This second step is skipped for a free call that only observes the state.
     fn reached(&mut self, state: u32, row: &[u64], trail: u32, slot: u32, effect: Effect) {
         let (word, bit) = place(slot);
         if row[word] & bit != 0 {

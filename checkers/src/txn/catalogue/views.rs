@@ -19,7 +19,7 @@ pub(super) fn entry(view: View, row: Row) -> Entry {
         View::Atomic => row(
             "atomic-view-order",
             "contradictory halves of transactions",
-            "what transactions saw of each other, taken as whole transactions, fits no order of commits",
+            "no order of commits explains the reads, if each transaction becomes visible all at once",
             "T1: w x 1, w y 1 · T2: w x 2, w y 2 · T3: r x → 1, r y → 2",
             &[ReadAtomic, RepeatableRead],
             "commits that become visible key by key",

@@ -332,7 +332,7 @@ impl<'a> Events<'a> {
         }
     }
 
-    /// Returns all choices. O(n³) in the worst case, so it is only for small histories.
+    /// Returns all choices. This takes O(n³) time in the worst case, so use it only for small histories.
     pub(super) fn choices(&self) -> Vec<Choice> {
         let mut all = Vec::new();
         for key in 0..self.keys() {

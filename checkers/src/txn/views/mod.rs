@@ -1,5 +1,5 @@
-//! Judges the isolation levels that only restrict what a transaction must have seen: read committed and read atomic (with
-//! sessions), PRAM, causal and prefix consistency.
+//! Judges the isolation levels that only restrict what a transaction must have seen: read committed and read atomic (each
+//! with or without session guarantees), PRAM, causal consistency and prefix consistency.
 //!
 //! All these levels have the same form (Biswas & Enea, "On the complexity of checking transactional consistency", OOPSLA 2019).
 //! There must be an order of all commits that respects the order of each session, and in which every writer comes before its

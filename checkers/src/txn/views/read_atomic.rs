@@ -1,5 +1,5 @@
-//! Checks the isolation level read atomic, with sessions. A transaction must see either all writes of another transaction or
-//! none. It must also see the earlier writes of its own session.
+//! Checks the isolation level *read atomic*, taking sessions into account. A transaction must see either all writes of another
+//! transaction or none. It must also see the earlier writes of its own session.
 //!
 //! Formally, there must be a commit order that keeps the order of each session and obeys the following rule. Suppose that T1 and
 //! T2 both wrote x, and that T3 read T1's value. *If T3 read something from T2, or comes after T2 in the same session, then T2

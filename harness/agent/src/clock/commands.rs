@@ -32,8 +32,8 @@ use super::{
 const FIRST_LOOK: Duration = Duration::from_secs(15);
 /// The pause between two measurements while `probe` waits for a strobe to show a wrong time.
 const GLANCE: Duration = Duration::from_millis(2);
-/// The longest strobe period that `probe` allows for. `probe` waits up to two periods plus [`SLACK`] for a strobe to show a wrong
-/// time. It must end within five seconds, so it treats any longer period as if it had this length.
+/// The cap that `probe` applies to a strobe's period. `probe` waits up to two periods plus [`SLACK`] for the strobe to show a
+/// wrong time. The cap ensures that `probe` ends within five seconds.
 const LONGEST_HALF: Duration = Duration::from_secs(1);
 /// The additional time that `probe` waits, in case the machine is busy.
 const SLACK: Duration = Duration::from_secs(2);

@@ -1,8 +1,8 @@
 //! Measures the clock of another process, from outside.
 //!
 //! Processes read the time with code from the vDSO, a small library that the kernel maps into their memory. To make a clock
-//! wrong, schism changes this code. So this module copies the vDSO of the process, and calls the copied code between two
-//! readings of the true time. No other measurement from outside is as exact.
+//! wrong, schism patches the vDSO. To see the same time as the process, this module copies the process's vDSO, and calls the
+//! copied code between two readings of the true time. No other measurement from outside is as exact.
 
 #![allow(unsafe_code)]
 

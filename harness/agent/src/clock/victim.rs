@@ -23,8 +23,8 @@ use super::{
     vdso::{Condition, Piece, Vdso, mapping},
 };
 
-/// The time that threads are given to leave the shim. It would not be enough to check each thread's program counter. A signal
-/// handler may have interrupted a thread in the shim, and the counter does not show that the thread will return there.
+/// The time that threads are given to leave the shim. Checking each thread's program counter cannot replace this wait. If a signal
+/// interrupts a thread in the shim, the counter points into the signal handler, although the thread will return to the shim.
 pub(super) const LEAVE: Duration = Duration::from_millis(20);
 
 /// A process whose clock can be changed, with an open handle to its memory.

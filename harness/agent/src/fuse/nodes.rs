@@ -33,7 +33,7 @@ pub(super) struct Node {
     pub(super) id: u64,
     key: (u64, u64),
     at: OwnedFd,
-    /// The content, if the file is open or has changes that the disk does not have.
+    /// The file's content as processes see it, including unsynced changes. Present only if the file is open or has such changes.
     content: Mutex<Option<Content>>,
 }
 
@@ -58,7 +58,7 @@ impl Node {
     pub(super) fn content(&self) -> MutexGuard<'_, Option<Content>> {
         self.content.lock().unwrap_or_else(PoisonError::into_inner)
     }
-    /// Returns the attributes, with the size and time that processes must see.
+    /// Returns the file's attributes. The size and the times reflect unsynced changes too.
     pub(super) fn attributes(&self) -> io::Result<FileAttr> {
         // Lock the content before reading the disk's attributes. In the opposite order, a sync between the two steps could move
         // the new size and time from the content to the disk, and neither step would see them.

@@ -308,7 +308,7 @@ mod tests {
             assert_eq!(answer(to, 8, &reply), None, "meant for another process");
             *reply.last_mut().unwrap() ^= 1;
             assert_eq!(answer(to, 7, &reply), said(300, true));
-            assert_eq!(answer(to, 7, &request(to, 7, 1, 64)), None, "a request");
+            assert_eq!(answer(to, 7, &request(to, 7, 1, 64)), None, "not an answer");
             assert_eq!(answer(to, 7, &reply[..5]), None);
         }
     }

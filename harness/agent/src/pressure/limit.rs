@@ -1,4 +1,4 @@
-//! Lowers the limit on open files of running processes, so that they can open only a few more, or none. Files that are already
+//! Lowers the open-file limit of running processes, so that they can open only a few more files, or none. Files that are already
 //! open stay open. At the limit, the next `open`, `socket` or `accept` fails with EMFILE. When a process closes files, its limit
 //! is lowered further, so that the process cannot reuse the freed descriptors. The shortage therefore lasts, as it would with a
 //! descriptor leak. Only the soft limit changes, so restoring it needs no more privileges than lowering it.
@@ -35,7 +35,7 @@ struct Lowered {
 }
 
 impl Lowered {
-    /// Returns whether `current` counts as set by this fault. A limit above `now` must have been set by another program.
+    /// Returns whether this fault may have set the limit `current`. A limit above `now` must have been set by another program.
     fn is_it(&self, current: Option<u64>) -> bool {
         current.is_some_and(|current| current <= self.now)
     }

@@ -249,7 +249,7 @@ fn step(rng: &mut Pcg64, files: [&Path; 2]) {
 }
 
 #[test]
-fn while_the_power_holds_it_is_like_any_other_filesystem() {
+fn without_faults_files_behave_as_on_a_plain_filesystem() {
     let Some(space) = Space::mounted(&[]) else {
         return;
     };

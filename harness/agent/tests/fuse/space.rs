@@ -78,11 +78,11 @@ impl Space {
         Some(Self { outer, root, dir })
     }
 
-    /// Returns the path of the directory inside the namespaces.
+    /// Returns the path of the test's data directory, as seen from inside the namespaces.
     pub(crate) fn dir(&self) -> String {
         self.dir.path().join("data").to_str().unwrap().to_owned()
     }
-    /// Returns the path of a file in the directory, as seen from outside the namespaces.
+    /// Returns the path of a file in the data directory, as seen from outside the namespaces.
     pub(crate) fn path(&self, name: &str) -> PathBuf {
         let inside = self.dir.path().strip_prefix("/").unwrap();
         self.root.join(inside).join("data").join(name)

@@ -3,8 +3,8 @@
 //! network namespace of the container.
 //!
 //! A restarted container has new processes, a new network namespace, and perhaps a new address. So every command looks up the
-//! container's processes again, by searching the names of control groups for the container's identifier. When schism starts a
-//! container, it also reapplies all cuts that have not been healed yet.
+//! container's processes again: they are in the control groups whose names contain the container's identifier. When schism starts
+//! a container, it also reapplies all cuts that have not been healed yet.
 
 use std::{
     fmt,

@@ -42,8 +42,8 @@ impl Drop for Sshd {
     }
 }
 
-/// Returns `is`, which says whether the test's prerequisite `what` is available. If the prerequisite is missing, prints a
-/// warning. With `SCHISM_REQUIRE_SSHD=1`, panics instead of warning.
+/// Warns if a prerequisite of the test is missing. With `SCHISM_REQUIRE_SSHD=1`, panics instead of warning. The argument `what`
+/// names the prerequisite, and the argument `is` says whether the prerequisite is available. Returns `is`.
 fn possible(what: &str, is: bool) -> bool {
     if !is {
         let required = std::env::var_os("SCHISM_REQUIRE_SSHD").is_some_and(|v| v == "1");

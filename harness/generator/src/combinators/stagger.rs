@@ -14,7 +14,7 @@ use crate::{Context, Generator, Next, Seed, seed::Rng};
 /// The generator that [`GeneratorExt::stagger`](crate::GeneratorExt::stagger) returns.
 ///
 /// The first call is made immediately. If calls are late, because all workers are busy or the driver is slow, the generator
-/// catches up as soon as possible. It only makes up for the calls that were due in the last two average intervals. So a long
+/// catches up as soon as possible. However, it makes up for a delay of at most twice the mean interval between calls. So a long
 /// pause is not followed by a burst of calls.
 #[derive(Debug, Clone)]
 pub struct Stagger<G> {

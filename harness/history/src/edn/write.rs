@@ -4,7 +4,7 @@ use std::io::{self, Write};
 
 use crate::{Codec, Datum, Event, Fields, Key, Moment, Nodes, Outcome, Reason, lines::Lines};
 
-/// Writes events as maps in Jepsen's format.
+/// A writer that formats each event as a map, in Jepsen's format.
 ///
 /// ```text
 /// {:index 7, :time 1234567, :type :invoke, :process 3, :f :write, :value ["x" 17], :node "n2"}

@@ -97,8 +97,8 @@ pub struct Notes {
     pub resumed: u64,
 }
 
-/// Converts ops to a history of any operation, through its [`Codec`]. The codec gets the function, the key and the value in the
-/// same form as from schism's journal. The value of a successful call may repeat its argument, as in Jepsen's histories.
+/// Converts ops to a history, using the [`Codec`] of the operation type `O`. The codec receives the function, the key and the value
+/// in the form that schism's journal uses. The value of a successful call may repeat the call's argument, as in Jepsen's histories.
 pub fn history<O: Codec>(
     ops: impl IntoIterator<Item = Result<Foreign, ForeignError>>,
     keys: Keys,

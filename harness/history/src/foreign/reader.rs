@@ -209,7 +209,7 @@ impl<R: Read> Reader<R> {
     fn advance(&mut self, bytes: usize) {
         let taken = &self.buffer[self.at..self.at + bytes];
         let lines = taken.iter().filter(|byte| **byte == b'\n').count();
-        // Most ops are on one line. Then there is no line feed to search for.
+        // Most ops fit on one line, so search for the last line feed only if the bytes contain a line feed.
         let feed = (lines > 0).then(|| taken.iter().rposition(|byte| *byte == b'\n'));
         match feed.flatten() {
             Some(feed) => {

@@ -146,7 +146,7 @@ impl<'a> Scan<'a> {
         }
     }
 
-    /// Skips the text between two ops. Commas are allowed everywhere there, even in JSON. Returns the offset of the next op.
+    /// Skips the blanks and commas between two ops. Extra commas are allowed even in JSON. Returns the offset of the next op.
     pub(super) fn between(&mut self) -> Option<usize> {
         while matches!(self.peek()?, b' ' | b'\n' | b'\t' | b'\r' | b',') {
             self.at += 1;

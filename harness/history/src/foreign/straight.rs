@@ -53,8 +53,8 @@ impl<S: Straight> Default for Ops<S> {
 }
 
 impl<R: Read> Reader<R> {
-    /// Reads the text block by block, and passes each op to `take`. Stops early if a block ends in the middle of an
-    /// op. If `take` returns an error, adds the position of the op to the error.
+    /// Reads the text block by block, and passes each op to `take`. Stops early if a block ends in the middle of an op. The
+    /// caller must then continue op by op. If `take` returns an error, adds the position of the op to the error.
     pub(super) fn straight<S: Straight>(
         &mut self,
         mut take: impl FnMut(&S, Found<S::Said>) -> Result<(), ForeignError>,

@@ -1,8 +1,8 @@
 //! Reads transactions such as `[[:append 3 1] [:r 4 [1 2]]]` from the formats of other programs.
 //!
-//! The steps are read directly from the text. The general function [`history`](super::history) would convert them to the JSON of
-//! schism's journal first. But a history of transactions consists mostly of numbers in lists, and copying these twice would take
-//! as long as reading them.
+//! This module parses the steps of each transaction directly from the text. It avoids the general function
+//! [`history`](super::history), which would first convert the steps to the JSON of schism's journal. A history of transactions
+//! consists mostly of numbers in lists, and copying these numbers twice would take as long as parsing them.
 //!
 //! Histories that contain only transactions sometimes leave out the field `f`, the name of the function. So a call without this
 //! field counts as a transaction, too.
@@ -34,10 +34,10 @@ pub enum Start {
 }
 
 impl Start {
-    /// Returns the safe assumption for a format. With it, the checker reports no violation for a correct store, whatever the
-    /// store held before the history began. A run that writes schism's journal begins with an empty store. Histories of other
-    /// programs do not say what the store held, and it need not have been empty: Jepsen's own register workload describes a
-    /// register "whose value is initially 1".
+    /// Returns the initial content that is safe to assume for a history in this format. Safe means that the checker reports no
+    /// violation for a correct store, whatever the store held before the history began. A run that writes schism's journal begins
+    /// with an empty store. Histories of other programs do not say what the store held, and the store need not have been empty.
+    /// For example, Jepsen's own register workload describes a register "whose value is initially 1".
     pub fn of(format: Format) -> Self {
         match format {
             Format::Journal => Self::Absent,

@@ -264,7 +264,7 @@ fn stopping_does_not_wait_for_what_was_not_sent() {
 }
 
 #[test]
-fn a_phase_that_was_stopped_before_starts_nothing() {
+fn a_phase_makes_no_calls_if_the_run_is_already_stopped() {
     paused(async {
         let mut rig = Rig::new(2, &[Manner::Honest]);
         rig.stop.stop();

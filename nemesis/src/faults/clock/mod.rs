@@ -71,7 +71,7 @@ pub struct WrongClock {
     /// The size of the error, 20ms..5m by default. It is chosen so that every order of magnitude is equally likely.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub by: Option<TimeRange>,
-    /// The time after which a strobing clock jumps, 10ms..1s by default. It is chosen so that every order of magnitude is
+    /// The time between two jumps of a strobing clock, 10ms..1s by default. It is chosen so that every order of magnitude is
     /// equally likely.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub period: Option<TimeRange>,

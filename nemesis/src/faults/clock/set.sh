@@ -1,5 +1,5 @@
-# Shifts the machine's clock by $1 milliseconds. First, the script saves the boot time and the names of the running time
-# synchronization services for restore.sh, and stops those services.
+# Shifts the machine's clock by $1 milliseconds. Before that, the script stops any services that synchronize the clock, such as
+# chrony. It saves their names and the boot time in $file, for restore.sh.
 [ ! -e "$file" ] || exit 0
 mkdir -p "${file%/*}"
 {

@@ -1,7 +1,7 @@
-# Defines the function `room DIR`, which checks that the disk-full fault may fill the filesystem of DIR. That filesystem must not
-# be the root filesystem, and must have at most MOST MiB free. These conditions ensure that only the tested system runs out of
-# space. `room` sets `free` to the free space in KiB.
-# The script's arguments are MARK (the name of the fault on the node), MOST, and then the data directories.
+# Defines the function `room DIR`, which checks that the disk-full fault may fill the filesystem of DIR.
+# The script's arguments are MARK (the name of the fault on the node), MOST (a size in MiB), and then the data directories.
+# The filesystem must not be the root filesystem, and its free space must not exceed MOST. These conditions ensure that only the
+# tested system runs out of space. `room` sets `free` to the free space in KiB.
 mark=$1 most=$2
 shift 2
 room() {

@@ -1,6 +1,6 @@
 # Removes the read-only mounts of a fault. $1 is the name of the fault. Files that are open in these mounts stay open, and become
 # writable again. If another fault has mounted something over the same directory, that mount must be removed first.
-# Each line of the file $note, written by apply.sh, gives a directory's number of mounts before the fault, and then its path.
+# apply.sh writes the file $note, with one line per directory: the number of mounts on it before the fault, and then its path.
 [ -e "$note" ] || exit 0
 while read -r before data; do
   mounts "$data"

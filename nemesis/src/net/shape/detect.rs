@@ -15,8 +15,8 @@ pub(crate) fn detect(
     helper: &BTreeMap<String, String>,
 ) -> Result<Shaper, Vec<NoFilter>> {
     let addresses = Addresses::resolve(cluster);
-    // Check this before trying anything: a node at a loopback address shares this machine's network, and schism must not change
-    // that network.
+    // Check the addresses before trying any tool. A node at a loopback address shares this machine's network, and schism must not
+    // change that network.
     let refused = unusable(cluster, &addresses);
     if !refused.is_empty() {
         return Err(refused);

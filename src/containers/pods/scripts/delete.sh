@@ -11,5 +11,6 @@ while list && look "$node" && [ -n "$ending" ] && [ -n "$started" ]; do
     looks=$((looks + 1))
     sleep 0.3
 done
-# The new pod may already be running when state.sh is next called. So leave a marker file, which records that the old pod has ended.
+# Leave a marker file that tells state.sh that the old pod has ended. state.sh could not see this by itself, because the new pod may
+# already be running by the next call of state.sh.
 [ -z "$deleted" ] || : >"$ended"

@@ -412,8 +412,8 @@ async fn finds_it_again(worker: &mut Worker, key: i64) -> Seen {
 }
 
 /// Checks whether the worker `free` can continue while the worker `stuck` waits for an answer. The call of `free` must end
-/// before `stuck` gives up. On a busy machine, the call may be late for another reason, but this is unlikely to happen [`TRIES`]
-/// times in a row.
+/// well before `stuck` gives up. On a busy machine, the call may be late for another reason, but this is unlikely to happen
+/// [`TRIES`] times in a row.
 async fn independent(bench: &Bench) -> Seen {
     let mut seen = String::new();
     for _ in 0..TRIES {

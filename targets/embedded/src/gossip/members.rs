@@ -98,7 +98,7 @@ impl Members {
             .collect()
     }
 
-    /// Returns the term. This number never decreases, and it grows whenever the node hears that a member joined, failed or
+    /// Returns the election term. This number never decreases, and it grows whenever the node hears that a member joined, failed or
     /// returned. A node regards the first member that has not failed as its leader. Two nodes can name different leaders in the
     /// same term only if each node has heard a rumour that the other has missed.
     pub(super) fn term(&self) -> i64 {

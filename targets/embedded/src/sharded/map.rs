@@ -1,7 +1,7 @@
 //! Maps the keys of the sharded store to nodes. The keys are divided into slots, and all keys of a slot are on the same node.
 //! [`Sharding`] decides which keys share a slot:
 //!
-//! - *Hash*: the hash of a key decides. Neighbouring keys are in different slots, so their calls go to different nodes.
+//! - *Hash*: the hash of a key determines its slot. Neighbouring keys are in different slots, so their calls go to different nodes.
 //! - *Range*: neighbouring keys share a slot, as in F. Chang et al., "Bigtable: A Distributed Storage System for Structured
 //!   Data", OSDI 2006. A transaction on the keys of one slot needs only one node. But if all clients use the same slot, its node
 //!   gets all calls.

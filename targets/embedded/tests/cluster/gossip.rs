@@ -12,7 +12,7 @@ use super::{judged::Running, *};
 pub(crate) fn tests() -> Vec<(&'static str, fn())> {
     vec![
         (
-            "a_message_reaches_every_node_whoever_was_down_or_cut_off",
+            "a_message_reaches_nodes_that_were_down_or_cut_off",
             messages,
         ),
         (

@@ -1,6 +1,6 @@
 //! Tests the embedded store as a cluster of real processes, without root. The tests start this test binary again in other roles.
 //! With the arguments `node embedded …`, the binary runs as a server or as the guard (the servers' parent process). With
-//! `owner DIR`, it launches a cluster and waits for a test to kill it.
+//! `owner DIR`, the binary launches a cluster and then waits to be killed by a test.
 
 #![expect(
     clippy::unwrap_used,

@@ -26,7 +26,8 @@ fn clients_agree_on_a_leader_and_a_silent_leader_is_replaced() {
             sleep(Duration::from_millis(50)).await;
         };
         assert!(next.term > leader.term && next.leader != leader.leader);
-        // The first client's lease has expired. This call makes it a candidate again under a new name, so the new leader stays.
+        // The first client's lease has expired, so this call registers the client as a new candidate, under a new name. The oldest
+        // candidate leads, so the second client stays the leader.
         assert_eq!(first.leader().await.unwrap(), next);
     });
 }

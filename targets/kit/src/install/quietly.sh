@@ -1,7 +1,7 @@
 # Defines the function `quietly PACKAGE...`, which installs Debian packages but starts none of their services.
 #
-# The function `temporary` creates the file $1, unless it exists. The other arguments are the lines of the file. The file is removed
-# when `quietly` finishes, if its path is in the list that `quietly` passes to the script `$clear`.
+# The function `temporary` creates the file $1, unless it exists. The other arguments are the lines of the file. After the
+# installation, the script `$clear` removes the file, but only if `quietly` has passed the file's path to that script.
 temporary() {
   [ -e "$1" ] && return 0
   made=$1

@@ -82,7 +82,7 @@ impl<R: Rules> Service<Consensus> for Paxos<R> {
         stage: &mut Stage,
         rng: &mut Rng,
     ) -> Progress<ConsensusReturn> {
-        let key = call.key.clone().expect("the clients name a decision");
+        let key = call.key.clone().expect("every call has a key");
         let acceptors = self.acceptors.entry(key).or_default();
         let near = usize::from(node_of(from).0);
         let ConsensusOp::Propose(own) = call.op else {
@@ -140,7 +140,7 @@ impl<R: Rules> Service<Consensus> for Paxos<R> {
     }
 }
 
-/// Clients that propose different values for a few decisions, or ask for the decision.
+/// Clients that either propose a new value for a key, or ask which value was decided. They move to the next key every 12 calls.
 #[derive(Default)]
 pub(crate) struct Callers {
     calls: i64,

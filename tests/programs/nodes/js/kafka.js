@@ -1,4 +1,5 @@
-// A node with Kafka-style logs that lose no message. Each log is one value in the service lin-kv, updated by compare-and-set.
+// A node with Kafka-style logs that lose no message. Each log is one value in lin-kv, schism's linearizable key-value service. The
+// node updates this value with compare-and-set.
 "use strict";
 
 const { Node } = require("./node.js");
