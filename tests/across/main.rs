@@ -154,7 +154,7 @@ fn an_accepted_finding_is_known_until_it_expires_and_hides_no_other_result() {
     shell
         .schism(&["accept", "latest/1"])
         .code(2)
-        .says("latest/1 does not exist");
+        .says("latest/1 names no finding");
     shell.write(
         "baseline.yaml",
         "version: 1\nfindings: [{ fingerprint: nonsense }]\n",
