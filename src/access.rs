@@ -1,6 +1,6 @@
 //! Describes how to reach the nodes of a run, and connects to them. The description is saved as `cluster.json` in the run
-//! directory. After the run, `schism heal` reads this file and the ledger, which lists the faults to undo. `cluster.json` contains
-//! no secrets, but says where to find them.
+//! directory. After the run, `schism heal` reads `cluster.json` and the ledger. The ledger lists the faults to undo.
+//! `cluster.json` contains no secrets, but says where to find them.
 
 use std::{
     collections::BTreeSet,
@@ -42,7 +42,7 @@ pub(crate) enum Access {
         /// True if the lab is removed at the end of the run.
         owned: bool,
     },
-    /// Containers of one engine.
+    /// Containers that all run on one container engine, such as Docker.
     Containers {
         /// The containers.
         nodes: Vec<Container>,
@@ -79,7 +79,7 @@ impl EngineHost {
     }
 
     /// Returns an `Access` that lists this host once under each of the given node names. Each name gets its own connections to
-    /// the host, and their error messages begin with that name.
+    /// the host, and the error messages of these connections begin with that name.
     pub(crate) fn as_nodes<'a>(&self, names: impl IntoIterator<Item = &'a str>) -> Access {
         let named = |name: &str| NodeSpec {
             name: Some(name.to_owned()),

@@ -1,9 +1,9 @@
 //! Keeps a copy of an adapter's file in the run's directory. An adapter's file describes how schism calls a database. If the
-//! file names a program that makes the calls, the program is copied, too. Readers can then see how the database was called, and
-//! how its answers were interpreted.
+//! file names a program that makes the calls, the program is copied, too. Anyone who examines the run can then see how the
+//! database was called, and how its answers were interpreted.
 //!
-//! Secrets should be in environment variables, which the file refers to as `${env:NAME}`. Everything else in the file that looks
-//! like a secret is replaced in the copies.
+//! Secrets should be in environment variables, which the file refers to as `${env:NAME}`. If any other text in the file looks
+//! like a secret, that text is replaced in the copies.
 
 use std::{collections::BTreeSet, fs, path::Path};
 
@@ -13,7 +13,7 @@ use serde_yaml::Value;
 
 use crate::tested_adapters;
 
-/// The folder for the copies in the run's directory. The parent folder also holds the error output of the adapter's programs.
+/// The folder for the copies, relative to the run's directory. The error output of the adapter's programs is in its parent folder.
 const PLACE: &str = "adapter/source";
 /// The text that replaces a secret.
 const BLOT: &str = "[redacted]";
@@ -31,8 +31,8 @@ const SECRETIVE: [&str; 9] = [
 ];
 /// Names that contain a word of `SECRETIVE` but are harmless.
 const HARMLESS: [&str; 2] = ["key", "keys"];
-/// The minimum length of a secret. Shorter texts are rarely secret, and occur in too many other places to be
-/// replaced.
+/// The minimum length of a secret. Shorter texts are rarely secret. They also occur by chance in many other places, so
+/// replacing them would damage the copy.
 const SHORTEST: usize = 4;
 
 /// Copies the adapter's file and its program to the run's directory. Returns a message for each file that could not be copied.
@@ -68,7 +68,7 @@ fn secrets(text: &str) -> BTreeSet<String> {
     if let Ok(value) = serde_yaml::from_str(text) {
         look(&value, false, &mut found);
     }
-    // A text that refers to a variable contains no secret. Very short texts are rarely secret.
+    // A text that refers to a variable (`${...}`) is not itself a secret. Very short texts are rarely secret.
     found.retain(|secret| secret.len() >= SHORTEST && !secret.contains("${") && secret != BLOT);
     found
 }

@@ -68,7 +68,8 @@ pub(crate) struct Verdict {
 }
 
 impl Verdict {
-    /// Returns the exit code after applying the baseline.
+    /// Adjusts the exit code of a run: a failure becomes a pass if all findings are accepted. With `strict`, an outdated entry in the
+    /// baseline gives `Exit::Drift`, unless the exit code is already worse.
     pub(crate) fn apply(&self, exit: Exit, strict: bool) -> Exit {
         let exit = match exit {
             Exit::Fail if self.all_known => Exit::Pass,

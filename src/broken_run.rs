@@ -2,7 +2,7 @@
 //! what to do.
 //!
 //! Even a run that could not reach its nodes gets a directory with this page. Otherwise, nightly runs could fail to connect for a
-//! week, and the overview page would not show it.
+//! week, and the overview page would not show these failures.
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
@@ -17,7 +17,7 @@ use crate::{
     ui::Ui,
 };
 
-/// Writes the page into the run's directory. If the page cannot be written, only prints a warning.
+/// Writes the page into the run's directory. If that fails, prints a warning and returns normally.
 pub(crate) fn tell(dir: &RunDir, message: &str, ui: &Ui) {
     let page = catch_unwind(AssertUnwindSafe(|| broken::page(&broken(dir, message, ui))));
     match page.map(|page| dir.write_text("report.html", &page)) {
@@ -96,8 +96,8 @@ pub(crate) fn names(config: &Config) -> Vec<String> {
 mod tests {
     use super::*;
 
-    /// The page chooses its advice by looking for certain phrases in the error message. This test fails if a message is reworded
-    /// and no longer contains its phrase.
+    /// The page chooses its advice by looking for certain phrases in the error message. This test fails if a reworded message
+    /// no longer contains the phrase that the page looks for.
     #[test]
     fn real_errors_get_the_advice_that_fits_them() {
         use std::time::Duration;

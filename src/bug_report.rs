@@ -1,4 +1,4 @@
-//! Handles bugs in schism: a panic leaves a file with everything needed to find its cause, and the program continues as
+//! Handles bugs in schism. After a panic, schism writes a file with everything needed to find the cause, and then continues as
 //! far as possible.
 //!
 //! The panic hook writes this file before the stack is unwound. The file goes into the directory of the current run, or else
@@ -16,7 +16,7 @@ use std::{
 
 use crate::exit::{Exit, Failure};
 
-/// The directory for the files that panics leave during a run.
+/// The directory into which the panic hook writes its files. It is `None` until a run sets it.
 static PLACE: Mutex<Option<PathBuf>> = Mutex::new(None);
 
 /// The environment variable with which a test asks for a panic. Its value is the name of a place in the code. Release builds

@@ -204,7 +204,8 @@ fn marks(
     marks
 }
 
-/// Returns the fingerprints of the findings in this run that the baseline (the list of accepted findings) covers.
+/// Returns the fingerprints of this run's known findings. A finding is known if the baseline (the list of accepted findings)
+/// covers it.
 fn known(
     entry: Option<&Entry>,
     store: Option<&Store>,

@@ -6,7 +6,7 @@ use std::{
     path::Path,
 };
 
-/// Returns the text of a module without comments and tests. The module is a file, or a folder with all its files.
+/// Returns the text of a module, with its comments and tests removed. The module is a file, or a folder with all its files.
 fn text_of(path: &Path) -> String {
     if path.is_dir() {
         let entries = fs::read_dir(path).expect("a folder of the crate");

@@ -35,7 +35,7 @@ const AGAIN: Duration = Duration::from_millis(200);
 
 /// The clients of a run.
 pub(crate) trait AnyClients: Send {
-    /// Makes the calls of the workload until the time is up or `stop` is requested.
+    /// Makes the calls of the workload until the time is up or `stop` is requested. `cap` is a time limit for this phase.
     fn work<'a>(
         &'a mut self,
         stop: &'a StopToken,
@@ -129,8 +129,8 @@ impl<W: Workload> Driven for Of<W> {
         service.opening::<W>().is_some()
     }
 
-    /// Prepares the system through any of its nodes. If a node refuses, the next one is tried, because even a healthy cluster
-    /// may be busy for a while.
+    /// Prepares the system through any of its nodes. Even a healthy cluster may be busy for a while. So the nodes are tried in
+    /// turn, again and again, until one succeeds or the time is up.
     fn prepare(
         &self,
         service: &Service,
@@ -194,7 +194,8 @@ impl<W: Workload> Driven for Of<W> {
         load.watch = load
             .watch
             .filter(|_| W::expects().first() == Some(&setup.expect));
-        // Without a live check, fall back on a slower method: repeatedly run the normal checkers on the history recorded so far.
+        // If the workload's own live check is missing or was dropped, use a slower one: repeatedly run the normal checkers on the
+        // history recorded so far.
         if load.watch.is_none() && !W::ONLY_AT_THE_END.contains(&setup.expect) {
             let expect = setup.expect.to_owned();
             load.watch = Some(Box::new(SoFar::new(W::NAME, move |history| {

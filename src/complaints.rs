@@ -1,5 +1,5 @@
-//! Shows the standard error of adapter programs during a run. An adapter program calls a user's own database. Its standard error
-//! goes to files in the run's directory, and this module reads these files as they grow.
+//! Shows the standard error of adapter programs during a run. An adapter program calls a user's own database. The standard error
+//! of these programs goes to files in the run's directory, and this module reads the files as they grow.
 
 use std::{
     collections::BTreeMap,
@@ -32,7 +32,7 @@ pub(crate) struct Complaints {
 }
 
 impl Complaints {
-    /// Follows the files in this directory, which may not exist yet.
+    /// Follows the files in this directory. The directory need not exist yet.
     pub(crate) fn follow(directory: PathBuf, ui: &Arc<Ui>) -> Result<Self, Failure> {
         let (ui, (end, ended)) = (Arc::clone(ui), channel::<()>());
         let work = move || {

@@ -1,7 +1,8 @@
 //! Shrinks a list to a minimal sublist that still has a given effect. This is the delta debugging of Zeller and Hildebrandt,
-//! "Simplifying and isolating failure-inducing input" (2002). This version only removes elements: first halves, then quarters and
-//! so on, then single elements, until none can be removed. With a deterministic test the result is 1-minimal: no single element
-//! can be removed from it. The search needs O(n²) tests at worst, and 2 log₂ n if only one of n elements matters.
+//! "Simplifying and isolating failure-inducing input" (2002). This version tests the list without a chunk, but never
+//! chooses a chunk to test on its own. The chunks are first halves, then quarters and so on, then single elements, until none can
+//! be removed. With a deterministic test the result is 1-minimal: no single element can be removed from it. For n elements, the
+//! search needs O(n²) tests at worst. It needs 2 log₂ n tests if a single element causes the effect.
 
 /// Searches for a minimal sublist of `all`. The test `still` returns true if a sublist still has the effect. The whole list is
 /// assumed to have the effect. An error from `still` ends the search, and is returned with the smallest sublist found so far.

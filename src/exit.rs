@@ -47,7 +47,8 @@ impl Exit {
         }
     }
 
-    /// Returns the more serious of two codes. A violation is the most serious result, then come errors, then unclear results.
+    /// Returns the more serious of two codes. A violation is more serious than an error, and an error is more serious than an
+    /// unclear result.
     pub(crate) fn worst(self, other: Self) -> Self {
         const ORDER: [Exit; 10] = [
             Exit::Fail,
@@ -84,9 +85,9 @@ impl Exit {
         }
     }
 
-    /// Interprets the exit code of the child process that ran one case of a campaign. An unexpected code counts as a bug, for
-    /// example if a signal killed the process. A usage error counts as an infrastructure error: it means that the target refused
-    /// the run, so whoever provides the target must fix the cause.
+    /// Interprets the exit code of the child process that ran one case of a campaign. An unexpected code counts as a bug. Such a
+    /// code occurs, for example, if a signal killed the process. A usage error counts as an infrastructure error. In a campaign, a
+    /// usage error means that the target refused the run, so whoever provides the target must fix the cause.
     pub(crate) fn of_case(code: u8) -> Self {
         match code {
             0 => Self::Pass,

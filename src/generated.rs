@@ -2,7 +2,7 @@
 
 use std::{env, fs, path::Path};
 
-/// Checks that a page has this title and this text. With `UPDATE_DOCS=1`, writes the page first.
+/// Checks that the page `docs/reference/<name>` has this title and this text. With `UPDATE_DOCS=1`, writes the page first.
 #[track_caller]
 pub(crate) fn assert_page(name: &str, title: &str, text: &str) {
     const UPDATE: &str = "UPDATE_DOCS=1 cargo test --lib reference_page";

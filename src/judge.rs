@@ -37,7 +37,7 @@ pub(crate) struct Looks<O: Operation> {
     pub(crate) shows: fn(&O::Call) -> bool,
     /// True if the final calls of a run read every key again.
     pub(crate) back: bool,
-    /// True if a history needs a successful call of each kind in order to pass.
+    /// True if a history can pass only if at least one call of each kind succeeded.
     pub(crate) each: bool,
 }
 
@@ -119,7 +119,7 @@ pub(crate) fn judge<O: Codec>(
             (checks, cap, Summary::new(&meta, history))
         }
         None => {
-            // For another tool's history, only check that some successful call shows the system's state.
+            // For an imported history, the coverage check has just one requirement: some successful call shows the system's state.
             let mut coverage = Coverage::<O>::new(if meta.imported { shows } else { is_read });
             if !meta.imported {
                 let last = meta.phases.final_reads.map(|window| window.from);
@@ -147,7 +147,7 @@ pub(crate) fn judge<O: Codec>(
             let cap = cap.map(|cap| told(cap, &checks));
             let passed = matches!(coverage.verdict, Verdict::Pass(_));
             // For an imported history, the coverage check is reported only if it did not pass, for example for lack of reads. If
-            // that history has just one call, the check is never reported, because no other call could contradict the one call.
+            // an imported history has a single call, the check is never reported, because a contradiction needs a second call.
             let enough = passed || history.spans().len() == 1;
             checks.extend((!(meta.imported && enough)).then_some(coverage));
             checks.extend(cap.as_ref().map(|cap| by(cap)));
@@ -156,7 +156,7 @@ pub(crate) fn judge<O: Codec>(
         }
     };
     let card = cap.map(|cap| cap.card(history));
-    // Only the HTML report needs the calls, and no HTML report is written for another tool's history.
+    // `with_calls` copies all calls into the report. Only the HTML page needs them, and an imported history gets no HTML page.
     let report = match meta.imported {
         true => Report::summarized(meta, history, checks, faults, summary),
         false => Report::summarized(meta, history, checks, faults, summary).with_calls(history),
@@ -172,8 +172,8 @@ pub(crate) fn judge<O: Codec>(
     }
 }
 
-/// Returns the messages to draw in the report, and how many there would be without the limit `MAX_MESSAGES`. If a finding says
-/// that a node lacked a value, only messages with that value are drawn.
+/// Selects the messages to draw in the report. If a finding says that a node lacked a value, only the messages with that value are
+/// selected. Returns the first `MAX_MESSAGES` of the selected messages, and the total number of selected messages.
 fn drawn(messages: &program::Messages, findings: &[FindingView]) -> (Vec<Passage>, usize) {
     let lacking = |view: &FindingView| Some(checkers::broadcast::lacking(&view.finding)?.1);
     let value = findings.iter().find_map(lacking);

@@ -1,5 +1,5 @@
-//! The library behind the program `schism`. It combines all other crates of the workspace. Depend on it only to build a version
-//! of the program with additional targets or workloads.
+//! The library behind the program `schism`. It combines all other crates of the workspace. You need this library only if you
+//! build a version of the program with additional targets or workloads.
 
 mod access;
 mod adapter_copy;
@@ -59,7 +59,7 @@ use crate::{
     terminal::Terminal,
 };
 
-/// The program, extended with targets and workloads of other crates.
+/// A builder that adds targets and workloads from other crates to the program `schism`, and then runs the program.
 ///
 /// ```no_run
 /// # use std::process::ExitCode;
@@ -164,8 +164,8 @@ fn program() -> ExitCode {
         complain(&failure, &terminal);
         failure.exit
     });
-    // Under `sudo`, the files of the runs belong to root, so make the invoking user their owner. `schism case` skips this step:
-    // it runs only one case of a campaign, and the command that runs the whole campaign changes the owner at the end.
+    // Under `sudo`, the files of the runs belong to root. Make the user who called `sudo` their owner. `schism case` skips this
+    // step: it runs only one case of a campaign, and the command that runs the whole campaign changes the owner at the end.
     if !matches!(cli.command, Command::Case(_)) {
         owner::give_back(terminal.runs());
     }

@@ -19,7 +19,7 @@ const LOG_BYTES: u64 = 16 << 20;
 const TOLD_BYTES: u64 = 4 << 20;
 /// The file name extensions of logs. Other fetched files are data.
 const LOGS: [&str; 4] = ["log", "err", "out", "txt"];
-/// The file with the offset of a node's clock, next to its logs.
+/// The name of the file that stores the offset of a node's clock. The file is in the same directory as the node's fetched logs.
 const CLOCK: &str = "clock.json";
 /// How many times to read a node's clock. The most precise reading is kept.
 const LOOKS: usize = 3;
@@ -106,7 +106,7 @@ pub(crate) fn read(dir: &Path) -> Vec<NodeLog> {
     logs
 }
 
-/// Reads the messages between the nodes, if the run simulated their network.
+/// Reads the messages that the nodes sent to each other. They were recorded only if the run simulated the network.
 pub(crate) fn messages(dir: &Path, meta: &RunMeta) -> program::Messages {
     let zero = meta.zero.and_then(|zero| zero.timestamp_nanos_opt());
     zero.map_or_else(program::Messages::default, |zero| {

@@ -34,7 +34,7 @@ pub(crate) fn is_here(program: &str) -> bool {
         .is_ok_and(|lacks| lacks.stdout.is_empty())
 }
 
-/// Returns whether root can find a program on a node. If the login user cannot become root, searches as that user instead.
+/// Returns whether root can find a program on a node. If the login user cannot become root, searches as the login user.
 pub(crate) fn is_on(remote: &dyn Remote, program: &str) -> bool {
     let look = look_for(&[program]);
     let lacks = remote

@@ -7,7 +7,7 @@ use serde::{Deserialize, Deserializer, Serialize, de};
 /// A remote host.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub(crate) struct NodeSpec {
-    /// The short name. Without one, nodes are named `n1`, `n2` and so on.
+    /// The node's short name. Nodes that have no name are called `n1`, `n2` and so on.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) name: Option<String>,
     /// The host name or address.
@@ -158,7 +158,7 @@ impl fmt::Display for NodeSpec {
     }
 }
 
-/// The pods of a Kubernetes cluster that are the nodes.
+/// A selection of Kubernetes pods. Each selected pod is one node of the system under test.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct PodsSpec {
     /// The namespace of the pods.

@@ -1,4 +1,4 @@
-//! Finds schism's own executable. schism copies this file to nodes, and also runs it once for each case of a campaign.
+//! Finds schism's own executable. schism copies the executable to nodes, and also starts it once for each run of a campaign.
 
 use std::path::PathBuf;
 

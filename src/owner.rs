@@ -48,8 +48,8 @@ pub(crate) fn give_back(runs: &Path) {
     }
 }
 
-/// Changes the owner of a file, or of a folder with its content. Follows no links, because the user may replace files in the
-/// meantime.
+/// Transfers a file, or a folder with its content, from root to the caller of `sudo`. Follows no symbolic links, because the user
+/// could replace a file with a link to one of root's other files while this function runs.
 fn give(folder: impl AsFd, name: &CStr, to: Caller) -> io::Result<()> {
     let status = statat(&folder, name, AtFlags::SYMLINK_NOFOLLOW)?;
     if status.st_uid == 0 {

@@ -21,7 +21,7 @@ use crate::{
 
 /// The file name of the report for people.
 pub(crate) const PAGE: &str = REPORT;
-/// The greatest number of findings with a folder of their own.
+/// The greatest number of findings that get a folder of their own.
 const MAX_FOLDERS: usize = 50;
 
 impl From<OnUnknown> for junit::OnUnknown {
@@ -137,7 +137,7 @@ fn page(dir: &RunDir, name: &str, render: &dyn Fn() -> String, ui: &Ui) -> Exit 
     }
 }
 
-/// Writes a folder for each finding, with one file for machines and one for people.
+/// Writes a folder for each finding. The folder has `finding.json` for programs and `explain.md` for people.
 fn findings(dir: &RunDir, report: &Report, ui: &Ui) -> Exit {
     let all = VerdictFile::new(report, 0).findings;
     let mut exit = Exit::Pass;
@@ -156,7 +156,8 @@ fn folder(number: usize, code: &str) -> String {
     format!("findings/{}", safe_name(&format!("{number}-{code}")))
 }
 
-/// Writes a file for each finding with the calls that prove the finding. `schism check` can read these files.
+/// Writes `minimal.jsonl` into the folder of each finding. The file has the calls that prove the finding, and `schism check` can
+/// read it.
 pub(crate) fn minimal(dir: &RunDir, judged: &Judged) -> Result<(), Failure> {
     for view in judged.report.findings.iter().take(MAX_FOLDERS) {
         let folder = folder(view.number, &view.finding.code);
@@ -167,7 +168,7 @@ pub(crate) fn minimal(dir: &RunDir, judged: &Judged) -> Result<(), Failure> {
     Ok(())
 }
 
-/// Returns a path for CI services: relative to the current folder if possible.
+/// Formats a path for use by CI services. The result is relative to the current folder if the path is inside that folder.
 pub(crate) fn from_here(path: &Path) -> String {
     let here = std::env::current_dir().and_then(|here| here.canonicalize());
     let within = here.ok().and_then(|here| path.strip_prefix(here).ok());

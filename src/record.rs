@@ -11,9 +11,9 @@ use crate::exit::Failure;
 
 /// The file in a run directory that lists the faults to undo (the ledger).
 pub(crate) const LEDGER: &str = "ledger.jsonl";
-/// The file with the steps of all faults.
+/// The file that records each step of each fault, such as its injection and its healing.
 pub(crate) const FAULTS: &str = "faults.jsonl";
-/// The file with the orders that were sent to the nemesis, and with its answers.
+/// The file that records the requests to the nemesis, which injects the faults. It also records the answers of the nemesis.
 pub(crate) const ORDERS: &str = "orders.jsonl";
 /// The file that says how to reach the run's nodes.
 pub(crate) const ACCESS: &str = "cluster.json";

@@ -1,5 +1,5 @@
-//! The list of all targets, which are the systems that schism can test. Every target has options of its own type. This module
-//! hides these types from the rest of the program.
+//! The list of all targets, which are the systems that schism can test. Each target defines its own Rust type for its
+//! options. This module hides these types from the rest of the program.
 
 use std::{path::Path, sync::OnceLock};
 
@@ -111,8 +111,8 @@ impl Entry {
         service.map_err(|why| Failure::usage(format!("target: {}: {why}", self.name)))
     }
 
-    /// Returns a word such as `serializable` if the options change what the target promises. The names of runs contain this
-    /// word.
+    /// Returns a word for the guarantee that the options select, such as `serializable`. Returns `None` if the options do not change
+    /// what the target promises. The word becomes part of the name of a run.
     pub(crate) fn variant(&self, options: &Mapping) -> Option<String> {
         match self.target {
             Target::Product(made) | Target::Program(made) => (made.variant)(&self.own(options)),
@@ -129,7 +129,7 @@ impl Entry {
         }
     }
 
-    /// Reads the options of the target.
+    /// Deserializes the entries of `options` that belong to this target.
     pub(crate) fn options<T: serde::de::DeserializeOwned>(
         &self,
         options: &Mapping,
@@ -139,7 +139,7 @@ impl Entry {
         read.map_err(|why| Failure::usage(format!("target: {}: {why}", self.name)))
     }
 
-    /// Returns only the options that belong to this target. The argument also contains the defaults of all other targets.
+    /// Returns the entries of `options` that belong to this target. `options` also contains the defaults of all other targets.
     fn own(&self, options: &Mapping) -> Mapping {
         let own = options.iter().filter(|(name, _)| {
             let name = name.as_str().unwrap_or_default();
@@ -272,7 +272,7 @@ pub(crate) fn targets() -> &'static [Entry] {
             Entry {
                 target: Target::Embedded,
                 name: "embedded",
-                about: "a small replicated store, real processes on this machine; no prerequisites",
+                about: "a small replicated store that runs as real processes on this machine; no prerequisites",
                 options: vec![
                     "nodes",
                     "mode",
@@ -328,7 +328,7 @@ pub(crate) fn keys() -> &'static [&'static str] {
     })
 }
 
-/// Returns the options of all products. Each item has the target's name, and the option's name, default and description.
+/// Returns the options of all products. Each item is (name of the target, name of the option, default, description).
 pub(crate) fn described() -> impl Iterator<Item = (&'static str, String, Value, &'static str)> {
     targets().iter().flat_map(|entry| {
         let made = match entry.target {
@@ -388,10 +388,12 @@ pub(crate) fn name_of(target: &str) -> String {
 
 /// Returns the message that there is no such target, with a list of all targets.
 pub(crate) fn unknown(name: &str) -> String {
-    if LACKING.contains(&name) {
+    // The feature `postgres` also builds the target `patroni`.
+    let feature = if name == "patroni" { "postgres" } else { name };
+    if LACKING.contains(&feature) {
         return format!(
             "this build does not include {name}; to add it, run this in the schism checkout: {}",
-            adding(name)
+            adding(feature)
         );
     }
     let nearest = targets()

@@ -1,4 +1,4 @@
-//! Checks recorded runs for `schism check RUN`, and for every other command that needs their findings.
+//! Checks recorded runs. `schism check RUN` uses this module, and so does every other command that needs the findings of a run.
 
 use std::path::Path;
 
@@ -111,7 +111,7 @@ pub(crate) fn judge_and_seal(
     let store = terminal.store()?;
     let said = match pages::publish(&store, dir, &judged.report, exit, on_unknown, ui) {
         Ok(_) => format!(
-            "{} had not been checked when it ended; it is complete now",
+            "{} had not been checked when it ended; its verdict is now written",
             dir.id()
         ),
         // The caller still prints the result.

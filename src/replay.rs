@@ -39,7 +39,7 @@ pub(crate) struct Replay {
     pub(crate) classes: Vec<String>,
     /// The time span of the original violation.
     pub(crate) seen: Option<(Nanos, Nanos)>,
-    /// The default path for a configuration made from this run.
+    /// The default path of the file to which the shrunk configuration is written.
     pub(crate) home: PathBuf,
     /// True if a try stops as soon as a violation is detected.
     pub(crate) fast: bool,
@@ -58,7 +58,7 @@ pub(crate) enum Tried {
         /// The duration of the try.
         took: Duration,
     },
-    /// The try could not be completed because of an infrastructure error, which is not the target's fault.
+    /// The try could not be completed because of an infrastructure error. The target is not to blame.
     Broken(String),
     /// The user stopped the try.
     Interrupted,
@@ -151,7 +151,7 @@ impl Replay {
             true => nemesis::script(&ledger, &steps(&dir)?)?,
             false => Vec::new(),
         };
-        // Keep only the faults that began before the planned end of the run, because a script must lie within the run.
+        // Keep only the faults that began before the planned end of the run, because no line of a script may begin later.
         let within = |line: &Line| line.at.is_some_and(|at| at < config.run.time);
         replay.set_script(lines.into_iter().filter(within).collect())?;
         Ok(replay)
@@ -168,7 +168,7 @@ impl Replay {
     }
 
     /// Returns the script of faults: which fault begins when, and for how long. A configuration without a script is an error:
-    /// the user has to run it first, and then name that run.
+    /// the user has to run that configuration first, and then pass the resulting run to `schism shrink`.
     pub(crate) fn script(&self) -> Result<Vec<Line>, Failure> {
         match self.config()?.schedule.arrangement {
             Arrangement::Script(lines) => Ok(lines),

@@ -19,7 +19,7 @@ const REVISIONS: &str = "revisions.jsonl";
 struct Line {
     /// The index of the call's completion in the history.
     completed: u32,
-    /// The position in the system's own order.
+    /// The position of the call in the system's own order of calls.
     revision: i64,
 }
 
@@ -31,7 +31,7 @@ pub(crate) struct Revisions {
 }
 
 impl Revisions {
-    /// Prepares the file in this run's directory.
+    /// Returns a sink that writes to the run directory `dir`. The file is not created until the first revision arrives.
     pub(crate) fn new(dir: &RunDir) -> Self {
         Self {
             path: dir.path().join(REVISIONS),

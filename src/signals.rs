@@ -56,7 +56,7 @@ pub(crate) struct Signals {
 static SIGNALS: Mutex<Option<Arc<Signals>>> = Mutex::new(None);
 
 impl Signals {
-    /// Installs the signal handlers. From now on, no signal ends the program directly.
+    /// Installs the signal handlers. From now on, SIGINT and SIGTERM only set flags, and do not end the program directly.
     pub(crate) fn watch() -> Result<Arc<Self>, Failure> {
         let mut there = SIGNALS.lock().unwrap_or_else(PoisonError::into_inner);
         if let Some(signals) = &*there {

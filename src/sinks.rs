@@ -20,7 +20,7 @@ pub(crate) struct Notices {
 }
 
 impl Notices {
-    /// Creates a sink that shows messages on this output.
+    /// Creates a sink that shows the driver's messages through `ui`.
     pub(crate) fn new(ui: &Arc<Ui>, nodes: &Nodes) -> Self {
         Self {
             ui: Arc::clone(ui),
@@ -71,7 +71,7 @@ pub(crate) struct Calls<O: Operation> {
 }
 
 impl<O: Operation> Calls<O> {
-    /// Creates a sink that shows calls on this output.
+    /// Creates a sink that shows calls through `ui`.
     pub(crate) fn new(ui: &Arc<Ui>, nodes: &Nodes) -> Self {
         Self {
             ui: Arc::clone(ui),

@@ -1,6 +1,6 @@
-//! Tracks and removes the data that a run stores on existing servers, which schism did not start. A run keeps all its data under
-//! one name. The name is recorded before anything is created, and the record is deleted only after the data has been removed. If
-//! a run was killed, `schism heal` or the next run against the same servers removes the data that was left behind.
+//! Tracks and removes the data that a run stores on existing servers, that is, on servers that schism did not start. A run keeps
+//! all its data under one name. The name is recorded before anything is created, and the record is deleted only after the data has
+//! been removed. If a run was killed, `schism heal` or the next run against the same servers removes the data that was left behind.
 
 use std::{path::Path, sync::Arc};
 
@@ -67,7 +67,7 @@ impl Space {
         self.service_at(|_| true)
     }
 
-    /// Returns one system for each server. Each of these systems knows only its own server.
+    /// Returns a separate `System` for each server. Each `System` is attached to that one server and does not know the others.
     pub(crate) fn each(&self) -> Result<Vec<Arc<dyn System>>, Failure> {
         let alone = |which: usize| {
             let service = self.service_at(|place| place == which)?;
@@ -120,7 +120,7 @@ pub(crate) fn settle(dir: &Path) {
     let _ = std::fs::remove_file(dir.join(FILE));
 }
 
-/// Removes the data that a run left on servers. Returns a description of it, or `None` if there was nothing.
+/// Removes the data that a run left on servers. Returns a description of that data, or `None` if the run left nothing.
 pub(crate) fn clear(dir: &Path) -> Result<Option<String>, Failure> {
     let space = read(dir)?;
     space.map(|space| space.clear(dir)).transpose()

@@ -35,7 +35,8 @@ impl Decoration {
 }
 
 /// Returns true if the locale uses UTF-8. As in setlocale(3), `LC_ALL` takes precedence over `LC_CTYPE`, and `LC_CTYPE` over
-/// `LANG`. Containers often set none of these variables. In that case, UTF-8 is the better guess.
+/// `LANG`. Containers often set none of these variables. In that case this function returns true, because UTF-8 is the more
+/// likely encoding.
 fn utf8_locale() -> bool {
     ["LC_ALL", "LC_CTYPE", "LANG"]
         .iter()

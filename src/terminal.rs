@@ -10,7 +10,8 @@ use runner::store::Store;
 
 use crate::{args::Cli, exit::Failure, style::Decoration};
 
-/// The output streams of the program. The decorations of a stream say whether it uses colours and non-ASCII characters.
+/// The output streams of the program. The decorations of a stream say whether it uses colours and non-ASCII characters. This type
+/// also holds two paths from the command line: the folder of runs and the baseline file.
 #[derive(Debug, Clone)]
 pub(crate) struct Terminal {
     runs: std::path::PathBuf,
@@ -106,7 +107,7 @@ impl Terminal {
         style(self.err, io::stderr())
     }
 
-    /// Returns true if standard error is a terminal that can be redrawn.
+    /// Returns true if standard error is a terminal that can be redrawn. Returns false if `CI` is set or `TERM` is `dumb`.
     pub(crate) fn is_live(&self) -> bool {
         io::stderr().is_terminal()
             && std::env::var_os("CI").is_none()

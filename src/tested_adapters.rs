@@ -1,5 +1,6 @@
-//! Remembers which adapters have passed their tests, in `adapters.json` next to the runs. An adapter tells schism how to call a
-//! database. Adapters are identified by the contents of their files, so an adapter that was changed must be tested again.
+//! Remembers which adapters have passed their tests. An adapter tells schism how to call a database. The list is stored in the file
+//! `adapters.json`, in the folder of runs. Adapters are identified by the contents of their files, so an adapter that was changed
+//! must be tested again.
 
 use std::{
     collections::BTreeMap,
@@ -14,9 +15,10 @@ use sha2::{Digest, Sha256};
 
 use crate::exit::Failure;
 
-/// The file name in the folder of runs.
+/// The name of the file that lists the tested adapters.
 const FILE: &str = "adapters.json";
-/// The maximum size of one file of an adapter. A larger file is probably not a part of the adapter.
+/// The size limit, in bytes, for a file that is named in an adapter's command line. A larger file is not read, because it is
+/// probably not a part of the adapter.
 const LARGEST: u64 = 1 << 20;
 
 /// The name of an adapter, and the time at which it passed its tests.

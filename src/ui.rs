@@ -1,8 +1,8 @@
-//! Shows the progress and the messages of a run. A terminal gets a status block that is redrawn, other streams get plain lines,
-//! and machines get JSON lines.
+//! Shows the progress and the messages of a run. A terminal gets a status block that is redrawn in place. A file or pipe gets
+//! plain lines instead. Other programs can ask for the events as JSON lines.
 //!
-//! Each event is also a line of `events.jsonl` in the run directory. Messages for people go to standard error, messages
-//! for machines to standard output, so that either can be redirected.
+//! Each event is also a line of `events.jsonl` in the run directory. Messages for people go to standard error, and the JSON lines
+//! go to standard output, so that each can be redirected separately.
 
 use std::{
     sync::{Mutex, PoisonError},
@@ -34,7 +34,7 @@ const HEARTBEAT: Duration = Duration::from_secs(10);
 /// How often the progress is written to the run directory.
 const TELLING: Duration = Duration::from_secs(1);
 
-/// The output of a run, for people and machines.
+/// The output of a run, for people and for other programs.
 pub(crate) struct Ui {
     terminal: Terminal,
     /// True if events go to standard output as JSON lines.
@@ -182,7 +182,7 @@ impl Ui {
         self.log(text);
     }
 
-    /// Reports a violation that is seen while the run goes on. The checkers describe it later, with its proof.
+    /// Reports a violation that was detected during the run. After the run, the checkers describe the violation and prove it.
     pub(crate) fn alarm(&self, alarm: &Alarm) {
         let what = inert(&alarm.what, 500);
         let mut state = self.state();
@@ -362,7 +362,7 @@ impl Ui {
         }
     }
 
-    /// Writes an event for machines.
+    /// Writes a JSON event to `events.jsonl`, and also to standard output if JSON output was requested.
     pub(crate) fn emit(&self, kind: &str, fields: Value) {
         let mut event =
             json!({ "v": 1, "t": round(self.began.elapsed().as_secs_f64()), "type": kind });
@@ -484,7 +484,8 @@ impl Drop for Follower {
     }
 }
 
-/// Prints the final JSON events (an error and a verdict) for a run that never started, so that its stream ends like any other.
+/// Prints the final JSON events (an error and a verdict) for a run that never started. The JSON output then ends in the same
+/// way as for any other run.
 pub(crate) fn last_words(failure: &Failure, say: impl Fn(&str)) {
     let lines = [
         json!({ "v": 1, "t": 0.0, "type": "error", "text": failure.message }),

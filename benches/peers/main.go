@@ -27,7 +27,7 @@ import (
 )
 
 func main() {
-	timeout := flag.Duration("timeout", time.Minute, "how long one file may be judged")
+	timeout := flag.Duration("timeout", time.Minute, "time limit for checking one file")
 	flag.Parse()
 	for _, path := range flag.Args() {
 		began := time.Now()

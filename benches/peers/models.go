@@ -1,4 +1,5 @@
-// Porcupine models of a register and of a key-value store. The benchmarks use them to compare Porcupine with schism's checker.
+// Models of a register and of a key-value store for Porcupine, a linearizability checker in Go. The benchmarks use these models
+// to compare Porcupine with schism's checker.
 
 package main
 
@@ -10,7 +11,8 @@ import (
 
 var seed = maphash.MakeSeed()
 
-// An operation on a register, or on a string in a key-value store.
+// An operation on a register, or on a string in a key-value store. f is the name of the operation, and a is its argument.
+// For a cas, a is the expected value and b is the new value.
 type input struct {
 	key  string
 	f    string
@@ -30,7 +32,8 @@ type output struct {
 	read value
 }
 
-// Returns the model of a register with read, write and cas.
+// Returns the model of a register with read, write and cas. If nilIsValue is true, a read that returns nothing means that the
+// register is empty. Otherwise such a read is legal in every state.
 func register(initial value, nilIsValue bool) porcupine.Model {
 	return porcupine.Model{
 		PartitionEvent: byKey,

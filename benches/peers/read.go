@@ -19,7 +19,7 @@ type history struct {
 	events []porcupine.Event
 }
 
-// An op as it is written in the file.
+// An op: the invocation or the completion of a call. The fields hold the text from the file.
 type op struct {
 	process, kind, f, key, value string
 }
@@ -98,7 +98,7 @@ func (p *pairing) add(o op) error {
 	return nil
 }
 
-// Returns the events without failed calls. Each call that is still open gets a return event at the end.
+// Returns the events, leaving out those of failed calls. Each call whose outcome is unknown gets a return event at the end.
 func (p *pairing) finish() []porcupine.Event {
 	kept := p.events[:0]
 	ended := map[int]bool{}
@@ -191,7 +191,7 @@ func parse(line string) (one op, log, ok bool) {
 	return op{process: words[0], kind: words[1][1:], f: words[2][1:], value: words[3]}, true, true
 }
 
-// Returns the value of an EDN field: the text after name, up to the comma or brace that ends the field.
+// Returns the value of an EDN field: the text that follows `name` in `line`, up to the comma or brace that ends the field.
 func field(line, name string) string {
 	at := strings.Index(line, name)
 	if at < 0 {

@@ -1,6 +1,6 @@
 //! Measures how long it takes to judge transactions that are already in memory. The histories come from a simulated store that
-//! runs one transaction at a time. The store has 20 clients, which use 10 keys at a time. Each key is replaced by a new one after
-//! 32 writes, as in the histories of `examples/generate.rs`. `SCHISM_BENCH_TXNS=1000000` sets the number of transactions.
+//! runs one transaction at a time. The store has 20 clients, and they all use the same 10 keys. Each key is replaced by a new one
+//! after 32 writes, as in the histories of `examples/generate.rs`. `SCHISM_BENCH_TXNS=1000000` sets the number of transactions.
 
 use std::{collections::BTreeMap, time::Instant};
 
@@ -13,7 +13,7 @@ use rand_pcg::Pcg64Mcg;
 use schism_checkers::{Budget, Checker, Isolation, Verdict, txn::Level};
 
 /// Returns the history of a store that runs one transaction at a time. The keys hold lists if `lists` is true, and are registers
-/// otherwise. If `stale` is true, one read of a list near the end is stale.
+/// otherwise. If `stale` is true, one read near the end of the history returns a stale list.
 fn history(txns: usize, lists: bool, stale: bool) -> History<Txn> {
     let mut rng = Pcg64Mcg::seed_from_u64(1);
     let mut keys: Vec<(i64, i64)> = (0..10).map(|k| (k, 0)).collect();

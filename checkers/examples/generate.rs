@@ -1,5 +1,5 @@
-//! Generates large histories in Jepsen's EDN format from a seed. A history is correct by construction, or has one planted
-//! violation.
+//! Generates large random histories, and prints them in Jepsen's EDN format. The same seed gives the same history. A history is
+//! correct by construction, or has one planted violation.
 //!
 //! ```text
 //! cargo run --release -p schism-checkers --example generate -- register ops=10000 clients=20 values=5 > h.edn
@@ -10,12 +10,13 @@
 //! generates transactions on registers. Each transaction has one to four steps. After transactions have written a key 32 times,
 //! a new key takes its place.
 //!
-//! The options, with their defaults, are `ops=10000 clients=10 keys=1 values=0 info=0 plant=0 seed=1`. `values=0` makes all
-//! values distinct. `info` says how many of every thousand mutations have an unknown outcome. `plant=1` changes one read in the
-//! last tenth of the history to return a stale value, which no valid order of the calls can explain.
+//! The options, with their defaults, are `ops=10000 clients=10 keys=1 values=0 info=0 plant=0 seed=1`. `ops` is the number of
+//! calls. `values` is the number of different values that `register` writes, and `values=0` makes all values distinct. `info`
+//! says how many of every thousand mutations have an unknown outcome. `plant=1` changes one read in the last tenth of the history
+//! to return a stale value, which no valid order of the calls can explain.
 //!
-//! Each call takes effect on an object in memory, at one moment between its start and its end. However, a call with an
-//! unknown outcome may never take effect.
+//! Each call takes effect on an object in memory, at one moment between its start and its end. The exception is a call with
+//! an unknown outcome, which takes effect only half of the time.
 
 use std::{
     cmp::Reverse,

@@ -5,12 +5,12 @@
 //! read proves a violation if it returns one of these:
 //! - two values, or a value in some rows and nothing in others: the read saw a part of a commit (a fractured read: Bailis et
 //!   al., RAMP, 2014);
-//! - a value whose writes all failed: the read came before the abort, or a write was not really aborted (G1a: Adya,
-//!   "Weak Consistency", 1999, section 3.1);
+//! - a value whose writes all failed: either the read saw a write before that write was aborted, or a write was not really
+//!   aborted (G1a: Adya, "Weak Consistency", 1999, section 3.1);
 //! - a value that no call wrote, or that was written only after the read.
 //!
-//! **Sound** (all reported violations are real) if no value is written twice to a table, and the system promises read atomic
-//! isolation or stronger. A finding about a failed write is real even if the system promises only read committed isolation.
+//! **Sound** (all reported violations are real) if no value is written twice to a table, and the system promises at least the
+//! isolation level *read atomic*. A finding about a failed write is real even if the system promises only *read committed*.
 //! **Complete** (no violation is missed) for the anomalies above. O(n·r) for n calls and r rows. The checker follows Jepsen's
 //! `dirty-reads` test of Galera.
 

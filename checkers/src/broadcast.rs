@@ -1,8 +1,8 @@
 //! The checker `broadcast`: every message that is sent to one node eventually reaches all nodes.
 //!
 //! A message is *known* if a node acknowledged it or returned it in a read. Since messages may take some time to spread, a node
-//! may lack known messages during the run. The checker only looks for missing messages in the last read of each node, and only if
-//! this read began at least two seconds after the last message was sent. It reports
+//! may lack known messages during the run. So the checker ignores missing messages in all but the last read of each node. It also
+//! ignores them in that read if the read began less than two seconds after the last message was sent. The checker reports
 //! - `forgotten-message`: the last read of a node lacks a message that this node returned earlier;
 //! - `missing-message`: the last read of a node lacks a known message that this node never returned;
 //! - `phantom-value`: a read (not necessarily the last) contains a message that nobody sent;
@@ -42,7 +42,7 @@ impl Checker<Set> for Everywhere {
     }
 
     fn decides(&self) -> String {
-        "in the end every node has every message that was acknowledged or read, and none that nobody sent"
+        "in the end every node has every message that was acknowledged or read, and no message that was never sent"
             .to_owned()
     }
 

@@ -6,8 +6,8 @@
 //!   did not fail.
 //! - *Integrity*: once a node has reported a decision, it never says that nothing is decided. Other nodes may still say so, since
 //!   they may not have learned the decision yet.
-//! - *Termination* is not judged, since it is not a safety property. Decisions that no client ever learned are only counted. If
-//!   no decision was ever learned, the verdict is `unknown`.
+//! - *Termination* is not judged, since it is not a safety property. If no client ever learned a decision for some key, the
+//!   checker counts that key but reports no violation. If this is true of all keys, the verdict is `unknown`.
 //!
 //! **Sound** (all reported violations are real) **and complete** (no violation is missed) for these properties of the answers.
 //! O(n log n). The definitions follow Lamport, "The Part-Time Parliament", 1998, and Cachin, Guerraoui & Rodrigues,
@@ -68,7 +68,7 @@ impl Checker<Consensus> for Agreement {
             if let Outcome::Ok(ConsensusReturn::Decided(Some(value))) = span.outcome {
                 answers += 1;
                 let first = decision.decided.entry(value).or_insert(at);
-                // Prefer the answer that ended first, because the value must have been proposed before any answer named it.
+                // Keep the answer that ended first. It is the strictest test of validity: the proposal must precede even this answer.
                 if history.spans()[*first].completed > span.completed {
                     *first = at;
                 }

@@ -1,9 +1,9 @@
 //! The checker `counter`: every value that was read from a counter must be explained by the additions and subtractions.
 //!
 //! Each value must lie between two bounds. The lower bound is the sum of the additions acknowledged before the read began, minus
-//! all subtractions that may have happened. The upper bound is the sum of all additions that may have happened, minus the
-//! subtractions acknowledged before the read began. An addition of unknown outcome may have happened at any moment after its
-//! invocation. A failed addition did not happen.
+//! all subtractions that may have happened before the read ended. The upper bound is the sum of all additions that may have
+//! happened before the read ended, minus the subtractions acknowledged before the read began. An addition of unknown outcome may
+//! have happened at any moment after its invocation. A failed addition did not happen.
 //!
 //! **Sound**: all reported violations are real. **Incomplete**: the checker only compares a value with the bounds. It does not
 //! check whether the value is the sum of a subset of the additions, nor whether the reads agree with each other. The check takes
@@ -40,11 +40,14 @@ pub struct EventualBounds;
 #[derive(Debug, Clone, Copy, Default)]
 pub struct ConvergingBounds;
 
-/// The reads that must include all acknowledged additions.
+/// The choice of which reads must be current, that is, must include all acknowledged additions.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Current {
+    /// Every read.
     All,
+    /// The read with the highest value among the reads after the last addition (see `highest`).
     HighestAtTheEnd,
+    /// The same read as for `HighestAtTheEnd`, and also the last read of each node (see `settled`).
     LastOfEachNode,
 }
 
@@ -196,7 +199,7 @@ fn judge(history: &History<Counter>, current: Current) -> Verdict {
                 true => i128::MIN,
                 false => low,
             };
-            // Use simpler words if there are only additions.
+            // If the counter has no subtractions, the explanation of a finding can be simpler.
             let only_up = one.down[1].0.is_empty();
             let (code, title, why) = match () {
                 () if value < low && only_up => (
@@ -221,7 +224,7 @@ fn judge(history: &History<Counter>, current: Current) -> Verdict {
                     "counter-too-low",
                     "counter too low",
                     format!(
-                        "it cannot have been less than {low}: that much was left of the additions acknowledged \
+                        "it cannot have been less than {low}: that much would remain of the additions acknowledged \
                              by {}, even if every subtraction requested by {} took effect",
                         span.start,
                         span.end.unwrap_or_default()
@@ -268,7 +271,8 @@ fn judge(history: &History<Counter>, current: Current) -> Verdict {
     })
 }
 
-/// Returns the last read of each node. Omits a read that began before all additions had time to replicate.
+/// Returns the last read of each node. Omits a node whose last read began less than `PATIENCE` after the last addition, because
+/// the additions may not have reached that node yet.
 fn settled(history: &History<Counter>, one: &One) -> BTreeSet<usize> {
     let spans = history.spans();
     let additions = spans.iter().filter(|span| span.call.op != CounterOp::Read);
@@ -309,8 +313,8 @@ fn highest(history: &History<Counter>, one: &One) -> Option<usize> {
 }
 
 /// Returns the calls that prove that a read cannot have returned `value`. The proof contains the read, and all calls that could
-/// have moved the counter towards the value. It also contains as few as possible of the calls that certainly moved the counter
-/// away from the value. Takes O(n log n) time.
+/// have moved the counter towards the value. Of the calls that certainly moved the counter away from the value, the proof
+/// contains only as many as it needs. Takes O(n log n) time.
 fn proof(history: &History<Counter>, at: usize, value: i128) -> Vec<usize> {
     let read = &history.spans()[at];
     let own = match read.call.op {

@@ -88,7 +88,8 @@ impl<O: Codec> Coverage<O> {
         self
     }
 
-    /// Sets the shortest window that is expected to contain a read. The default is half a second.
+    /// Sets the minimum length of the windows that are checked. A shorter window need not contain a read. The default is half a
+    /// second.
     pub fn shortest_window(mut self, shortest: Duration) -> Self {
         self.shortest = shortest;
         self
@@ -105,7 +106,7 @@ impl<O: Codec> Checker<O> for Coverage<O> {
     }
 
     fn limits(&self) -> &'static str {
-        "never fails; a run is unknown if it did not read where violations would appear"
+        "never fails; the verdict is unknown if the run made no reads that could reveal a violation"
     }
 
     fn check(&self, history: &History<O>, _: Budget) -> Verdict {
@@ -377,7 +378,8 @@ impl<O: Codec> Coverage<O> {
     }
 }
 
-/// Counts the calls to each side of a partition while the partition was in force. Returns the sides that got no calls.
+/// Returns the sides of a partition that got no calls while the partition was in force. Also adds each side's number of calls to
+/// `evidence`.
 fn silent<O: Codec>(
     fault: &FaultSpan,
     (from, until): (Nanos, Nanos),
@@ -395,7 +397,7 @@ fn silent<O: Codec>(
     for span in asked.filter(|span| span.node.is_some()) {
         *calls.entry(history.node_name(span)).or_default() += 1;
     }
-    // Only count nodes that clients talked to. Some nodes may have no client, and some histories do not name the nodes.
+    // Skip a side if the history names none of its nodes. Some nodes may have no client, and some histories name no nodes at all.
     let known: BTreeSet<&str> = history.nodes().iter().map(|(_, name)| name).collect();
     let sides = fault
         .sides

@@ -9,13 +9,15 @@
 //! - if only another strong read saw the row, the two strong reads contradict each other: `divergent-reads`.
 //!
 //! In addition, no read may see a row that was never written (`phantom-value`), a row whose writes all failed (`G1a`), or a
-//! row that was only written after the read (`future-read`).
+//! row whose write began after the read had ended (`future-read`).
 //!
-//! **Sound** (all reported violations are real) for systems whose strong reads are linearizable. Strong reads that overlap may
-//! differ in rows whose writes have unknown outcomes, since these writes may take effect between the reads. **Complete** for
-//! violations that a single strong read and one earlier call can prove. The check takes O(s·r log r) time for s strong reads and r
-//! rows. The checker follows Jepsen's `dirty-read` tests of Elasticsearch and Crate. Those tests expect all strong reads at the
-//! end of the history, and cannot judge a strong read that comes earlier.
+//! **Sound** (all reported violations are real) for systems whose strong reads are linearizable. Two strong reads that overlap in
+//! time may disagree about a row whose write has an unknown outcome, since that write may take effect between the two reads.
+//! **Complete** for violations that a single strong read and one earlier call can prove.
+//!
+//! The check takes O(s·r log r) time for s strong reads and r rows. The checker follows Jepsen's `dirty-read` tests of
+//! Elasticsearch and Crate. Those tests expect all strong reads at the end of the history, and cannot judge a strong read that
+//! comes earlier.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -41,8 +43,9 @@ struct Row {
     tried: Option<usize>,
     /// The first write that failed.
     failed: Option<usize>,
-    /// The first acknowledged write of the row, the first read of the row, and the first strong read that returned it. Each of
-    /// these calls comes with the event that ended it, because the row certainly exists from that event on.
+    /// The evidence that the row exists, by kind: an acknowledged write, a single-row read that saw the row, and a strong read that
+    /// returned it. Each entry describes the call of its kind that ended first: the event that ended the call, and the call's
+    /// position in the history. The row certainly exists from that event on.
     certain: [Option<(Index, usize)>; 3],
     /// Among the reads and strong reads that saw the row, the one that ended first.
     seen: Option<(Index, usize)>,
@@ -349,7 +352,7 @@ mod tests {
         }
     }
 
-    /// Simulates reads of rows that are being written. A broken store lets reads see some rows that it never commits.
+    /// Simulates reads of rows that are being written. If `broken` is set, reads see some rows that the store never commits.
     fn run(seed: u64, broken: bool) -> History<Documents> {
         let mut rng = Pcg64Mcg::seed_from_u64(seed);
         let (mut asked, mut rows, mut dirty) = (0, BTreeSet::new(), BTreeSet::new());

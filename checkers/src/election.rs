@@ -38,7 +38,7 @@ impl Checker<Election> for OneLeaderPerTerm {
     }
 
     fn limits(&self) -> &'static str {
-        "sound for systems with terms; incomplete: leaders that no answer named are not detected"
+        "sound for systems with terms; incomplete: a leader that appears in no answer is not detected"
     }
 
     fn check(&self, history: &History<Election>, _: Budget) -> Verdict {
@@ -86,7 +86,7 @@ impl Checker<Election> for OneLeaderPerTerm {
     }
 }
 
-/// An answer: its position in the history, the term that it reports, and the index of its call.
+/// An answer: the index of its event in the history, the term that it reports, and the position of its call in `History::spans`.
 type Answer = (Index, i64, usize);
 
 /// Compares the term in each answer with the highest term that the same node had reported before the call began.

@@ -26,7 +26,7 @@ use crate::{
     words::{Words, capital, on_key},
 };
 
-/// A checker of writes to resources that locks protect.
+/// A checker of writes to lock-protected resources.
 #[derive(Debug, Clone, Copy, Default)]
 pub struct Fencing;
 

@@ -2,7 +2,7 @@
 //! the others are counted.
 //!
 //! The clearest violation is the one with the fewest calls. If there is a tie, the violation that ended first wins. A
-//! description is only written for a violation that is clearer than all earlier ones of its kind. A million violations
+//! description is written only if the violation is clearer than all earlier ones of its kind. A million violations
 //! therefore cost a million comparisons but only a few sentences.
 
 use std::collections::BTreeMap;
@@ -46,8 +46,8 @@ impl<'a, O: Operation> Findings<'a, O> {
         }
     }
 
-    /// Adds a violation. `code` names its kind, and `calls` has the positions of its calls in the history. `tell` is only called
-    /// if this violation is the clearest of its kind so far.
+    /// Adds a violation. `code` names its kind, and `calls` has the positions of its calls in the history. `tell` writes the
+    /// description. It is called only if this violation is the clearest of its kind so far.
     pub(crate) fn add(&mut self, code: &'static str, calls: &[usize], tell: impl FnOnce() -> Told) {
         let spans = || calls.iter().map(|at| &self.history.spans()[*at]);
         let known = spans()

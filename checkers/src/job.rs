@@ -1,5 +1,6 @@
 //! The checker `job`, for jobs in which a cluster counts records. It checks that a successful job has counted each record of its
-//! input at least once or exactly once, whichever the system promises.
+//! input at least once or exactly once, whichever the system promises. The input is the numbers from 1 to n. The output lists each
+//! record as often as the job counted it.
 //!
 //! Each finding is proved by the submission of a job and at most two reads of its output. The checker finds every violation that
 //! a read shows. A failed job is not a violation. The check takes O(r log r) time, where r is the number of records in all outputs.

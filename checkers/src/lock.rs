@@ -33,7 +33,7 @@ use crate::{
 #[derive(Debug, Clone, Copy, Default)]
 pub struct MutualExclusion {
     lease: Option<Duration>,
-    /// Whether a lock counts as free after a failed release, because the system revokes it at the end of its lease.
+    /// Whether a lock counts as free after a failed release. This is meant for systems that revoke a lock when its lease ends.
     lapses: bool,
 }
 
@@ -46,7 +46,7 @@ impl MutualExclusion {
         }
     }
 
-    /// Returns a checker that only judges fencing tokens, not the owners of a lock. It uses a lease of zero, so that no client
+    /// Returns a checker that judges the fencing tokens, but not the owners of a lock. It uses a lease of zero, so that no client
     /// ever counts as an owner.
     pub(crate) fn tokens_alone() -> Self {
         Self::lease(Duration::ZERO)
@@ -112,7 +112,7 @@ impl Checker<Lock> for MutualExclusion {
     }
 }
 
-/// Judges histories of locks that protect a resource. Only looks at the calls to the locks, not at those to the resource.
+/// Judges histories of locks that protect a resource. Checks the calls to the locks, and ignores the calls to the resource.
 impl Checker<Protected> for MutualExclusion {
     fn name(&self) -> &str {
         Checker::<Lock>::name(self)
@@ -154,8 +154,8 @@ impl Checker<Protected> for MutualExclusion {
             })
         });
         let events: Vec<Event<Lock>> = events.collect();
-        // A lock with tokens has a lease, so treat it as free after a failed release. The owner has already stopped its work, and
-        // the lease ends by itself.
+        // A lock that returns fencing tokens is assumed to have a lease. Treat such a lock as free after a failed release: the owner
+        // has already stopped its work, and the lease ends by itself.
         let leased = |event: &Event<Lock>| {
             matches!(
                 event.moment,

@@ -1,8 +1,8 @@
 //! The checker `monotonic`: if two rows are inserted one after the other, the system must give them timestamps in the same
 //! order.
 //!
-//! Each `add` call reads the largest value of a table, and inserts the next value with the timestamp of its transaction. This
-//! gives the following rules:
+//! Each `add` call is a transaction that reads the largest value of a table, and inserts a row with that value plus one. The row
+//! also holds the transaction's timestamp. This gives the following rules:
 //! - In every read, values grow with timestamps. A row with a later timestamp and a smaller value is `order-reversed`. Rows
 //!   with the same timestamp may be in any order.
 //! - No value occurs twice. A `duplicate-value` means that an add did not see the row that an earlier add had inserted.
@@ -13,8 +13,8 @@
 //!
 //! The checker is **sound** (all reported violations are real) for serializable systems whose timestamps are commit timestamps
 //! and respect real time (Corbett et al., "Spanner", OSDI 2012, section 4: external consistency). It is **complete** (no
-//! violation is missed) for these rules. It takes O(n·r log r) time for n reads of r rows, and follows Jepsen's `monotonic` test
-//! of CockroachDB.
+//! violation is missed) for these rules. It takes O(n·r log r) time for n reads of r rows each. The design follows Jepsen's
+//! `monotonic` test of CockroachDB.
 
 use std::collections::BTreeMap;
 

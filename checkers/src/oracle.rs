@@ -90,7 +90,8 @@ pub(crate) fn play<O: Operation, R: Rng>(
     History::new(nodes, events).expect("a history")
 }
 
-/// Returns whether some order of the calls respects real time and explains all results. Tries all orders.
+/// Returns whether some order of the calls respects real time and explains all results. Tries all orders. The object starts in
+/// `state`. `step` returns the object's state after a call, or `None` if the call's result is impossible in the current state.
 pub(crate) fn linearizable<O: Operation, S: Clone>(
     history: &History<O>,
     state: S,

@@ -3,7 +3,7 @@
 //! This is weaker than a total order of all messages. Partitioned queues, for example, only keep the order of each producer. A
 //! client makes one call at a time, and stops after a call whose outcome is unknown. So if a client sent two messages, the first
 //! was acknowledged before the second was sent. Two messages of a client came out in the wrong order if one of these is true:
-//! - A call that received the second message ended before any call that received the first message began.
+//! - Some call received the second message. Every call that received the first message began after that call had ended.
 //! - One drain (a call that takes all messages) returned the second message before the first, and no other call received either
 //!   of them.
 //!
@@ -216,7 +216,7 @@ fn tell(
             second.value,
             match calls {
                 [_, _, _, after] => format!(
-                    ", but nobody had received {}. {} later {} asked for a message, and got it",
+                    ", but nobody had received {}. {} later {} asked for a message, and got the missing one",
                     first.value,
                     words.later(got, *after),
                     words.place(*after)
@@ -271,7 +271,7 @@ mod tests {
             title: "messages out of order on key 1".to_owned(),
             property: "producer-order".to_owned(),
             explanation: "Process 0 enqueued 7, and then 8. Process 1 (n2, 0:00.000) got 8, but nobody had received 7. 0 µs \
-                          later process 1 (n2, 0:00.000) asked for a message, and got it."
+                          later process 1 (n2, 0:00.000) asked for a message, and got the missing one."
                 .to_owned(),
             key: Some(Key::Int(1)),
             witness: [0, 2, 4, 6].map(Index).to_vec(),
@@ -377,8 +377,8 @@ mod tests {
         )
     }
 
-    /// Returns whether two messages came out in the wrong order, by applying the definition to all pairs. Here, no value is put
-    /// in or returned twice.
+    /// Returns whether two messages came out in the wrong order, by applying the definition to all pairs. Assumes that no value
+    /// is put in twice or returned twice.
     fn disordered(history: &History<Queue>) -> bool {
         let spans = history.spans();
         let taken: Vec<(i64, usize, usize)> = spans

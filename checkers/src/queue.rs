@@ -1,17 +1,19 @@
 //! The checker `total-queue`: every message that was put into a queue comes out, and no other message does.
 //!
 //! **Violations** are:
-//! - A message came out although no call tried to enqueue it, or although every attempt failed.
+//! - A message came out, but no call tried to enqueue it, or every attempt to enqueue it failed.
 //! - A message came out before the first attempt to enqueue it began.
 //! - An enqueue was acknowledged, and the message never came out, although the queue was later found empty.
 //! - With [`Delivery::exactly_once`], a message came out more often than it could have been enqueued. Without that setting, the
 //!   extra deliveries are only counted, as *redelivered*.
 //!
-//! **Sound** unless the queue falsely reports that it is empty. A dequeue of unknown outcome may have removed one message.
-//! If there are at least as many such calls as missing messages, the checker reports no message as lost. The verdict is then
-//! `pass`, with a note of how many messages are missing. A drain takes all messages, so a drain of unknown outcome may have
-//! removed any number of them. If messages are missing from a queue with such a drain, the verdict is `unknown`. **Incomplete**:
-//! the order of messages is not judged. O(n log n).
+//! A dequeue of unknown outcome may have removed one message. If a queue has at least as many of these dequeues as missing
+//! messages, the checker reports none of the messages as lost. The verdict is then `pass`, with a note of how many messages are
+//! missing. A drain takes all messages, so a drain of unknown outcome may have removed any number of them. If messages are missing
+//! from a queue with such a drain, the verdict is `unknown`.
+//!
+//! The checker is **sound** (every violation that it reports is real), unless the queue falsely reports that it is empty. It is
+//! **incomplete**, because it does not judge the order of messages. The cost is O(n log n).
 //!
 //! The checker follows `checker/total-queue` of Jepsen, by Kyle Kingsbury. Jepsen's checker reports every missing message as
 //! lost, and does not support a drain of unknown outcome.

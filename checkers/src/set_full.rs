@@ -13,7 +13,7 @@
 //! **Violations** are:
 //! - an element is lost;
 //! - a read returned an element twice;
-//! - a read returned an element that cannot be there: no call added it, all its adds failed, or it was added only later.
+//! - a read returned an element that cannot be there: no call added it, all its adds failed, or its add began after the read ended.
 //!
 //! With [`SetFull::linearizable`], there are three more:
 //! - an element is stale;
@@ -67,7 +67,7 @@ impl SetFull {
             last_only: false,
         }
     }
-    /// Returns the checker `set`, which only judges the last read.
+    /// Returns the checker `set`, which judges the last read and ignores all other reads.
     pub fn last_read() -> Self {
         Self {
             linearizable: false,
@@ -132,11 +132,11 @@ struct Element {
     /// The last call that may have added the element.
     last_add: Option<usize>,
     failed: Option<usize>,
-    /// The earliest answer to an add, with its call.
+    /// The moment at which an add of the element was first acknowledged, and that add.
     acked: Option<(Index, usize)>,
-    /// The earliest end of a read that has the element, with its call.
+    /// The moment at which a read first returned the element, and that read.
     seen: Option<(Index, usize)>,
-    /// The positions of the reads that have the element.
+    /// The reads that have the element, as positions in `One::reads`.
     present: Vec<u32>,
 }
 
@@ -220,7 +220,7 @@ fn conclude(all: &Timeline, reads: u64, sets: u64) -> Verdict {
     }
     if all.stable == 0 {
         let text = format!(
-            "{} elements were acknowledged, but no later read could have shown one",
+            "{} elements were acknowledged, but no read came late enough to show any of them",
             all.acknowledged
         );
         return unknown("nothing-stable", text);
@@ -284,7 +284,7 @@ fn split(history: &History<Set>, last_only: bool) -> BTreeMap<Option<&Key>, One<
                 set.reads.push(Read {
                     at,
                     began: span.invoked,
-                    ended: span.completed.expect("an ok call has an end"),
+                    ended: span.completed.expect("a successful call has an end"),
                     start: span.start,
                     values,
                 });

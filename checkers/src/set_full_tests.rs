@@ -1,5 +1,5 @@
-//! Tests the checkers `set` and `set-full` with histories that are drawn as diagrams, and with both correct and broken
-//! simulated sets. An oracle that tries every order of calls confirms the verdicts.
+//! Tests the checkers `set` and `set-full`. Some histories are drawn as diagrams, and others come from simulated sets, both
+//! correct and broken. For short random histories, an oracle confirms the verdicts by trying every order of the calls.
 
 use std::{collections::BTreeSet, time::Duration};
 
@@ -178,7 +178,8 @@ fn visibility_latency_counts_only_delays_that_a_read_observed() {
     assert_eq!((timeline.stable, timeline.stale), (1, 1));
 }
 
-/// Simulates a set to which each element is added once. With the probability `lies`, a read returns wrong elements.
+/// Simulates a set to which each element is added once. `lies` is the probability that a read omits or invents elements at
+/// random. `size` holds the number of workers and the total number of calls.
 fn random(seed: u64, lies: f64, size: (u32, usize)) -> History<Set> {
     let mut rng = Pcg64Mcg::seed_from_u64(seed);
     let (mut fresh, mut set) = (0, BTreeSet::new());

@@ -11,8 +11,8 @@ use history::{History, Operation, Outcome, Register, RegisterCall, RegisterOp};
 
 use crate::{Budget, Cause, Checker, Evidence, Verdict};
 
-/// The number of calls of one kind at which the checker starts to expect a success. Fewer calls may all fail by chance. For
-/// example, a handful of compare-and-sets can all expect a wrong value.
+/// The number of calls that a kind must have before the checker requires one of them to succeed. Fewer calls may all fail by
+/// chance. For example, a handful of compare-and-sets can all expect a wrong value.
 const FEW: u64 = 10;
 
 /// A checker that counts calls.

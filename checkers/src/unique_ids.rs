@@ -1,6 +1,6 @@
 //! The checker `unique-ids`: checks that an id generator never returned the same id twice.
 //!
-//! It is sound and complete for all ids that clients received. If the answer to a call was lost, its id is not judged. The check
+//! It is sound and complete for all ids that clients received. An id that was sent in a lost answer is not judged. The check
 //! takes O(n log n) time, and follows `checker/unique-ids` of Jepsen, by Kyle Kingsbury.
 
 use history::{

@@ -72,7 +72,7 @@ impl<O: Codec> Words<'_, O> {
 }
 
 /// Returns the position of a call's answer in the history, if the outcome was `ok`. Only an `ok` answer proves that the call
-/// has taken effect, and so orders it before later calls.
+/// has taken effect. So only such an answer orders the call before the calls that begin later.
 pub(crate) fn answered<O: history::Operation>(span: &Span<O>) -> Option<Index> {
     match span.outcome {
         Outcome::Ok(_) => span.completed,

@@ -29,7 +29,7 @@ impl Checker<Guarded> for GuardedInserts {
     }
 
     fn decides(&self) -> String {
-        "at most one insert into a group that must be empty succeeds".to_owned()
+        "of the inserts that require a group to be empty, at most one succeeds".to_owned()
     }
 
     fn limits(&self) -> &'static str {

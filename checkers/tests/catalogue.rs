@@ -30,7 +30,7 @@ const NOT_CODES: &[&str] = &[
     "write-skew",
 ];
 
-/// Collects the text of all sources except the tests and the catalogue.
+/// Collects the path and the text of each source file under `folder`. Leaves out the tests and the catalogue.
 fn sources(folder: &Path, all: &mut Vec<(String, String)>) {
     for entry in fs::read_dir(folder).expect("a folder") {
         let path = entry.expect("an entry").path();
@@ -59,7 +59,7 @@ fn sources(folder: &Path, all: &mut Vec<(String, String)>) {
     }
 }
 
-/// Returns the strings in a source that have the form of a code, such as `lost-write` or `coverage/no-reads`.
+/// Returns the string literals in a source file that look like a code, such as `lost-write` or `coverage/no-reads`.
 fn codes(text: &str) -> BTreeSet<&str> {
     let lines = text
         .lines()

@@ -208,6 +208,7 @@ fn a_fault_must_hit_an_unfinished_job_that_succeeds() {
             r#"output 1 -> {{"state":"{state}","records":[{records}]}}"#
         ))
     };
+    // Each case has the start time of the fault, its end time, the final state of the job, and the expected verdict.
     for (from, until, end, word) in [
         (110, 250, "succeeded", "unknown"),
         (250, 350, "succeeded", "pass"),

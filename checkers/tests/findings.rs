@@ -25,7 +25,8 @@ fn legal(drawing: &str) {
     assert_eq!(verdict(drawing).word(), "pass", "{drawing}");
 }
 
-/// Checks everything in a finding except its times, which depend on the columns of the diagram.
+/// Checks everything in a finding except its times, which depend on the columns of the diagram. The witness is the set of calls
+/// that prove the violation. `witness` gives each of these calls by the index of its invocation among the events of the history.
 #[track_caller]
 fn is(finding: &Finding, code: &str, title: &str, explanation: &str, witness: &[u32]) {
     let indices: Vec<u32> = finding.witness.iter().map(|i| i.0).collect();

@@ -147,7 +147,7 @@ fn transactions(text: &[u8]) -> (Imported<Txn>, Start) {
     )
 }
 
-/// Checks the recorded transactions for serializability, because no row of the table names a level. Elle's default is strict
+/// Checks the recorded transactions for serializability, because their rows in the table name no level. Elle's default is strict
 /// serializability, but at that level the table's verdict for `rw-register` is wrong: see [`RW_REGISTER`], and
 /// `docs/decisions/0007-what-was-there-first.md`.
 #[test]
@@ -285,7 +285,7 @@ fn only_one_of_two_unwritten_values_can_be_the_initial_value() {
         let checker = Isolation::expecting(Level::ReadUncommitted).starting(start);
         match (checker.check(&imported.history, Budget::default()), told) {
             (Verdict::Pass(evidence), None) => {
-                let assumed = "assumed: registers may start with any value: one value each, written before the record begins";
+                let assumed = "assumed: registers may start with any value: one value each, written before the history begins";
                 assert!(evidence.notes.iter().any(|note| note == assumed));
             }
             (Verdict::Fail(findings), Some(told)) => {

@@ -1,6 +1,6 @@
-//! Tests that the checker reports no violation in histories of an honest (correctly working) register. This must hold at any
-//! concurrency and with any share of lost calls (calls whose outcome is unknown). Users stop trusting a checker that raises
-//! false alarms.
+//! Tests that the linearizability checker reports no violation in histories of an honest (correctly working) register. This must
+//! hold at any concurrency and with any share of lost calls (calls whose outcome is unknown). Users stop trusting a checker that
+//! raises false alarms.
 
 #[path = "support/honest.rs"]
 mod honest;
@@ -8,7 +8,7 @@ mod honest;
 use honest::{Case, history};
 use schism_checkers::{Budget, Checker, Linearizable, Verdict};
 
-/// Returns the number of histories to test: `usual`, or `SCHISM_PROPERTY_CASES` divided by 50 if that is larger.
+/// Returns the number of histories to test: the larger of `usual` and `SCHISM_PROPERTY_CASES / 50`.
 fn cases(usual: u64) -> u64 {
     let more = std::env::var("SCHISM_PROPERTY_CASES").ok();
     more.and_then(|n| n.parse().ok())

@@ -19,8 +19,8 @@ fn most_memory() -> u64 {
     kibibytes * 1024
 }
 
-/// Checks a history on a small stack. Returns the verdict, and the bytes per call that the check needed beyond the history
-/// itself.
+/// Checks a history in a thread with a small stack. Returns the verdict, and the memory that the check needed, in bytes per call.
+/// The memory that holds the history is not counted.
 fn check(case: Case) -> (Verdict, u64) {
     let history = history(&case, 1);
     let before = most_memory();

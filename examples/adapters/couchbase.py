@@ -1,7 +1,7 @@
 """A schism adapter for registers and counters in Couchbase. It calls the query service over HTTP, and needs nothing but Python.
 
-The workload `bank` is not supported. It needs a consistent read of many documents at once, and Couchbase's transactions promise
-no more than read committed.
+The workload `bank` is not supported. That workload needs a consistent read of many documents at once, but Couchbase's
+transactions promise no more than the isolation level read committed.
 """
 import base64
 import http.client
@@ -9,7 +9,7 @@ import json
 import os
 import sys
 
-KEYSPACE = os.environ.get("COUCHBASE_KEYSPACE", "schism")  # a bucket or a collection, written as in a statement
+KEYSPACE = os.environ.get("COUCHBASE_KEYSPACE", "schism")  # the name of a bucket or a collection, in SQL++ syntax
 LOGIN = ":".join(os.environ.get(name, "") for name in ("COUCHBASE_USER", "COUCHBASE_PASSWORD"))
 HEADERS = {"Content-Type": "application/json", "Authorization": "Basic " + base64.b64encode(LOGIN.encode()).decode()}
 
@@ -37,7 +37,7 @@ def never_began(code, transaction):
     return (
         1000 <= code <= 1070  # the request is refused, because only reads are allowed or a parameter is wrong
         or 3000 <= code <= 4999  # the statement cannot be parsed (3…) or planned (4…)
-        or code in (10000, 13014)  # the user may not do this
+        or code in (10000, 13014)  # the user has no permission to run the statement
         or transaction and code in (17006, 17020)  # no transaction began, or a change could not be staged, so nothing commits
     )
 

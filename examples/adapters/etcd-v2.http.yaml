@@ -14,5 +14,6 @@ launch:
     --listen-client-urls http://{address}:{port} --advertise-client-urls http://{address}:{port}
     --listen-peer-urls http://{address}:{peer} --initial-advertise-peer-urls http://{address}:{peer}
     --initial-cluster {all} --initial-cluster-token schism --heartbeat-interval 50 --election-timeout 500
+  # The form of one entry in {all}, which is a comma-separated list of all nodes.
   each: "{node}=http://{address}:{peer}"
   version: etcd --version

@@ -58,7 +58,8 @@ class Redis:
 
 
 hello = json.loads(sys.stdin.readline())["hello"]
-# Time out after half of the deadline, so that this adapter can report the timeout before schism kills the adapter.
+# schism kills the adapter if a call takes longer than `deadline_ms`. Time out after half of that time, so that the adapter can still
+# report the timeout.
 redis = Redis(hello["addr"], hello["deadline_ms"] / 1000 / 2)
 say(ready={"v": 1, "ops": ["read", "write", "cas"]})
 for line in sys.stdin:

@@ -3,6 +3,6 @@
 adapter: redis
 port: 6379
 stdio: python3 redis.py
-launch:                 # starts Redis without a password, so use it only on test nodes
+launch:                 # starts Redis without a password, so use this file only on test nodes
   command: redis-server --bind {address} --port {port} --protected-mode no --dir {data} --appendonly yes --appendfsync always --save ''
   version: redis-server --version

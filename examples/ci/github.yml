@@ -1,4 +1,4 @@
-# A nightly run on GitHub Actions: four jobs share the cases of schism.yaml, and one page shows the runs of all nights.
+# A nightly run on GitHub Actions: the cases of schism.yaml are split among four jobs. An index page lists the runs of all nights.
 # The runner needs `schism`: install it in a step of your own, or use an image that has it.
 # Copy this file to .github/workflows/nightly.yml.
 # On GitHub, `schism run` also writes a step summary, annotations, and the step outputs `verdict`, `findings` and `report`.

@@ -10,14 +10,15 @@ import sys
 # The initial state: any JSON value. `schism check --initial VALUE` overrides it.
 INITIAL = None
 
-# The functions that never change the state. Proofs are shorter if schism knows them.
+# The operations that never change the state. Listing them here lets schism give shorter proofs.
 OBSERVES = ["read"]
 
 
 def step(state, f, value, known, returned):
-    """Yields each state in which the call may leave the system; nothing if the call is impossible in this state.
+    """Yields each state in which the call may leave the system. Yields nothing if the call is impossible in `state`.
 
-    `value` is the argument of the call, and `returned` is its result. If the result is unknown, `known` is False.
+    `f` is the name of the operation, `value` is its argument, and `returned` is its result. If the result is unknown, `known` is
+    False.
     """
     if f == "read":
         if not known or returned == state:
@@ -32,6 +33,7 @@ def step(state, f, value, known, returned):
         raise ValueError(f"this model has no function {f}")
 
 
+# schism sends one JSON question per line. It asks for the initial state, or for the states that can follow a call.
 for line in map(json.loads, sys.stdin):
     if "begin" in line:
         first = line["begin"].get("initial", INITIAL)

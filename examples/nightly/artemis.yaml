@@ -1,6 +1,6 @@
 # ActiveMQ Artemis: the primary of a replicated pair is cut off from its backup and from all clients. If there are no other brokers,
 # both primary and backup end up active, and the messages of one of them are lost. If two more brokers vote on which of the pair
-# may be active, the primary stops in time.
+# may be active, the primary stops in time to avoid this loss, and only the backup continues.
 #   sudo schism run examples/nightly/artemis.yaml
 target: artemis
 workload: queue

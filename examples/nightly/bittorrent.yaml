@@ -1,6 +1,6 @@
-# Kills Transmission, a BitTorrent client, again and again. By default, version 3 saves its list of files only every few minutes. A
-# killed daemon forgets the files that were added since the last save, although they are on its disk. If no other node has
-# downloaded a forgotten file yet, no node ever gets that file.
+# Kills Transmission, a BitTorrent client, again and again. By default, Transmission 3 saves its list of files only every few
+# minutes. A killed daemon forgets the files that were added since the last save, although they are on its disk. If no other node
+# has downloaded a forgotten file yet, the other nodes never get that file.
 #   sudo schism run examples/nightly/bittorrent.yaml
 target: bittorrent
 cluster: { lab: 4 }

@@ -1,5 +1,5 @@
-# Nightly tests of the embedded store, schism's built-in target. Each replication mode should keep its promises, and show the
-# violations that theory predicts for it. docs/theory.md explains the modes.
+# Nightly tests of the embedded store, schism's built-in target. Each replication mode should keep its promises. Where theory
+# predicts a violation for a mode, the test should find that violation. docs/theory.md explains the modes.
 #   schism run examples/nightly/embedded.yaml --repeat 20
 target: embedded
 run: { time: 12s, op_timeout: 2s, rate: 100/s }
@@ -62,7 +62,8 @@ cases:
     workload: queue
     faults: none
     target: { delivery: at-most-once }
-    # The timeout is long because a call that times out ends its consumer. That would lose messages, just as a fault does.
+    # Use a long timeout. If a call times out, the consumer that made the call is closed. That would lose messages, just as a fault
+    # does.
     run: { op_timeout: 30s }
   - name: single
     workload: list-append

@@ -13,8 +13,8 @@ cases:
   - name: linearizable-reads
     workload: register
     faults: partition
-  # A client holds an etcd lock only as long as its lease lasts. If the lease expires while the client sleeps, the client still
-  # believes that it holds the lock.
+  # A client holds an etcd lock only as long as its lease lasts. In this workload, a client sometimes waits for seconds between
+  # taking the lock and writing. If the lease expires during that wait, the client still believes that it holds the lock.
   - name: lock-without-fencing
     workload: lock
     faults: pause

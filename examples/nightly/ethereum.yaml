@@ -1,10 +1,11 @@
 # Looks for lost payments on a private Ethereum chain of three geth nodes. In all cases but the last, the nodes pay from the same
 # account. A payment is lost if its block is replaced after a partition, and another payment has used the same nonce (sequence
-# number). If payments are acknowledged without confirmations, a payment is soon lost. With four confirmations, no loss was seen.
+# number). A confirmation is a later block on top of the payment's block. If payments are acknowledged without waiting for
+# confirmations, a payment is soon lost. With four confirmations, no loss was seen.
 #
-# The two `balances-` cases kill all nodes at once. With `gcmode: full` (geth's own default), a node writes balances to disk only on
-# a clean exit and about once an hour. So the killed nodes go back to an old block. Some payments made after that block are
-# lost, because other payments take their nonces.
+# The two `balances-` cases kill all nodes at once. With `gcmode: full` (geth's own default), a running node writes balances to disk
+# only about once an hour. It also writes them on a clean exit, but not when it is killed. So the killed nodes go back to an old
+# block. Some payments made after that block are lost, because other payments take their nonces.
 #   sudo schism run examples/nightly/ethereum.yaml
 target: ethereum
 cluster: { lab: 3 }

@@ -19,8 +19,8 @@ cases:
   - { name: cluster-register, workload: register, faults: none }
   - { name: cluster-log, workload: log, faults: none }
   - { name: cluster-unique-ids, workload: unique-ids, faults: none }
-  # Each kind of fault hits a DataNode first, and the NameNode later. The schedule is fixed because random faults can keep the only
-  # NameNode down for the whole run, which leaves the run without a verdict.
+  # In the remaining cases, each kind of fault hits a DataNode first, and the NameNode (`leader`) later. The schedule is fixed
+  # because random faults can keep the only NameNode down for the whole run, which leaves the run without a verdict.
   - &each
     name: cluster
     run: { time: 42s }

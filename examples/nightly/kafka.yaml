@@ -1,6 +1,6 @@
-# Nightly cases for Kafka. With acks=1, a leader that is cut off acknowledges messages that no other broker gets. With acks=all
-# (the default), it does not. With isolation.level=read_uncommitted, consumers get messages of aborted transactions. With
-# read_committed (the default), they do not.
+# Nightly cases for Kafka. With acks=1, a leader that is cut off acknowledges messages that no other broker gets. The default,
+# acks=all, prevents this. With isolation.level=read_uncommitted, consumers get messages of aborted transactions. The default,
+# read_committed, prevents this. If a case is expected to find a violation, `published` says where that violation is described.
 #   sudo schism run examples/nightly/kafka.yaml
 target: kafka
 cluster: { lab: 3 }
@@ -34,6 +34,6 @@ cases:
     faults: [none, partition+kill+pause]
   - { name: cluster-queue, workload: queue, faults: [none, partition+kill+pause] }
   - { name: cluster-set, workload: set, faults: [none, partition+kill+pause] }
-  # This case runs longer, because all IDs come from one Kafka partition. A short run has few faults, and all of them might
-  # leave this partition without a leader. In that case, no call would succeed during a fault, so the run could not pass.
+  # This case runs longer, because all IDs come from one Kafka partition. A short run has so few faults that every fault might
+  # leave this partition without a leader. Then no call would succeed during a fault, so the run could not pass.
   - { name: cluster-unique-ids, workload: unique-ids, faults: [none, partition+kill+pause], run: { time: 60s } }

@@ -1,5 +1,6 @@
 # Kills MapReduce workers during a job. If tasks write their output directly, some records are written twice. If the output is
-# committed at the end of the job, each record appears exactly once.
+# committed at the end of the job, each record appears exactly once. The two cases named `cluster` also commit their output. One
+# has no faults, and the other has a partition, a pause and two kills.
 #   sudo schism run examples/nightly/mapreduce.yaml
 target: mapreduce
 cluster: { lab: 3 }

@@ -1,6 +1,6 @@
 # Nightly tests of NATS with JetStream. NATS acknowledges messages before they are on the disk, unless `sync_interval` says
 # otherwise. Versions before 2.10 do not have this setting. The first case loses messages in a simulated power failure. The second
-# case has the same workload, but its faults only kill the server, and nothing is lost.
+# case has the same workload, but its faults kill the server without a power failure, and nothing is lost.
 #   sudo schism run examples/nightly/nats.yaml
 # The last two cases need NATS 2.12.1:
 #   GOBIN=/opt/nats go install github.com/nats-io/nats-server/v2@v2.12.1

@@ -1,12 +1,12 @@
-# Shows what Redis loses, and when. Replication is asynchronous, and no setting changes that. The first case cuts off the primary.
-# For comparison, the second case runs the same workload without the fault.
+# Shows under which conditions Redis loses writes or locks. Its replication is asynchronous, and no setting changes that. The first
+# case cuts off the primary. For comparison, the second case runs the same workload without that fault.
 #   sudo schism run examples/nightly/redis.yaml
 target: redis
 cluster: { lab: 3 }
 run: { time: 20s }
 fault_sets:
-  # The cases that use this fault have a single server, so no read can succeed while the server is down. The outage is short
-  # enough that schism does not require a successful read during it.
+  # The cases that use this fault have a single server, so no read can succeed while the server is down. The outage is kept
+  # short, because schism would require a successful read during a longer one.
   crash: { kill: { every: 3s, for: 200ms } }
 cases:
   - name: primary-cut-off

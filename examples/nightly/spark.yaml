@@ -1,5 +1,5 @@
-# Kills Spark workers during a job, so that some tasks run again. If tasks write their records directly, some records are written
-# twice. If the output is committed at the end of the job, it contains each record once.
+# Kills Spark workers during a job, so that some tasks run again. If tasks write straight to the job's output, some records are
+# written twice. If the output is instead committed at the end of the job, it contains each record once.
 #   sudo schism run examples/nightly/spark.yaml
 target: spark
 cluster: { lab: 3 }

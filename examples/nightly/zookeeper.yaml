@@ -17,8 +17,8 @@ cases:
   - name: locks
     workload: lock
     faults: partition+pause
-  # Versions up to 3.9.1 can lose acknowledged changes after a server loses contact with its leader. No setting prevents this
-  # loss, so the control case `no-leader-missed` runs the same workload without faults instead.
+  # The next case looks for a known bug: versions up to 3.9.1 can lose acknowledged changes after a server loses contact with its
+  # leader. No setting prevents this loss. So the control case, `no-leader-missed`, keeps the settings and leaves out the faults.
   - name: leaders-missed
     workload: set
     faults: partition+kill+pause

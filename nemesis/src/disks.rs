@@ -12,8 +12,8 @@ use crate::{
     faults::on_node::{chain, line, same_login},
 };
 
-/// Runs the shell script `$3` only if the run `$2` still has a filesystem mounted on one of the directories `$4`, `$5` and so on.
-/// `$1` is the path of schism on the node.
+/// Executes the shell script `$3`, but only if a run still has a filesystem mounted on one of the directories `$4`, `$5` and so on.
+/// `$2` is the name of that run. `$1` is the path of schism on the node.
 const LOOKS: &str = r#"
 helper=$1 run=$2 script=$3
 shift 3

@@ -49,7 +49,7 @@ pub enum BadTime {
 /// Returns the message for a duration whose last number has no unit.
 fn no_unit(text: &str) -> String {
     if text.contains(char::is_alphabetic) {
-        format!("the last number of {text} has no unit: write it as in 1m30s")
+        format!("the last number of {text} has no unit: add one, as in 1m30s")
     } else {
         format!("{text} has no unit: write {text}s, {text}ms or {text}m")
     }
@@ -235,7 +235,7 @@ mod tests {
         assert_eq!(said("90"), "90 has no unit: write 90s, 90ms or 90m");
         assert_eq!(
             said("1m30"),
-            "the last number of 1m30 has no unit: write it as in 1m30s"
+            "the last number of 1m30 has no unit: add one, as in 1m30s"
         );
         assert_eq!(
             said("5 parsecs"),

@@ -1,6 +1,8 @@
-//! Creates files with environment variables that make the processes of the system under test load libfaketime. This library
-//! can show a process a wrong time. It is used if the clocks of the processes cannot be changed in another way, or if the user
-//! asks for it. The files are created before the system starts, and are removed no matter how the run ends. Before each
+//! Creates files of environment variables for the system under test. The variables make the system's processes load libfaketime,
+//! a library that can show a process a wrong time. The library is used if the clocks of the processes cannot be changed in another
+//! way, or if the user asks for it.
+//!
+//! The files are created before the system starts, and are removed no matter how the run ends. Before each
 //! file is created, the command that removes it is written to the ledger, which is the run's journal of undo commands. A timer
 //! on the node also gets the command, and runs it if schism dies.
 
@@ -18,8 +20,8 @@ grep -qxF "run $run" "$file" 2>/dev/null || exit 0
 exec /bin/sh -c "$script"
 "#;
 
-/// The *environments* of a run: the files with environment variables that the run has created on the nodes.
-/// [`Environments::remove`] removes them.
+/// The *environments* of a run: the files that the run has created on the nodes to hold environment variables.
+/// [`Environments::remove`] removes the files.
 pub struct Environments {
     cluster: Cluster,
     laid: Vec<Laid>,
@@ -34,7 +36,7 @@ struct Laid {
 }
 
 impl Environments {
-    /// Creates an environment on each node that needs libfaketime, according to the preflight checks. The system must not be
+    /// Creates an environment on each node for which the preflight checks chose libfaketime. The system must not be
     /// running yet. The name `run` distinguishes the environments of this run from those of other runs.
     pub fn lay(
         faults: &Faults,

@@ -38,7 +38,7 @@ macro_rules! faults {
             }
         }
 
-        /// A fault as the user requests it: its kind, its possible targets, and its other options.
+        /// A fault as the user requests it: its kind, the nodes that it may hit, and its other options.
         #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
         #[serde(rename_all = "kebab-case")]
         pub enum FaultSpec {
@@ -69,7 +69,7 @@ macro_rules! faults {
                     $(Self::$name(fault) => fault,)+
                 }
             }
-            /// Writes the fault as the value of a map's entry, together with its timing.
+            /// Adds an entry to `map`. The key is the name of the fault's kind, and the value holds the fault's options and `timing`.
             pub(crate) fn write<M: SerializeMap>(&self, timing: Timing, map: &mut M) -> Result<(), M::Error> {
                 match self {
                     $(Self::$name(fault) => map.serialize_entry($word, &Written::new(timing, fault)),)+

@@ -133,7 +133,7 @@ impl Account {
 
 impl Ledger {
     /// Opens the ledger at this path, or creates it. Drops the last line if a crash has cut it off. This is safe, because a
-    /// fault is only applied after its whole line is on disk.
+    /// fault is not applied until its whole line is on disk.
     pub fn open(path: &Path) -> Result<Self, LedgerError> {
         let io = |reason| LedgerError::Io {
             path: path.to_owned(),

@@ -1,9 +1,9 @@
 //! Injects faults into the nodes of a cluster, and heals them. Faults are planned as data, and the commands that undo them are
 //! written to disk before anything is applied. Probes verify that a fault takes effect, and that it is gone after healing.
 //!
-//! The user requests faults (module `spec`), and the fault schedule decides when each starts and ends (`schedule`). The fault
-//! schedule is driven by the same scheduler as the clients, and gives orders to inject and heal the faults (`order`). Each order
-//! to inject a fault becomes a [`Plan`] (`plan`, `faults`).
+//! The user requests faults (module `spec`), and the fault schedule decides when each starts and ends (`schedule`). The
+//! scheduler that drives the clients also drives the fault schedule. The fault schedule gives orders to inject and heal the faults
+//! (`order`). Each order to inject a fault becomes a [`Plan`] (`plan`, `faults`).
 //!
 //! Only `inject` changes nodes. It first writes the undo commands of the fault to a journal on disk (`ledger`). It also gives
 //! these commands to a timer on the node, and the timer runs them if schism dies (`deadman`). Then `inject` applies the fault

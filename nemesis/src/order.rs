@@ -2,7 +2,8 @@
 //! and their results are the calls and returns of an [`Operation`], so that the clients' scheduler can also drive the faults.
 //!
 //! An order can also watch for an event ([`Order::Watch`]) and return what was seen. A schedule therefore never needs to look at
-//! the cluster itself. Its decisions depend only on its seed and on the results of its orders, both in real and in virtual time.
+//! the cluster itself. The schedule's decisions depend only on its seed and on the results of its orders. This holds whether the
+//! schedule runs in real time or in virtual (simulated) time.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -34,17 +35,17 @@ pub enum Order {
         fault: FaultId,
         /// The kind of the fault, its possible targets and its options.
         spec: FaultSpec,
-        /// The seed of all other choices.
+        /// The seed for all choices that `spec` leaves open.
         seed: u64,
     },
-    /// Repeat a fault of an earlier run. Given the same `seed` and `among`, the fault affects the same nodes. Only the leader is
-    /// looked up again.
+    /// Repeat a fault of an earlier run. Given the same `seed` and `among`, the fault affects the same nodes. The exception is a
+    /// fault that depends on which node leads: the leader is looked up again, and may now be another node.
     Repeat {
         /// The number of the fault, unique in this run.
         fault: FaultId,
         /// The kind of the fault, its possible targets and its options.
         spec: FaultSpec,
-        /// The seed of all other choices.
+        /// The seed for all choices that `spec` leaves open.
         seed: u64,
         /// The effects of the other faults that were in force in the earlier run.
         among: Among,

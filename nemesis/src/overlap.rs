@@ -1,5 +1,5 @@
 //! Decides which faults cannot be in force on a node at the same time. All other faults can overlap in any way and heal in any
-//! order. Each fault marks everything that it creates on a node with its own name, so that undoing one fault never affects another.
+//! order. Everything that a fault creates on a node carries the fault's name, so that undoing one fault never affects another.
 //!
 //! Two faults never affect the same process, because the second fault chooses other nodes (see the module `choice`). A node has
 //! other resources that faults cannot share, such as its clock. A fault's plan lists which of these resources the fault needs

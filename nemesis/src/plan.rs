@@ -75,8 +75,8 @@ pub struct Probe {
     /// The link `(from, to)` that the probe tests. If another fault cuts the same link, the answer proves nothing.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub link: Option<(String, String)>,
-    /// The nodes whose process must be running for the probe to get an answer. For example, a system that cuts its own links can
-    /// only report on them while it runs.
+    /// The nodes whose process must be running for the probe to get an answer. For example, a system that cuts its own links
+    /// cannot report on them unless it is running.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub needs: Vec<String>,
 }
@@ -144,7 +144,7 @@ pub enum Expect {
     Anything,
 }
 
-/// The state of the cluster that a fault is planned from.
+/// The input for planning a fault: the current state of the cluster.
 pub struct View<'a> {
     /// The number of the planned fault.
     pub fault: FaultId,

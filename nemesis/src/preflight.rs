@@ -137,7 +137,7 @@ fn words(kinds: &[Kind]) -> String {
     words.join(", ")
 }
 
-/// The information for checking whether a fault is possible.
+/// The context in which one fault checks whether it is possible. It also collects the refusals of that fault.
 pub struct Case<'a> {
     /// The nodes.
     pub cluster: &'a Cluster,
@@ -303,7 +303,7 @@ impl Case<'_> {
         }
     }
 
-    /// Refuses the fault if a node cannot mount schism's FUSE filesystem over its data directories.
+    /// Refuses the fault if a node cannot mount schism's FUSE filesystem over the data directories of the system under test.
     pub fn fuse(&mut self) {
         self.data_files();
         self.helper();
@@ -458,8 +458,8 @@ impl Case<'_> {
         }
     }
 
-    /// Checks that each node can reach the next node while all links are still intact. Without this check, a probe that fails
-    /// later would not prove that a cut worked.
+    /// Checks that each node can reach the next node while all links are still intact. A cut is later confirmed by a failed
+    /// attempt to connect. That failure would prove nothing if connecting had never worked.
     fn probes(&mut self, net: &dyn Net) {
         let nodes = self.cluster.nodes();
         let size = nodes.len();

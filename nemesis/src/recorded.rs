@@ -1,11 +1,11 @@
 //! Makes a fault script from the record of a run. The script repeats the same faults at the same times and for the same
-//! durations. To *plan* a fault is to choose its nodes and commands. Each fault is planned with its old random seed. Its plan
-//! also takes into account the other faults that were active at that moment of the old run.
+//! durations. To *plan* a fault is to choose its nodes and commands. The new run plans each fault again, with the fault's old
+//! random seed. The new plan also takes into account the other faults that were active at that moment of the old run.
 //!
 //! The old plan of a fault cannot be used again, because its commands contain addresses, ports and directories of the old
 //! cluster. A new plan is therefore made from the old *order*, which is the request to inject the fault. The order contains
 //! everything that the old plan depended on, except which node was the leader. So a fault that was aimed at the leader affects
-//! the leader of the new run. [`Line::was`] names the leader of the old run.
+//! the leader of the new run. [`Line::was`] describes what the fault did in the old run, and so shows which node it hit then.
 
 use std::{path::Path, time::Duration};
 

@@ -120,8 +120,8 @@ impl TrackSpec {
     }
 
     /// Returns the time between injections and the duration of each injection, for a run of length `run`. By default, a fault is
-    /// injected about five times per run, but at least every 30 seconds. Each injection lasts a third to a half of the time
-    /// between injections, so that the cluster can recover.
+    /// injected about five times per run, but injections are never more than 30 seconds apart. Each injection lasts a third to a
+    /// half of the time between injections, so that the cluster can recover.
     ///
     /// If the user sets neither `every` nor `for`, injections are at least two seconds apart. This leaves time to verify that a
     /// partition has cut a link: the probe needs up to a second to time out.
@@ -173,7 +173,7 @@ impl Faults {
         }
         Ok(Self(tracks))
     }
-    /// Returns all kinds of faults. Those that are impossible on the cluster are left out later.
+    /// Returns a list with one fault of each kind. Faults that are impossible on the cluster are left out later.
     pub fn all() -> Self {
         let optional = |kind: &Kind| TrackSpec {
             optional: true,

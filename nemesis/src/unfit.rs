@@ -13,11 +13,11 @@ pub(crate) enum Unfit {
 }
 
 impl Unfit {
-    /// Returns the reason why a copy of the program did not start, although the file is known to exist. `said` is the node's
-    /// error message.
+    /// Returns the reason why the node's copy of the program did not start. `said` is the node's error message. The caller must
+    /// know that the copy exists.
     pub(crate) fn of_start(said: &str) -> Self {
         // If the dynamic loader is missing, the kernel reports "No such file", as if the program itself were missing. The other
-        // strings come from the loaders of glibc and musl.
+        // two strings in the list are parts of error messages from the loaders of glibc and musl.
         const OF_LOADERS: [&str; 3] = ["No such file", "not found", "shared librar"];
         let first = said.lines().next().unwrap_or_default();
         match OF_LOADERS.iter().any(|words| first.contains(words)) {
@@ -49,7 +49,7 @@ impl Unfit {
             Self::Other(_) => "allow the login user to write and execute files in /var/tmp",
         };
         format!(
-            "{remedy}, or use faults that need no program there, such as partition, kill and pause"
+            "{remedy}, or use faults that do not run schism on the node, such as partition, kill and pause"
         )
     }
 }

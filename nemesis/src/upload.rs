@@ -1,13 +1,14 @@
-//! Copies the schism executable to the nodes, for faults that need it there. A node that already has exactly the same file gets
-//! no copy. Nodes on this machine see the file itself, and the nodes of a lab (a cluster of namespaces on this machine) have it
-//! at the path [`LAB`]. All other nodes get a copy in `/var/tmp`, for this run only. schism never runs any other file that it
-//! finds on a node, even one at the same path as this executable, because that file may be another program or version.
+//! Copies the schism executable to the nodes, because some faults run it there. A node that already has exactly the same file
+//! gets no copy. There are two such cases: a node on this machine sees the executable at its original path, and a node of a lab
+//! (a cluster of namespaces on this machine) sees it at the path [`LAB`]. All other nodes get a copy in `/var/tmp`, for this run
+//! only. schism never runs any other file that it finds on a node, even one at the same path as this executable, because that
+//! file may be another program or version.
 //!
 //! The copy is removed when the run ends, for whatever reason. If schism dies, a *timer* on the node removes the copy. A timer
 //! is a dead man's switch that runs cleanup commands. At first the copy has a separate timer, which is armed before the upload.
 //! Later, the run's own timer on the node takes over. That timer removes the copy only after it has undone all faults, because
-//! the undo commands (*undos*) may need the copy. The removal is also recorded in the ledger (the run's journal of undos), for
-//! `schism heal`.
+//! the undo commands (*undos*) may need the copy. The command that removes the copy is also recorded in the ledger (the run's
+//! journal of undos), so that `schism heal` can run it.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -77,8 +78,8 @@ impl Uploads {
         })
     }
 
-    /// Keeps the copies on nodes with pending undos, because the undos need them. The node's timer or `schism heal` will later
-    /// run the undos and then remove the copies.
+    /// Prevents this value from removing the copies from the nodes in `owing`. These nodes have pending undos, which need the
+    /// copies. The node's timer or `schism heal` will later run the undos and then remove the copies.
     pub(crate) fn leave(&self, owing: &BTreeSet<String>) {
         let mut files = self.files.lock().unwrap_or_else(PoisonError::into_inner);
         files.retain(|copy| !owing.contains(&copy.node));
@@ -164,8 +165,8 @@ fn same_architecture(remote: &dyn Remote) -> Result<(), Unfit> {
     }
 }
 
-/// Copies this program to the path that the undos expect. Only `schism heal` needs this function. That command runs the undos in
-/// the ledger even if the node's own timer has already run them and removed the copy.
+/// Copies this program to the path that the undos expect. Only `schism heal` needs this function. The node's own timer may
+/// already have run the undos and removed the copy. `schism heal` still runs the ledger's undos, so it must put the copy back.
 pub(crate) fn restore(remote: &dyn Remote, path: &str) -> Result<(), String> {
     if runs(remote, path).is_ok() {
         return Ok(());

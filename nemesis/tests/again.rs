@@ -45,8 +45,8 @@ fn met(outcome: Outcome<Carried>) -> String {
     }
 }
 
-/// Pauses a node, and then another one while the first pause is still in force. Then repeats the second pause alone: it must
-/// affect the same node as before.
+/// Pauses a node, and then another one while the first pause is still in force. Then repeats the second pause in a new system,
+/// without the first pause. The repeated pause must affect the same node as before.
 #[test]
 fn a_repeated_fault_hits_the_same_node_without_the_other_faults() {
     let order = |fault: u32, seed: u64| Order::Inject {

@@ -31,11 +31,13 @@ struct Db {
     in_go: bool,
 }
 
+/// A database that sets its own clocks when schism tells it to.
 const TOLD: Db = Db {
     own_clocks: true,
     pid_files: false,
     in_go: false,
 };
+/// A database that cannot set its own clocks, so schism must change the time that its processes see.
 const STRUCK: Db = Db {
     own_clocks: false,
     pid_files: true,
@@ -291,7 +293,8 @@ fn every_kind_of_clock_error_is_chosen_in_both_directions() {
     assert_eq!(seen.len(), 6, "{seen:?}");
 }
 
-/// A node on which every command succeeds, except those that need a missing capability.
+/// A mock node on which every command succeeds, with two exceptions. The check for tracing processes fails unless `traceable` is
+/// true, and the check for libfaketime fails unless `library` is true.
 struct Machine {
     node: Node,
     traceable: bool,

@@ -1,8 +1,8 @@
 //! Tests the freezing of processes with the kernel's real control groups. The test starts busy processes. The fault moves them
 //! into a control group and freezes that group. The CPU time of the processes shows whether they are frozen.
 //!
-//! The test needs root and writable control groups. Without these, it prints a message and is skipped, or fails if
-//! `SCHISM_REQUIRE_ROOT=1`.
+//! The test needs root and writable control groups. Without these, it prints a message and is skipped. If
+//! `SCHISM_REQUIRE_ROOT=1` is set, it fails instead of being skipped.
 #![expect(
     clippy::unwrap_used,
     reason = "a panic is the right way to fail a test"

@@ -342,7 +342,7 @@ fn a_fault_that_ends_early_is_noticed_when_it_is_healed() {
     assert!(verified(&b.injector.carry_out(&heal(0))));
     assert_eq!(
         b.steps.all()[3].detail,
-        "n2 was no longer in this state before it was healed (running)"
+        "the fault had already ended on n2 before it was healed (running)"
     );
 }
 
@@ -434,7 +434,8 @@ fn the_lease_is_renewed_while_the_injector_exists() {
     assert!(verified(&b.injector.carry_out(&inject(0, "kill@n1"))));
     let beat = timer_dir(&run).join("beat");
     let first = std::fs::read_to_string(&beat).unwrap();
-    // Each heartbeat writes the node's uptime to `beat`. Wait until that value has grown by six seconds (three lease periods).
+    // Each heartbeat writes the node's uptime to `beat`. Wait until that value has grown by six seconds. That is three times the
+    // lease, which is the time without a heartbeat after which the timer undoes the faults.
     let later = first.trim().parse::<u64>().unwrap() + 6;
     eventually("the heartbeats continue", || {
         std::fs::read_to_string(&beat)

@@ -1,8 +1,8 @@
 //! Tests the `tc netem` commands of the fault `packets` on a device in a network namespace. Checks which packets the commands
 //! affect, and whether undoing the fault restores the device's old settings.
 //!
-//! The tests need root, `unshare`, `nsenter`, `ip`, `tc` and `ping`. Without these, they print a message and are skipped, or fail
-//! if `SCHISM_REQUIRE_ROOT=1`.
+//! The tests need root, `unshare`, `nsenter`, `ip`, `tc` and `ping`. If any of these is missing, the tests print a message and
+//! are skipped. With `SCHISM_REQUIRE_ROOT=1`, they fail instead.
 #![expect(
     clippy::unwrap_used,
     reason = "a panic is the right way to fail a test"

@@ -1,6 +1,6 @@
-//! Tests the nftables and iptables commands that partition nodes. Each test creates its own real network namespaces. The commands
-//! cut links in one or both directions, and heal them in any order. The tests never touch the host's own namespace: even the
-//! nodes' bridge is in another namespace.
+//! Tests the nftables and iptables commands that cause network partitions. The commands cut links in one or both directions, and
+//! heal the links in any order. Each test creates its own real network namespaces. The tests never touch the host's namespace: even
+//! the bridge that connects the nodes is in a separate one.
 //!
 //! The tests need root, `unshare`, `nsenter`, `ip`, `nft` and `iptables`. If any of these is missing, the tests print a message and
 //! are skipped. With `SCHISM_REQUIRE_ROOT=1`, they fail instead.
@@ -238,8 +238,8 @@ fn cutting_off_clients_blocks_the_client_port_but_not_ssh() {
     }
 }
 
-/// Tests that a cut also blocks the published ports of a container. The container has its own network, so its node forwards the
-/// packets that arrive at these ports.
+/// Tests that a cut also blocks the published ports of a container. The container has its own network. So a packet for a published
+/// port is not delivered to the node itself: the node forwards it to the container.
 #[test]
 #[ignore = "long"]
 fn published_ports_of_containers_are_cut_too() {
@@ -391,8 +391,8 @@ fn partitions_between_real_nodes_are_verified() {
             steps.keep(),
         )
         .limits(limits());
-        // Only the faults that name their nodes can overlap here. The others, such as `ring`, would be skipped while another
-        // fault is in force, because the two faults together could leave no working majority.
+        // Only the first three faults overlap in time, because they list their nodes explicitly. A fault such as `ring` would be
+        // skipped while another fault is in force, because the two faults together might leave the cluster without a majority.
         let specs = [
             "partition@n1+n2",
             "partition@n3",

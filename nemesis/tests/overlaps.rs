@@ -3,7 +3,7 @@
 //!
 //! A fault puts its own name, such as `f1`, on everything that it creates on a node. This name is called a mark. Some things, such
 //! as a clock or the database process, cannot carry a mark, so only one fault may use them at a time. The test models a node as a
-//! set of marks and one process. Healing either fault must undo all of its own changes, and none of the other fault's changes.
+//! set of marks and one process. Healing one fault must undo all changes of that fault, and no changes of the other fault.
 #![expect(
     clippy::unwrap_used,
     reason = "a panic is the right way to fail a test"
@@ -336,7 +336,7 @@ impl Bench {
             steps.clock(),
             steps.keep(),
         );
-        // Fake nodes answer no probes, so do not wait for them.
+        // Probes cannot confirm a fault on fake nodes, so do not wait for a confirmation.
         let now = Duration::ZERO;
         let injector = injector.limits(Limits {
             leader: now,
@@ -395,7 +395,7 @@ impl Bench {
     }
 }
 
-/// Compares commands without their time limit, which depends on the time of the attempt.
+/// Compares two commands, ignoring their time limits. The limit of an undo command depends on how much time is left for healing.
 fn same(a: &Command, b: &Command) -> bool {
     (&a.argv, &a.stdin) == (&b.argv, &b.stdin)
 }
@@ -486,7 +486,8 @@ fn well_marked(kind: Kind, fault: u32, other: u32, actions: &[Action], setting: 
         }
         let nothing_to_undo = action.undo.argv == ["true"];
         let own_state = action.probe.role == Role::State;
-        // A node has only one clock, which keeps its last setting. A clock fault has exclusive use of it, and so needs no mark.
+        // A node has only one clock, which keeps its last setting. Only one fault may use the clock at a time, so that fault needs
+        // no mark.
         let own_clock = kind == Kind::WrongClock;
         assert!(
             !apply.is_empty() || nothing_to_undo || own_state || own_clock,
@@ -577,7 +578,7 @@ fn overlap(specs: [&FaultSpec; 2], seeds: [u64; 2], setting: Setting, second_fir
     true
 }
 
-/// Returns the number of attempts for each pair. `SCHISM_PROPERTY_CASES` changes it.
+/// Returns the number of random cases to test for each pair of fault kinds: `SCHISM_PROPERTY_CASES`, or 3 by default.
 fn cases() -> u32 {
     let more = std::env::var("SCHISM_PROPERTY_CASES").ok();
     more.and_then(|cases| cases.parse().ok()).unwrap_or(3)

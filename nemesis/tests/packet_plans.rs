@@ -29,7 +29,8 @@ fn a_seed_decides_the_effect_and_every_effect_is_measured() {
         for seed in 0..60 {
             let plan = planned(&spec, &nodes, &capabilities, 3, seed);
             assert_eq!(plan, planned(&spec, &nodes, &capabilities, 3, seed));
-            // A link is shaped on one node only: the delayer (`schism node packets`) acts on the receiver, and netem on the sender.
+            // A link is *shaped* if the fault affects its packets. The shaping happens at one end of the link: the delayer
+            // (`schism node packets`) runs on the receiver, and netem on the sender.
             // A probe has the role `Effect` if and only if its link is shaped in at least one direction.
             let ends = |(from, to): &(String, String)| match means {
                 Means::Delayer => to.clone(),
@@ -90,7 +91,7 @@ fn invalid_faults_are_refused_with_a_remedy() {
         ("wan: { regions: [us-east] }", "name at least two regions"),
         (
             "wan: { regions: [a, b], round-trips: { a: { b: 9s } } }",
-            "more than two seconds apart",
+            "takes more than two seconds",
         ),
         ("partition: { how: reject }", "cuts its links itself"),
         ("partition: { flap: 1ms }", "write `flap: 500ms`"),

@@ -136,7 +136,7 @@ impl Scene {
 
 impl Drop for Scene {
     fn drop(&mut self) {
-        // Even a failed test must end the processes that delay packets, since nothing else ends them.
+        // Heal even if the test has failed. Healing stops the processes that delay packets, and nothing else would stop them.
         let left = self.injector.heal_all(Duration::from_secs(10));
         if !std::thread::panicking() {
             assert!(left.is_empty(), "{left:?}");
@@ -267,7 +267,7 @@ fn every_effect_hits_only_its_target_links_and_heals() {
     }
 }
 
-/// Returns the rate at which the data of a TCP sender arrives, in thousands of bits per second.
+/// Sends data over TCP from node `from` to node `to`. Returns the rate at which the data arrives, in kbit/s.
 fn throughput(world: &World, from: usize, to: usize) -> u64 {
     let listen = r#"
 import socket, sys, time

@@ -501,8 +501,8 @@ proptest! {
         ];
         for (aim, count) in words {
             match setting.plan(&FaultSpec::Kill(Kill { at: vec![aim] }), seed) {
-                // A fault on one node is only skipped if it would leave no majority. Faults on `minority`, `majority` or `all`
-                // are only skipped if fewer than `count` nodes are free.
+                // A node is free if no other fault affects it. A fault on one node may be skipped only if the remaining free
+                // nodes would be no majority. A fault on several nodes may be skipped only if fewer than `count` nodes are free.
                 Err(_) if count == 1 => prop_assert!(setting.busy.len() >= (size - 1) / 2),
                 Err(_) => prop_assert!(size - setting.busy.len() < count),
                 Ok(plan) => {
@@ -535,7 +535,7 @@ proptest! {
             partition(Shape::One, false), partition(Shape::Minority, false), partition(Shape::Leader, false),
         ] {
             match setting.plan(&spec, seed) {
-                // If no other node is impaired, the fault is never skipped.
+                // The fault may be skipped only if some node is already impaired.
                 Err(_) => prop_assert!(!impaired.is_empty()),
                 Ok(plan) => {
                     let all: BTreeSet<&String> = impaired.iter().chain(&plan.nodes).collect();

@@ -37,7 +37,8 @@ impl Remote for Answers {
     }
 }
 
-/// Returns the reasons why a partition is refused on nodes with these addresses and these answers.
+/// Returns the reasons why the preflight refuses a partition on nodes with these `addresses`. `control` is the address of the
+/// machine that runs schism. `root` returns a node's answer to every command that needs root.
 fn refused_on(
     addresses: &[&str],
     control: &str,
@@ -120,7 +121,7 @@ fn addresses_must_tell_nodes_apart_from_each_other_and_from_us() {
     assert_eq!(
         refused_on(&["10.0.0.1", "10.0.0.2"], "10.0.0.2", works),
         [
-            "partition: n2: schism runs on it: cutting it off from the others would cut schism's own SSH connections; instead: run schism on a machine that is not a node"
+            "partition: n2: schism runs on this node: cutting it off from the others would cut schism's own SSH connections; instead: run schism on a machine that is not a node"
         ]
     );
 }

@@ -1,5 +1,6 @@
-//! Tests partitions that block only one protocol, between real network namespaces. The tests try each protocol before, during and
-//! after the cut, on the cut link and on other links. They use Python's sockets and `ping`, which are independent of schism.
+//! Tests partitions that block only one protocol. The nodes are real network namespaces. The tests try each protocol before,
+//! during and after the partition, both on links that it cuts and on a link that it does not cut. They send the traffic with
+//! Python's sockets and `ping`, which are independent of schism.
 //!
 //! The tests need root, `unshare`, `nsenter`, `ip`, `nft`, `iptables`, `ping` and `python3`. Without these, they print a message
 //! and are skipped, or fail if `SCHISM_REQUIRE_ROOT=1`.
@@ -41,7 +42,8 @@ def echo(port):
 for port in (7001, 7002): threading.Thread(target=echo, args=(port,)).start()
 "#;
 
-/// Prints the protocols that reach a node. A refused connection also counts as an answer.
+/// Prints the protocols and ports on which a node answers. The argument is the node's address. A refused TCP connection also
+/// counts as an answer.
 const TRY: &str = r#"
 import socket, subprocess, sys
 to = sys.argv[1]

@@ -47,7 +47,7 @@ fn a_script_repeats_recorded_faults_with_their_times_and_descriptions() {
     let planned = [
         (2, "kill@leader", Kind::Kill, "kill -9 n3 (leader)", busy),
         (0, "pause@n2", Kind::Pause, "SIGSTOP n2", Among::default()),
-        // This fault was planned, and then schism died.
+        // schism died just after it wrote this fault to the ledger. So the fault has no steps below, and is not in the script.
         (4, "kill", Kind::Kill, "kill -9 n1", Among::default()),
     ];
     for (fault, spec, kind, what, among) in planned {

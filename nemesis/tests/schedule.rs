@@ -151,7 +151,8 @@ fn a_slow_step_shifts_times_and_changes_no_decision() {
         assert_eq!(slow[&kind], quick[&kind][..slow[&kind].len()]);
         assert!(slow[&kind].len() > 3);
     }
-    // Each kind of fault has its own track in the schedule. The `pause` track must make the same decisions without the `kill` track.
+    // Each kind of fault has its own track in the schedule. Removing the `kill` track must not change the decisions of the
+    // `pause` track.
     let alone = {
         let faults: Faults = serde_yaml::from_str("pause: { every: 7s, for: 1s..3s }").unwrap();
         let schedule = Schedule::new(&faults, Nanos::from_secs(60), 5).unwrap();
@@ -224,7 +225,8 @@ fn a_fault_blocked_by_other_faults_is_injected_after_they_heal() {
     }
 }
 
-/// Returns the orders that the `schedule:` setting `spec` produces in a run of this many seconds. Each order takes 200 ms.
+/// Returns the orders that a schedule issues in a run that lasts `seconds`. `defined` is the YAML of the `faults:` setting, and
+/// `spec` is the YAML of the `schedule:` setting. Each order takes 200 ms.
 fn arranged(defined: &str, spec: &str, seconds: u64) -> Vec<String> {
     told(&deal(
         defined,
@@ -467,7 +469,7 @@ fn invalid_schedules_are_refused_with_advice() {
         ),
         (
             "{ script: [{ at: 1s, heal: kill }] }",
-            "line 1 of the script: there is no kill before it to heal",
+            "line 1 of the script: `heal: kill` has no earlier fault to heal",
         ),
         (
             "{ script: [{ inject: kill }] }",

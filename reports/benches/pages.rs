@@ -95,7 +95,7 @@ fn history(n: u32) -> History<Register> {
     History::new(nodes, events.collect::<Vec<_>>()).expect("the events form a valid history")
 }
 
-/// Returns the entry of a run for the index. Every fiftieth run has a finding.
+/// Returns the index entry that describes run number `n`. Every fiftieth run has a finding.
 fn entry(n: u32) -> Entry {
     let fail = n.is_multiple_of(50);
     let finding = json!({

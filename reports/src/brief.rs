@@ -54,7 +54,7 @@ pub(crate) fn sure(r: &Report) -> String {
             text.push_str(&match (first.doubts.len(), open.as_slice()) {
                 (0, _) => "schism did not check whether the test itself could be wrong.".to_owned(),
                 (n, []) => format!(
-                    "Could the test be wrong? {} checked, and nothing suggests it.",
+                    "Could the test be wrong? {} checked, and nothing suggests that it is.",
                     count(n as u64, "point was", "points were")
                 ),
                 (_, open) => format!(
@@ -128,7 +128,7 @@ pub(crate) fn next(r: &Report) -> Vec<(String, String)> {
             .map(|(command, _)| {
                 does(
                     command,
-                    "runs it again; choose another --seed for other decisions",
+                    "runs it again; use another --seed for different random choices",
                 )
             })
             .into_iter()

@@ -2,8 +2,8 @@
 //! [`lanes`](crate::lanes) draws its chart on the same time axis.
 //!
 //! The colours that plotters writes are only placeholders. [`themed`] replaces them by CSS variables, so that the light and dark
-//! palettes of the page apply. The latency chart shows calls as dots. All dots with the same outcome are drawn as a single SVG
-//! path, which takes fifty times less space than a separate SVG element for each dot.
+//! palettes of the page apply. The latency chart shows calls as small marks. All marks with the same outcome are drawn as a single
+//! SVG path, which takes fifty times less space than a separate SVG element for each mark.
 
 use history::Nanos;
 use plotters::{
@@ -62,7 +62,7 @@ fn colour(kind: OutcomeKind) -> RGBColor {
     }
 }
 
-/// Returns the chart of the calls that ended per second, stacked by outcome.
+/// Returns a bar chart that shows how many calls ended per second. Each bar is divided by outcome.
 pub(crate) fn throughput(report: &Report) -> String {
     let series = &report.series;
     let seconds = series.width.as_secs_f64();
@@ -274,7 +274,8 @@ fn quantile_runs(series: &Series, rank: usize) -> Vec<Vec<(f64, Nanos)>> {
     runs
 }
 
-/// Returns the dots of one outcome as an SVG path: a dot for `ok`, a cross for `fail`, an open angle for `info`.
+/// Returns one SVG path that marks all calls with the outcome `kind`. The mark is a dot for `ok`, a cross for `fail`, and a `>`
+/// for `info`.
 fn marks(dots: &[(i32, i32, OutcomeKind)], kind: OutcomeKind) -> String {
     let mut path = String::new();
     for (x, y, _) in dots.iter().filter(|d| d.2 == kind) {

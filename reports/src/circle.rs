@@ -17,7 +17,7 @@ use crate::{
     timeline::{Axis, LEFT, RIGHT, WIDTH},
 };
 
-/// The largest number of transactions that are drawn. A larger circle is described in words.
+/// The largest number of transactions in a drawing. A finding with more transactions is described in words instead.
 pub(crate) const MAX_BOXES: usize = 12;
 const CHAR: f64 = 6.7;
 const LINE: f64 = 16.0;
@@ -76,8 +76,8 @@ pub(crate) fn drawing(view: &FindingView) -> Option<String> {
     Some(svg)
 }
 
-/// Returns the names of the calls that prove a finding. The calls of the circle come first, in the order of the circle,
-/// and then the others.
+/// Returns the index and the name (T1, T2 and so on) of each call in the proof of a finding. The calls of the circle come first,
+/// in the order of the circle. The other calls follow.
 pub(crate) fn names(view: &FindingView) -> Vec<(u32, String)> {
     let circle: Vec<u32> = view.finding.order.iter().map(|p| p.before.0).collect();
     let others = view.rows.iter().map(|r| r.index);

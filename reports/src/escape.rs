@@ -7,11 +7,11 @@
 
 use crate::number::grouped;
 
-/// The largest length of a value that is shown in full, in characters.
+/// The number of characters after which a value is cut off.
 pub const VALUE: usize = 200;
-/// The largest length of a sentence or paragraph, in characters.
+/// The number of characters after which a sentence or paragraph is cut off.
 pub const PROSE: usize = 4_000;
-/// The largest length of a configuration, in characters.
+/// The number of characters after which a configuration is cut off.
 pub const DOCUMENT: usize = 64 * 1024;
 
 /// Returns the text as one line. A text of more than `max` characters is cut off there, and its full length is appended.
@@ -88,7 +88,8 @@ pub fn markdown(text: &str) -> String {
             '<' => out.push_str("&lt;"),
             '>' => out.push_str("&gt;"),
             '"' => out.push_str("&quot;"),
-            // The colons of `http://` and `:smile:` are escaped, but times like 0:31 stay readable in the source.
+            // Keep harmless colons, so that a time like 0:31 stays readable in the raw Markdown. The next arm escapes the others,
+            // such as the first colon in `http://` or `:smile:`.
             ':' if rest.peek().is_none_or(|n| n.is_ascii_digit() || *n == ' ') => out.push(':'),
             // Some renderers recognize mentions, links and cell borders even after a backslash.
             '@' | '|' | ':' | '`' => out.push_str(&format!("&#{};", c as u32)),

@@ -5,7 +5,8 @@ use crate::{Doubt, Report, number::grouped};
 /// The largest number of lines in the list.
 const MAX_LINES: usize = 40;
 
-/// Returns what the run tested and what it did not test. The gaps are listed because the verdict `pass` does not cover them.
+/// Returns the lines of the list. They say what the run tested. They also say what it did not test, because the verdict `pass`
+/// does not cover those things.
 pub(crate) fn lines(report: &Report) -> Vec<Doubt> {
     let Some(check) = report.checks.iter().find(|c| c.name == "coverage") else {
         return Vec::new();

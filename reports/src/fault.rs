@@ -43,7 +43,7 @@ pub struct SideUse {
     /// The part of the cluster that the nodes form: `minority`, `half`, `majority`, `targets`, `others`. Empty if no
     /// word fits.
     pub role: &'static str,
-    /// The number of calls to these nodes that began during the fault, by outcome.
+    /// The number of calls that were sent to these nodes during the fault, by outcome.
     pub counts: Counts,
 }
 

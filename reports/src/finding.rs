@@ -55,8 +55,8 @@ impl OpRow {
         }
     }
 
-    /// Returns the time of the call: `0:31.198–0:31.204`. The end is left open if it was never seen. The text is empty
-    /// if no time is known.
+    /// Returns the time of the call: `0:31.198–0:31.204`. If the call was never seen to end, `…` replaces the end time.
+    /// The text is empty if no time is known.
     pub fn when(&self) -> String {
         match self.end {
             _ if !self.timed => String::new(),
@@ -95,8 +95,8 @@ pub struct FindingView {
     pub missing: u64,
     /// The faults that may have been in force during the finding.
     pub during: Vec<During>,
-    /// The reasons to trust or to doubt the finding, since the test itself could be wrong. Each reason is computed from the
-    /// record of the run.
+    /// The reasons to trust or to doubt the finding. A report lists them because the test itself could be wrong. Each reason is
+    /// computed from the record of the run.
     pub doubts: Vec<Doubt>,
     /// The commands that show or repeat the finding, each with what it does.
     pub again: Vec<(String, String)>,
@@ -225,8 +225,8 @@ fn when(finding: &Finding, no_fault: bool, timed: bool) -> String {
     format!("{from}–{until} ({lasted}){fault}")
 }
 
-/// Returns the command that runs the same case with the same random decisions, and a description of it. Returns `None`
-/// if the command is not known.
+/// Returns a pair: the command that repeats the run with the same random decisions, and a description of that command. Returns
+/// `None` if the command is not known.
 pub(crate) fn rerun(meta: &RunMeta) -> Option<(String, String)> {
     let seed = meta.seed.as_ref()?;
     if meta.argv.is_empty() {

@@ -3,13 +3,14 @@
 //!
 //! Sources: "Workflow commands for GitHub Actions" (the grammar `::name key=value,key=value::message`) and the runner's
 //! own `ActionCommand` (which characters are escaped, and that a command may be indented). For each step, GitHub shows ten
-//! annotations of each kind and silently drops the rest. So this module writes fewer than ten, and says how many it left out.
+//! annotations of each kind (error, warning, notice) and silently drops the rest. So this module writes fewer than ten of each
+//! kind, and says how many it left out.
 
 use std::collections::BTreeSet;
 
 use crate::escape::{inert, inert_lines};
 
-/// The largest number of annotations of one kind. One more annotation may say how many are left out.
+/// The limit on the annotations of one kind. If there are more, one extra annotation says how many are left out.
 pub const MAX_OF_A_KIND: usize = 8;
 /// The largest length of the title of an annotation, in characters.
 const TITLE: usize = 200;
@@ -66,8 +67,8 @@ pub struct Mark {
 }
 
 /// Returns the annotations as lines of a log, with at most [`MAX_OF_A_KIND`] of each kind, and then a line that says
-/// how many more there are. If several annotations have the same fingerprint, only the first is used. So the newest
-/// annotation should come first.
+/// how many more there are. If several annotations have the same fingerprint, only the first is used. So the caller should
+/// put the newest annotation first in `marks`.
 pub fn annotations(marks: &[Mark]) -> String {
     let mut seen = BTreeSet::new();
     let new = |mark: &&Mark| match &mark.fingerprint {

@@ -41,7 +41,7 @@ pub const MAX_DURING: usize = 8;
 pub const MAX_REST: usize = 1_000;
 /// The largest number of faults that the table shows.
 pub const MAX_FAULTS: usize = 500;
-/// The largest number of network partitions in the table that compares the sides of each partition.
+/// The largest number of network partitions whose sides the page compares in a table.
 pub const MAX_PARTITIONS: usize = 50;
 
 /// Returns the page of a run.
@@ -197,12 +197,12 @@ impl Page<'_> {
         }
     }
 
-    /// Returns whether the faults of the run are known. A history from a file does not say which faults there were.
+    /// Returns whether the faults of the run are known. They are unknown if the history was imported from a file and lists no faults.
     fn knows_faults(&self) -> bool {
         !self.r.meta.imported || !self.r.faults.is_empty()
     }
 
-    /// Returns the consistency models that a finding violates, rules out, or leaves open, in sentences.
+    /// Returns sentences that say which consistency models a finding violates or rules out, and which are still possible.
     fn model(&self, view: &FindingView) -> String {
         let property = view.finding.property.as_str();
         let expected = &self.r.meta.expectation;
@@ -308,7 +308,7 @@ impl Page<'_> {
             .join(" · ")
     }
 
-    /// Returns the time that one bar covers in the charts for the sides of a partition.
+    /// Returns the length of time that one bar covers. The bars are those in the charts that compare the sides of a partition.
     fn step(&self) -> &Nanos {
         self.r.sides.first().map_or(&Nanos(0), |side| &side.width)
     }

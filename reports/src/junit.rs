@@ -228,8 +228,8 @@ fn cases(report: &Report) -> Vec<Case<'_>> {
             reruns: Vec::new(),
         })
         .collect();
-    // A run can be `unknown` although none of its checkers is. The test case `complete` then says why, so that a
-    // dashboard does not show the run in green.
+    // A run can have the verdict `unknown` although no checker has that verdict. An extra test case named `complete` then gives
+    // the reason, so that a dashboard does not show the run in green.
     let explained = report
         .checks
         .iter()

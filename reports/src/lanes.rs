@@ -1,5 +1,5 @@
-//! Draws findings as markers, and phases and faults as bars, on the time axis of the charts. Overlapping faults of the same kind
-//! go in separate rows.
+//! Draws the findings, phases and faults of a run on the time axis of the charts. A finding is a marker, and a phase or a fault is a
+//! bar. Overlapping faults of the same kind go in separate rows.
 
 use history::Nanos;
 
@@ -131,8 +131,8 @@ impl Bar {
         }
     }
 
-    /// Draws the bar with its label. The label goes inside the bar if it fits, or else between the bar and the horizontal
-    /// position `free`. If it fits in neither place, it is shortened.
+    /// Draws the bar with its label. The label goes inside the bar if there is room. Otherwise it goes to the right of the bar,
+    /// where it must end before the horizontal position `free`. A label that fits in neither place is shortened and put inside.
     fn draw(&self, svg: &mut String, y: usize, free: f64) {
         let width = self.until - self.from;
         svg.push_str(&format!(

@@ -32,11 +32,11 @@ pub struct Matrix {
 pub struct Column {
     /// The name of the column: `no fault`, `partition`, `whole run`.
     pub name: String,
-    /// The number of calls that overlapped this part of the run. In the column for a kind of fault, a fault counts only if a
-    /// probe confirmed its effect. The column `no fault` counts only the calls that overlapped no fault at all.
+    /// The number of calls that overlapped this part of the run. The column for a kind of fault counts a call only if the call
+    /// overlapped a fault whose effect a probe confirmed. The column `no fault` counts the calls that overlapped no fault at all.
     pub calls: u64,
-    /// Whether the run had the part that this column stands for. For a kind of fault, this is true if a probe confirmed the effect
-    /// of at least one fault.
+    /// Whether a probe confirmed the effect of at least one fault of this column's kind. Always true for the columns `no fault`
+    /// and `whole run`.
     pub seen: bool,
 }
 

@@ -49,7 +49,7 @@ pub(crate) fn drawing(messages: &[Passage]) -> Option<String> {
     if names.is_empty() {
         return None;
     }
-    // Each message begins and ends in a row of its own.
+    // Each message gets two rows of its own: one for its start, and one for its end.
     let mut events: Vec<(Nanos, bool, usize)> = messages
         .iter()
         .enumerate()

@@ -15,13 +15,13 @@ pub const META_SCHEMA: u32 = 1;
 pub struct RunMeta {
     /// The version of this structure: [`META_SCHEMA`].
     pub schema: u32,
-    /// The id of the run: `20261121T024512Z-k3f9`.
+    /// The id of the run, such as `20261121T024512Z-k3f9`.
     pub run: String,
-    /// The name of the workload: `register`.
+    /// The name of the workload, such as `register`.
     pub workload: String,
-    /// The kinds of fault that were asked for: `["partition", "kill"]`.
+    /// The kinds of fault that were asked for, such as `["partition", "kill"]`.
     pub faults: Vec<String>,
-    /// The name of the target: `etcd`.
+    /// The name of the target, such as `etcd`.
     pub target: String,
     /// The version of the target, as the target reports it.
     pub target_version: Option<String>,
@@ -29,9 +29,9 @@ pub struct RunMeta {
     pub nodes: Vec<String>,
     /// The number of objects that the workload used.
     pub keys: Option<u64>,
-    /// The property that the target is expected to have: `linearizable`.
+    /// The property that the target is expected to have, such as `linearizable`.
     pub expectation: String,
-    /// The seed of all random decisions of the run: `0x5eed1a7c`.
+    /// The seed of all random decisions of the run, such as `0x5eed1a7c`.
     pub seed: Option<String>,
     /// The wall clock time at which the run started.
     pub started: Option<DateTime<Utc>>,
@@ -50,7 +50,7 @@ pub struct RunMeta {
     /// Whether the history came from a file. If so, the field `run` names the file. Schism cannot vouch for the clock and
     /// the connections that were used to record an imported history, and does not know which faults were injected.
     pub imported: bool,
-    /// The facts that a reader must know before blaming the target:
+    /// The facts that a reader must know before blaming the target, such as
     /// `reads are serializable, which etcd documents as possibly stale`.
     pub caveats: Vec<String>,
     /// The nodes on which the target had exited by itself. A node is listed if the target was still down there after all
@@ -67,7 +67,7 @@ pub struct RunMeta {
 }
 
 impl RunMeta {
-    /// Returns the name of the case: `register × partition+kill × etcd`. For an imported history, parts that are not
+    /// Returns the name of the case, such as `register × partition+kill × etcd`. For an imported history, parts that are not
     /// known are left out.
     pub fn case(&self) -> String {
         let faults = match self.faults.as_slice() {
@@ -105,7 +105,7 @@ impl RunMeta {
         }
     }
 
-    /// Returns the kinds of fault that were asked for: `partition+kill`, or `none`.
+    /// Returns the kinds of fault that were asked for, such as `partition+kill`. Returns the text `none` if the list is empty.
     pub fn faults_text(&self) -> String {
         match self.faults.as_slice() {
             [] => "none".to_owned(),

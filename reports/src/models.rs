@@ -1,9 +1,9 @@
 //! The consistency models, and which model implies which. A finding names one violated property. Reports use the implications to
 //! show which other models the finding rules out, and which models may still hold.
 //!
-//! There are two lattices of models, and the crate `checkers` defines both: isolation levels for transactions, and
-//! linearizability with the session guarantees for registers. The properties of other objects (queues, sets, locks) do not
-//! imply each other.
+//! The crate `checkers` defines two lattices of models. The lattice for transactions consists of the isolation levels. The lattice
+//! for registers consists of linearizability and the weaker guarantees, such as the session guarantees. The properties of other
+//! objects (queues, sets, locks) do not imply each other.
 
 use checkers::{
     Finding,

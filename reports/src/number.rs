@@ -22,7 +22,8 @@ pub(crate) fn count(n: u64, one: &str, many: &str) -> String {
     format!("{} {}", grouped(n), if n == 1 { one } else { many })
 }
 
-/// Returns a share in percent: `97.1%`. Never rounds to `0%` or `100%`, but returns `<0.1%` or `>99.9%` instead.
+/// Returns a share in percent: `97.1%`. Returns `0%` or `100%` only if that is exact. A share that would merely round to one of
+/// these becomes `<0.1%` or `>99.9%`.
 pub(crate) fn percent(part: u64, whole: u64) -> String {
     if whole == 0 {
         return "–".to_owned();

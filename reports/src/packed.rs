@@ -10,7 +10,8 @@
 //! reason + 1 | length of words | words | JSON
 //! ```
 //! `n` is the number of calls, Δ the difference from the previous call, and `f` the position of the function in its table. Each
-//! column begins with its length in bytes, and so does the block of words. The JSON object takes the rest of the data.
+//! column begins with its length in bytes, and so does the block of words. The JSON object takes the rest of the data. A node, key
+//! or reason is stored as its position in its table plus 1, so that 0 can mean "none".
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -30,7 +31,7 @@ const WORDS: usize = 120;
 /// The largest number of entries in the table of keys. [`MAX_REASONS`] limits the table of failure reasons in the same way.
 const MAX_KEYS: usize = 100_000;
 const MAX_REASONS: usize = 500;
-/// The time before and after a finding in which all calls are kept, in nanoseconds.
+/// The margin before and after a finding, in nanoseconds. Calls that start within this margin are never left out.
 const AROUND: u64 = 2_000_000_000;
 
 /// The calls of a run, packed for the timeline explorer.

@@ -69,7 +69,7 @@ pub struct CheckView {
     pub evidence: Evidence,
     /// The reason why the conclusion is `unknown`; `None` for other conclusions.
     pub cause: Option<Cause>,
-    /// The numbers that the checker's findings have in the report.
+    /// The checker's findings, each given by its number in the report. The report numbers its findings from 1.
     pub findings: Vec<usize>,
     /// The duration of the check.
     pub took: Nanos,

@@ -83,7 +83,7 @@ struct Bar<'a> {
     width: f64,
 }
 
-/// Returns the faults of a node in rows. Faults that overlap are in separate rows.
+/// Returns the bars for the faults of a node, arranged in rows. Bars that overlap in time go into separate rows.
 fn rows<'a>(
     node: &str,
     applied: &[(usize, &'a FaultView)],

@@ -12,8 +12,8 @@ use crate::{
 /// The calls of one interval of time.
 #[derive(Debug, Clone, Default, PartialEq, Serialize)]
 pub struct Bucket {
-    /// How many calls ended with each outcome in the interval. A call that never ended counts in the interval in which it was
-    /// made.
+    /// How many calls ended with each outcome in the interval. A call that never ended is counted in the interval in which it
+    /// began.
     pub counts: Counts,
     /// The median, the 99th percentile and the maximum of the latencies of `ok` calls made in the interval. `None` if
     /// there were none.
@@ -138,7 +138,8 @@ fn is_chosen(nth: u64, n: u64, quota: u64) -> bool {
     quota >= n || before(nth + 1) > before(nth)
 }
 
-/// Returns the smallest round width that needs no more than [`Series::MAX_BUCKETS`] buckets.
+/// Returns the smallest round width that needs no more than [`Series::MAX_BUCKETS`] buckets. The round widths are 1, 2, 5, 10,
+/// 20, 50 ms, and so on.
 fn bucket_width(until: Nanos) -> Nanos {
     let mut width: u64 = 1_000_000;
     loop {

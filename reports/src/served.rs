@@ -1,4 +1,4 @@
-//! The two HTML pages that only work with `schism serve`: one shows a run in progress, and the other shows parts of a run's
+//! The two HTML pages that need a running `schism serve`. One shows a run in progress, and the other shows parts of a run's
 //! history.
 //!
 //! Each page has static markup and one script. The content security policy of the page names the script by its hash. The script

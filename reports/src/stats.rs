@@ -113,7 +113,7 @@ pub struct Example {
 /// the client may report a timeout as `fail`, although the call may have taken effect.
 #[derive(Debug, Clone, PartialEq, Serialize)]
 pub struct ErrorClass {
-    /// The name of the class: `timeout`, `refused`.
+    /// The name of the class, such as `timeout` or `refused`.
     pub class: String,
     /// The outcome of the calls with such an error.
     pub outcome: OutcomeKind,
@@ -132,7 +132,7 @@ pub struct NodeUse {
     pub name: String,
     /// How many calls to the node ended with each outcome.
     pub counts: Counts,
-    /// The longest part of the workload without an `ok` answer from the node. `None` if the node was never asked.
+    /// The longest period during the workload in which the node gave no `ok` answer. `None` if the node was never asked.
     pub silence: Option<Window>,
 }
 
@@ -158,7 +158,8 @@ impl Stats {
     /// The largest number of error classes that are listed.
     pub const MAX_ERRORS: usize = 100;
 
-    /// Computes the statistics. O(n log n) in the number of calls.
+    /// Computes the statistics. `timed` says whether the history has real times. If not, no latencies are computed. Takes
+    /// O(n log n) time for n calls.
     pub(crate) fn new<O: Codec>(history: &History<O>, workload: Window, timed: bool) -> Self {
         let mut counts = Counts::default();
         let mut by_f: Vec<(&'static str, Counts, Vec<u64>)> = Vec::new();

@@ -90,7 +90,7 @@ impl Page {
     /// Reserves room for the last block of the page, unless the block is too large.
     fn keep(&mut self, block: &str) {
         if block.len() <= MAX_BYTES / 4 {
-            // Reserve one more byte for each line, because `mute_commands` can add a space to it.
+            // Reserve one more byte for each line, because `mute_commands` can add a space to any line.
             self.kept = block.len() + block.lines().count();
         }
     }
@@ -166,7 +166,8 @@ fn check_row(check: &crate::CheckView) -> String {
     )
 }
 
-/// Adds complete findings while there is room. A sentence says how many are left out.
+/// Adds findings, each as one block, until one does not fit. A sentence says how many are left out. If `run` is given, it returns
+/// the name of a finding's run, which is shown beside the title of the finding.
 fn findings(page: &mut Page, all: &[(&Report, &FindingView)], run: Option<fn(&Report) -> String>) {
     let fits = |(report, view): &&(&Report, &FindingView)| {
         let of = run.map(|name| name(report));

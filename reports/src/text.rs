@@ -1,4 +1,4 @@
-//! Formats reports for a terminal: the summary at the end of a run, and the card of a finding, which describes it in full.
+//! Formats reports for a terminal: the summary at the end of a run, and cards. A card describes one finding in full.
 
 use history::Nanos;
 
@@ -54,8 +54,8 @@ pub fn summary(report: &Report, style: Style, places: &[(&str, String)]) -> Stri
             row(&mut out, style, "note", note);
         }
     } else {
-        // A note that begins with "found" names an anomaly. If the run has no findings, the anomaly did not count as a
-        // violation, because the consistency level that the target promises allows it.
+        // A note that begins with "found" names an anomaly. If the run still has no findings, then the anomaly is allowed at
+        // the consistency level that the target promises.
         let allowed = |note: &&String| note.starts_with("found ") && report.findings.is_empty();
         let notes = report.checks.iter().flat_map(|c| &c.evidence.notes);
         for note in notes.filter(allowed) {
@@ -366,8 +366,8 @@ pub(crate) fn section(out: &mut String, style: Style, name: &str) {
     out.push_str(&format!("  {}\n", style.ink(Ink::Bold, name)));
 }
 
-/// Returns the command that shows all findings. An imported history has no such command, so in that case the returned command
-/// shows only the first finding omitted from the summary.
+/// Returns the command that shows all findings. For an imported history, there is no such command. The returned command then
+/// shows a single finding: the first one that did not fit into the summary.
 pub(crate) fn all(meta: &RunMeta) -> String {
     match meta.run.as_str() {
         _ if meta.imported => format!(

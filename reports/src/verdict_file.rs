@@ -19,7 +19,7 @@ pub struct VerdictFile {
     pub schema: u32,
     /// The id of the run.
     pub run: String,
-    /// The name of the case: `register × partition × etcd`.
+    /// The name of the case, such as `register × partition × etcd`.
     pub case: String,
     /// The name of the workload.
     #[serde(default)]
@@ -56,7 +56,7 @@ pub struct VerdictFile {
 pub struct FindingEntry {
     /// The number of the finding, for `schism show RUN/N`.
     pub number: usize,
-    /// The name of the anomaly: `stale-read`.
+    /// The name of the anomaly, such as `stale-read`.
     pub code: String,
     /// The anomaly, in words.
     pub title: String,
@@ -64,7 +64,7 @@ pub struct FindingEntry {
     pub property: String,
     /// The explanation of what happened.
     pub explanation: String,
-    /// The object concerned, if there is one.
+    /// The key on which the violation happened, if there is one.
     pub key: Option<Key>,
     /// The indices of the calls that prove the violation.
     pub witness: Vec<Index>,
@@ -92,7 +92,7 @@ pub struct CheckEntry {
     pub name: String,
     /// The verdict of the checker.
     pub verdict: Conclusion,
-    /// The evidence that a pass is based on, and its limits.
+    /// The evidence for a pass, and the limits of that evidence.
     #[serde(default)]
     pub evidence: Evidence,
     /// The reason why there is no conclusion; `None` if there is one.

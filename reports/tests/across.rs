@@ -32,7 +32,8 @@ fn step(step: FaultStep, at: u64, ok: bool) -> FaultEvent {
     }
 }
 
-/// Returns a partition from 10 ns to 20 ns after the start of the run. `bites` says whether the probe saw it take effect.
+/// Returns a partition from 10 ns to 20 ns after the start of the run. `bites` says whether the partition was confirmed by
+/// its probe, which is the check that a fault has an effect.
 fn partition(bites: bool) -> Vec<FaultSpan> {
     FaultSpan::collect(&[
         step(FaultStep::Inject, 10, true),
@@ -85,7 +86,7 @@ fn the_same_violation_has_the_same_fingerprint_whatever_its_values_and_times() {
     );
     assert_eq!(a.findings[0].fingerprint, b.findings[0].fingerprint);
     assert_eq!(a.findings[0].faults, ["partition"]);
-    // The same violation before the partition has another fingerprint.
+    // If the same violation happens before the partition begins, it gets a different fingerprint.
     let early = run(
         2,
         json!({"verdict": "fail", "findings": [stale(1, "x")]}),

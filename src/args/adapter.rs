@@ -8,7 +8,7 @@ use clap::{Args, Subcommand};
 #[derive(Debug, Subcommand)]
 pub(crate) enum AdapterCommand {
     /// Test whether results from this adapter can be trusted: twelve checks for a register, fewer for other workloads. Some
-    /// checks make calls whose answer is lost.
+    /// checks deliberately lose the answer to a call.
     #[command(after_help = "\
 Examples:
     schism adapter test ./mydb.http.yaml                    starts a node with the file's `launch`,
@@ -16,7 +16,7 @@ Examples:
     schism adapter test ./mydb.yaml --at db1.example:7000   uses a running node; writes keys above 2^30
     schism adapter test ./mydb.yaml --workload bank         tests only this workload
 
-Exits with 0 if results can be trusted, with 1 if not, and with 4 if no node is available.")]
+Exits with 0 if the adapter's results can be trusted, with 1 if not, and with 4 if no node is available.")]
     Test(AdapterTestArgs),
     /// Make one call, and show the request, the answer, the outcome, and the rule that decided the outcome.
     #[command(after_help = "\
@@ -55,7 +55,7 @@ pub(crate) struct AdapterTestArgs {
 pub(crate) struct AdapterTryArgs {
     /// The adapter's file.
     pub(crate) file: PathBuf,
-    /// Function to call, such as read, write, transfer or txn; or prepare, with the workload's settings.
+    /// Function to call, such as read, write, transfer or txn. The special call `prepare` takes the workload's settings as arguments.
     #[arg(value_name = "CALL")]
     pub(crate) call: String,
     /// Arguments: key=1, value=93 (in JSON), or the members of a value, such as from=0 to=1 amount=5.

@@ -15,10 +15,10 @@ pub(crate) struct DemoArgs {
     /// Topic to show, in about ten seconds. Without a topic, the demo shows three introductory runs.
     #[arg(value_enum)]
     pub(crate) topic: Option<Topic>,
-    /// Compare all designs of the built-in store during a network partition, as a table and as a page.
+    /// Compare all designs of the built-in store during a network partition. Prints a table and writes a web page.
     #[arg(long, conflicts_with = "topic")]
     pub(crate) all: bool,
-    /// With the topic quorum: run once for each R and W from 1 to N, and list which of them give stale reads.
+    /// With the topic quorum: try every read quorum R and write quorum W from 1 to N, and list the pairs that give stale reads.
     #[arg(long, requires = "topic")]
     pub(crate) sweep: bool,
     /// Number of nodes for --sweep, 3 to 5.
@@ -43,7 +43,7 @@ pub(crate) struct DemoArgs {
 pub(crate) enum Topic {
     /// A call whose answer is lost may or may not have happened, and its client cannot know.
     TwoGenerals,
-    /// During a network partition, both sides accept writes, and only one can keep them.
+    /// During a network partition, both sides accept writes, but only one side's writes survive.
     SplitBrain,
     /// When the last write wins by wall clock, a wrong clock makes later writes vanish.
     ClockSkew,

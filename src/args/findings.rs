@@ -16,7 +16,7 @@ Examples:
     schism repro latest-fail
     schism repro latest-fail/1 --first             only finding 1; stops once it reappears
     schism repro shrunk.yaml --class stale-read    a file that `schism shrink` wrote
-    schism repro latest-fail --write again.yaml    only writes the configuration of the tries")]
+    schism repro latest-fail --write again.yaml    writes the configuration, and runs nothing")]
 pub(crate) struct ReproArgs {
     /// A run, RUN/1 for one of its findings, or a configuration file.
     #[arg(allow_hyphen_values = true)]
@@ -30,7 +30,7 @@ pub(crate) struct ReproArgs {
     /// Violation to look for, such as stale-read. Default: any that the run found; for a file, any at all.
     #[arg(long, value_name = "CODE")]
     pub(crate) class: Option<String>,
-    /// Only write the configuration with the recorded faults to a file.
+    /// Write the configuration, including the recorded faults, to a file, and run nothing.
     #[arg(long, value_name = "FILE", conflicts_with_all = ["first", "json"])]
     pub(crate) write: Option<PathBuf>,
     /// Print one JSON object on standard output.

@@ -3,12 +3,12 @@
 /// How much a run prints on the terminal.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Loudness {
-    /// Findings and the last line (`-q`).
+    /// Only the findings and the final line, which has the verdict (`-q`).
     Quiet,
     /// The usual progress and result.
     #[default]
     Usual,
-    /// Phases stay on screen, and the error output of adapter programs is shown (`-v`).
+    /// The usual output, plus a permanent line for each phase of the run, and the error output of adapter programs (`-v`).
     Verbose,
     /// Every call is shown, too (`-vv`).
     Everything,

@@ -29,10 +29,10 @@ pub(crate) struct NewArgs {
     /// Address of the database. Default: localhost:7000.
     #[arg(long, value_name = "HOST:PORT")]
     pub(crate) at: Option<String>,
-    /// Create only a model in this language: a program that decides which answers are correct.
+    /// Instead of an adapter, create a model in this language. A model is a program that decides which answers are correct.
     #[arg(long, value_enum, value_name = "python", conflicts_with_all = ["http", "stdio", "workload", "at"])]
     pub(crate) model: Option<ModelIn>,
-    /// Create only a program in this language: a starter node for your own distributed system.
+    /// Instead of an adapter, create a starter node for your own distributed system, in this language.
     #[arg(long, value_enum, value_name = "python|go|rust", conflicts_with_all = ["http", "stdio", "workload", "at", "model"])]
     pub(crate) node: Option<NodeIn>,
 }

@@ -51,8 +51,8 @@ pub(crate) struct RunArgs {
     /// Compose file whose containers are the nodes. They are started for the run unless they are already running.
     #[arg(long, value_name = "FILE", help_heading = "Cluster", conflicts_with_all = ["lab", "node", "docker", "podman"])]
     pub(crate) compose: Option<PathBuf>,
-    /// Host of the containers of --docker, --podman or --compose, as [USER@]HOST[:PORT]. schism logs in over SSH and calls the
-    /// engine there. The Compose file must be on that host.
+    /// Host that runs the containers of --docker, --podman or --compose, as [USER@]HOST[:PORT]. schism logs in over SSH and calls
+    /// the container engine there. The Compose file must be on that host.
     #[arg(long, value_name = "HOST", help_heading = "Cluster", conflicts_with_all = ["lab", "node", "pods"])]
     pub(crate) engine_host: Option<String>,
     /// Kubernetes pods to use as nodes, as NAMESPACE/SELECTOR, such as shop/app=etcd. They are reached with kubectl.

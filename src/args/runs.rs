@@ -176,7 +176,7 @@ pub(crate) struct IndexArgs {
 #[command(after_help = "\
 The server is read-only: it writes nothing, and answers only GET and HEAD. On 127.0.0.1, everybody \
     on this machine can read it. From other machines, only those who know the token can, and the traffic \
-    is not encrypted. For remote access without either risk: ssh -L 8080:127.0.0.1:8080 HOST
+    is not encrypted. For encrypted remote access, listen on 127.0.0.1 and use a tunnel: ssh -L 8080:127.0.0.1:8080 HOST
 
 Examples:
     schism serve

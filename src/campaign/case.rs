@@ -1,5 +1,5 @@
-//! Expands a configuration into the cases of a campaign (a batch of test runs). Each entry of `cases` is combined with each of
-//! its fault sets and each of its seeds.
+//! Expands a configuration into the cases of a campaign (a batch of test runs). An entry of the setting `cases` can name
+//! several fault sets and several seeds. The entry becomes one case for each fault set, and each case runs with all of the seeds.
 
 use std::{collections::BTreeMap, fmt};
 
@@ -53,7 +53,7 @@ impl fmt::Display for Draw {
 
 impl Draw {
     /// Returns the seed of a run. It depends only on this draw, the campaign's seed, the name of the case, and the number of the
-    /// repetition. So the seed is not affected by which other cases run, by their order, or by sharding.
+    /// repetition. So the seed stays the same if other cases are added, removed or reordered, or if the campaign is split into shards.
     pub(crate) fn seed(self, campaign: Seed, name: &str, repeat: u32) -> Seed {
         let first = match self {
             Self::Nth(n) => campaign.derive(name).nth(n.into()),
@@ -118,7 +118,8 @@ pub(crate) fn expand(sources: &Sources<'_>, flags: &Flags<'_>) -> Result<Vec<Cas
     Ok(cases)
 }
 
-/// Flags that are refused if a configuration has cases, because each case has its own faults and its own workload.
+/// Flags that conflict with the settings of cases. `--faults` is refused if the configuration has cases, because each case has its
+/// own faults. `--workload` is refused if any case names its own workload.
 #[derive(Default)]
 pub(crate) struct Flags<'a> {
     /// The value of `--faults`.

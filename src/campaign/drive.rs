@@ -51,7 +51,8 @@ pub(crate) struct Manner {
     pub(crate) loudness: Loudness,
     /// True if events go to standard output as JSON lines.
     pub(crate) json: bool,
-    /// True if a run fails when an entry in the baseline (the list of accepted findings) has expired or no longer appears.
+    /// True if outdated entries in the baseline (the list of accepted findings) make a run fail. An entry is outdated if it has
+    /// expired, or if its finding no longer occurs.
     pub(crate) strict_baseline: bool,
     /// The exit code if there is too little evidence to pass.
     pub(crate) on_unknown: OnUnknown,
@@ -156,7 +157,7 @@ impl Drive<'_> {
                 .say(&format!("── {} of {of}: {name}, seed {seed}\n", number + 1));
         }
         let progress = match (self.manner.progress, alone) {
-            // Several status blocks would overwrite each other.
+            // The live progress displays of parallel runs would overwrite each other.
             (Progress::Auto | Progress::Live, false) => Progress::Lines,
             (progress, _) => progress,
         };

@@ -8,8 +8,9 @@ use runner::store::{Owner, run_suffix, suite_id};
 
 use super::suite::Suite;
 
-/// Joins the shards of each campaign into one suite if all of them are present. Returns the joined suites, and then all other
-/// suites unchanged. Shards with the same seed and the same total (the 4 in `1/4`) belong to the same campaign.
+/// Joins the shards of each campaign into one suite, unless a shard of that campaign is missing. Returns two lists: the joined
+/// suites, and the suites that were not used. Shards with the same seed and the same total (the 4 in `1/4`) belong to the same
+/// campaign.
 pub(crate) fn join(suites: Vec<Suite>) -> (Vec<Suite>, Vec<Suite>) {
     let mut campaigns: BTreeMap<(String, String), BTreeMap<String, Suite>> = BTreeMap::new();
     let mut others = Vec::new();
@@ -20,7 +21,7 @@ pub(crate) fn join(suites: Vec<Suite>) -> (Vec<Suite>, Vec<Suite>) {
         };
         let (part, of) = (part.to_owned(), of.to_owned());
         let shards = campaigns.entry((suite.seed.clone(), of)).or_default();
-        // If a shard was run twice, the later run counts.
+        // If there are two suites for the same shard, use the one that started later.
         let newer = shards
             .get(&part)
             .is_none_or(|there| there.started <= suite.started);
@@ -41,7 +42,7 @@ pub(crate) fn join(suites: Vec<Suite>) -> (Vec<Suite>, Vec<Suite>) {
     (joined, others)
 }
 
-/// Joins shards into one suite. Its name is derived from the shards' names, so joining them again gives the same suite.
+/// Joins shards into one suite. The suite's name is derived from the shards' names, so the same shards always give the same suite.
 fn whole(shards: Vec<Suite>) -> Option<Suite> {
     let first = shards.iter().min_by_key(|shard| shard.started)?;
     let names: Vec<&str> = shards.iter().map(|shard| shard.suite.as_str()).collect();

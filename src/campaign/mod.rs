@@ -3,9 +3,10 @@
 //! ```text
 //! configuration ─► expand ─► select ─► shard ─► Suite (a file) ─► drive: one process per case ─► table, exit code
 //! ```
-//! The whole plan (the suite) is made before anything runs, from the configuration and one seed. A case always has the same
-//! seeds and belongs to the same shards, no matter which other cases are selected or which machine runs them. The suite's file
-//! records the progress during the campaign, so a campaign that was killed can be resumed.
+//! The whole plan (the suite) is made before anything runs, from the configuration and one seed. A *shard* is the part of the
+//! campaign that one machine runs. A case always has the same seeds, and each of its runs always falls into the same shard. Neither
+//! depends on which other cases are selected or which machine runs them. The suite's file records the progress during the
+//! campaign, so a campaign that was killed can be resumed.
 
 mod case;
 mod drive;

@@ -1,5 +1,5 @@
-//! Selects which test cases of a campaign to run. The user gives case names, which may contain the wildcards `*` and `?`, or an
-//! expression such as `workload(register) & !fault(kill)`.
+//! Selects which test cases of a campaign to run. The user gives case names, an expression, or both. A name may contain the
+//! wildcards `*` and `?`. An example of an expression is `workload(register) & !fault(kill)`.
 
 use super::Case;
 use crate::exit::{Exit, Failure};

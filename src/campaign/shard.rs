@@ -31,7 +31,7 @@ impl Shard {
 /// are.
 struct Service {
     index: &'static str,
-    /// The index of the first job: a fixed number, or the variable that contains it.
+    /// The index of the first job. `Ok` names the variable that contains this index. `Err` holds the index itself, if it is fixed.
     first: Result<&'static str, u32>,
     total: &'static str,
 }

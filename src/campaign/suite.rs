@@ -44,13 +44,13 @@ pub(crate) struct Suite {
     pub(crate) argv: Vec<String>,
     /// The seed that all other seeds are derived from.
     pub(crate) seed: String,
-    /// The shard, such as `1/4`, if the campaign is divided.
+    /// The part of the campaign that this record covers, such as `1/4`, if the campaign is divided among machines.
     pub(crate) shard: Option<String>,
     /// The options of the campaign.
     pub(crate) options: Options,
     /// The configuration of each case, by name.
     pub(crate) configs: BTreeMap<String, RecordedLayers>,
-    /// The runs, in their order.
+    /// The runs, in their planned order. A case has one entry for each seed and repetition.
     pub(crate) cases: Vec<Planned>,
 }
 
@@ -250,7 +250,7 @@ impl Suite {
         Ok(self)
     }
 
-    /// Returns the exit code so far: the most serious result of all runs. A skipped run counts as unknown.
+    /// Returns the exit code so far: the most serious result of all runs. A run that has not started counts as unknown.
     pub(crate) fn conclude(&self) -> Exit {
         let of = |case: &Planned| match case.state {
             State::Interrupted if case.verdict_stands() => Exit::Fail,
@@ -330,7 +330,7 @@ impl Planned {
         format!("{}/{}", self.case, self.faults)
     }
 
-    /// Returns true if the run has a final verdict, so that a repetition would add nothing.
+    /// Returns true if the run has a final verdict. A resumed campaign does not need to execute such a run again.
     pub(crate) fn verdict_stands(&self) -> bool {
         let judged = self.verdict.as_deref().is_some_and(|word| word != "error");
         // The verdict `fail` is final even if the run was interrupted.

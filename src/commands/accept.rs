@@ -16,7 +16,7 @@ use crate::{
     terminal::Terminal,
 };
 
-/// Accepts findings, removes one from the baseline, or reviews all of them interactively.
+/// Accepts the given findings, or removes one entry from the baseline. With `--review`, asks the user what to accept and remove.
 pub(crate) fn accept(args: &AcceptArgs, terminal: &Terminal) -> Result<Exit, Failure> {
     let path = terminal.baseline();
     let mut known = baseline::read(path)?;
@@ -75,7 +75,7 @@ fn chosen<'a>(
     let rows: Vec<&Row> = found.filter_map(|f| board.find(&f.fingerprint)).collect();
     if rows.is_empty() {
         return Err(Failure::usage(format!(
-            "{what} names no finding; the number of findings in {} is {}",
+            "{what} matches no finding; the number of findings in {} is {}",
             entry.id,
             entry.findings.len()
         )));

@@ -22,7 +22,7 @@ use crate::{
     tested_adapters,
 };
 
-/// The length limit, in characters, for printing a text from the database or from the adapter's program.
+/// The most characters that are printed of any text that comes from the database or from the adapter's program.
 const SHOWN: usize = 400;
 
 /// How long a single call may take.
@@ -188,7 +188,7 @@ fn as_json(workload: &str, checked: &Checked) -> Value {
     })
 }
 
-/// Returns the last non-blank line of each file in a directory.
+/// Returns the last non-blank line of each file in `dir`. These files hold the standard error of the adapter's program.
 fn complained(dir: &Path) -> Vec<String> {
     let files = std::fs::read_dir(dir).into_iter().flatten().flatten();
     let last = |file: std::fs::DirEntry| {
@@ -352,7 +352,7 @@ fn argument(workload: &Spoken, f: &str, with: &[String]) -> Result<(Option<Key>,
     let value = match (value, members.is_empty()) {
         (Some(_), false) => {
             return Err(Failure::usage(
-                "give either value=… or the members of a value, not both",
+                "give either value=… or its members (such as from=0 to=1), not both",
             ));
         }
         (Some(value), true) => value,

@@ -54,7 +54,7 @@ pub(crate) fn begin(
         campaign::by_need(&mut cases, &index::read(&terminal.store()?)?);
     }
     let options = Options {
-        // With `--until-fail`, the campaign repeats without end unless a number of repeats is given.
+        // With `--until-fail`, the campaign repeats without end (`repeat: 0`) unless a number of repeats is given.
         repeat: match (said.until_fail, config.repeat) {
             (true, 1) => 0,
             (_, repeat) => repeat,
@@ -80,7 +80,7 @@ pub(crate) fn begin(
     if suite.cases.is_empty() {
         let (n, shard) = (cases.len(), suite.shard.as_deref().unwrap_or("this"));
         terminal.say(&match n {
-            1 => format!("no cases in shard {shard}; the only one is in another shard\n"),
+            1 => format!("no cases in shard {shard}; the only case is in another shard\n"),
             n => format!("no cases in shard {shard}; the other shards have all {n}\n"),
         });
     }

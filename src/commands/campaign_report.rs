@@ -1,5 +1,5 @@
-//! Writes the results of a campaign (a series of runs) to `junit.xml` and `summary.md`, next to the campaign's record. Also
-//! reports the results to a CI service.
+//! Writes the results of a campaign (a series of runs) to `junit.xml` and `summary.md`, next to the file that stores the
+//! campaign's state. Also reports the results to a CI service.
 
 use reports::{
     Broken, Packed, Report, Told,
@@ -42,7 +42,7 @@ impl Ended {
     }
 }
 
-/// Writes both files and reports the results to the CI service. Returns a message for each of these steps that failed.
+/// Writes `junit.xml` and `summary.md`, and reports the results to the CI service. Returns a message for each step that failed.
 pub(super) fn tell(
     suite: &Suite,
     store: &Store,

@@ -61,7 +61,7 @@ fn end_with(parent: u32) -> Result<(), Failure> {
     match getppid().map(Pid::as_raw_nonzero) {
         Some(now) if now.get().cast_unsigned() == parent => Ok(()),
         _ => Err(Failure::infrastructure(
-            "the campaign of this case has ended",
+            "the campaign that started this case has ended",
         )),
     }
 }

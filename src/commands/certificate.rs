@@ -54,7 +54,7 @@ pub(super) fn certify(path: &Path, judged: &Judged) -> Result<String, Failure> {
     ))
 }
 
-/// Replays the order of calls in a certificate.
+/// Checks the certificate in the file `found` by replaying its order of calls against the history in the file `path`.
 pub(super) fn verify(
     path: &Path,
     subject: &'static Subject,

@@ -118,8 +118,8 @@ pub(crate) fn check(args: &CheckArgs, terminal: &Terminal) -> Result<Exit, Failu
     }
 }
 
-/// Checks several histories, and returns the results in the same order. Small files are checked in parallel. A large file is
-/// checked alone, on all processors.
+/// Checks several histories, and returns the results in the same order. Small files are checked in parallel. A large file or a
+/// recorded run is checked alone, on all processors.
 fn together<'a, T: Send>(
     several: &'a [String],
     judge: impl Fn(&'a str) -> T + Sync,
@@ -208,7 +208,7 @@ fn judge(
     if let Some(option) = args.reading.given().or(own) {
         let history = dir.path().join(runner::store::HISTORY);
         return Err(Failure::usage(format!(
-            "{option} works with files only, because a run is checked with its own settings; its history file is {}",
+            "{option} works only with history files, because a run is checked with its own settings; this run's history file is {}",
             history.display()
         )));
     }
@@ -301,8 +301,8 @@ fn told_in_a_line(
         return Ok(exit);
     }
     terminal.print(&line(what, report, width, terminal));
-    // For several histories, print only the notes about calls that were left out. The other notes are printed only for a single
-    // history.
+    // For several histories, print only the notes about calls that were left out of the check. To see the other notes, the user
+    // must check a single history.
     for note in judged.told.iter().filter(|note| note.contains("left out")) {
         terminal.say(&format!("{}: {note}\n", reports::escape::inert(what, 200)));
     }

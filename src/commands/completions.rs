@@ -78,7 +78,8 @@ fn command() -> Command {
         })
 }
 
-/// Returns everything that can be run and begins with the given text: targets, local files, and the cases of `schism.yaml`.
+/// Returns the completions for `schism run` that begin with the given text. The candidates are the targets, the cases of
+/// `schism.yaml`, and the YAML files in the current directory.
 pub(crate) fn to_run(begun: &OsStr) -> Vec<CompletionCandidate> {
     let begun = begun.to_string_lossy().into_owned();
     let targets = registry::targets()
@@ -124,8 +125,8 @@ pub(crate) fn faults(begun: &OsStr) -> Vec<CompletionCandidate> {
         .collect()
 }
 
-/// Returns the runs whose ids begin with the given text, newest first, with their verdicts. Errors are ignored, because a
-/// shell cannot show them during completion.
+/// Returns the names of runs that begin with the given text. The candidates are `latest`, `latest-fail`, and the ids of the 200
+/// newest runs, newest first, with their verdicts. Errors are ignored, because a shell cannot show them during completion.
 pub(crate) fn runs(begun: &OsStr) -> Vec<CompletionCandidate> {
     let root = std::env::var_os("SCHISM_RUNS").unwrap_or_else(|| "runs".into());
     // `Store::open` would create the folder, but a completion must not change anything.

@@ -1,4 +1,4 @@
-//! `schism config show`: prints the resolved configuration, and where its values come from.
+//! `schism config show`: prints the resolved configuration. With `--origin`, it also shows where each value comes from.
 
 use crate::{
     args::{ConfigCommand, RunArgs},

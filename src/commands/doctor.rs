@@ -22,8 +22,8 @@ use crate::{
 /// The largest number of characters in a line that quotes the output of a node.
 const LONGEST: usize = 600;
 
-/// Checks what a run needs, and prints the results. The exit code is 4 if the arguments describe a run and one of its
-/// prerequisites is missing.
+/// Checks what a run needs, and prints the results. If the arguments describe a particular run, a missing prerequisite
+/// results in exit code 4.
 pub(crate) fn doctor(args: &DoctorArgs, terminal: &Terminal) -> Result<Exit, Failure> {
     let mut page = Page {
         terminal,
@@ -53,7 +53,9 @@ pub(crate) fn doctor(args: &DoctorArgs, terminal: &Terminal) -> Result<Exit, Fai
         match entry.needs_cluster {
             true if config.cluster.has_containers() => {
                 match containers::answers(&config, reach::usual_port(entry, &config)?) {
-                    Ok(engine) => page.good(engine, "answers, and its containers can be nodes"),
+                    Ok(engine) => {
+                        page.good(engine, "answers, and its containers can be used as nodes")
+                    }
                     Err(failure) => {
                         page.bad("the containers cannot be used as nodes", &failure.message)
                     }
@@ -220,7 +222,7 @@ impl Page<'_> {
         Ok(())
     }
 
-    /// Checks the faults of the configuration, as a run does.
+    /// Checks whether the configured faults are possible on the nodes. A run makes the same check.
     fn faults(&mut self, entry: &Entry, config: &Config, cluster: &Cluster) -> Result<(), Failure> {
         let system = reach::system(entry, config, cluster.nodes())?;
         match nemesis::preflight(&config.faults, cluster, &*system, &ourselves()?) {

@@ -17,7 +17,7 @@ use crate::{
     terminal::Terminal,
 };
 
-/// Writes the history.
+/// Runs `schism export`: reads the history from a file or from a stored run, and writes it in the requested format.
 pub(crate) fn export(args: &ExportArgs, terminal: &Terminal) -> Result<Exit, Failure> {
     let told = args.reading.subject()?;
     let path = Path::new(&args.what);
@@ -46,7 +46,7 @@ pub(crate) fn export(args: &ExportArgs, terminal: &Terminal) -> Result<Exit, Fai
     source.write(to, args.output.as_deref(), terminal)
 }
 
-/// Opens a history file of the workload `told`. If `told` is `None`, detects the workload from the file.
+/// Opens a history file. `told` is the workload that the user named. If `told` is `None`, detects the workload from the file.
 pub(super) fn file(
     path: &Path,
     told: Option<&'static Subject>,
@@ -98,7 +98,7 @@ impl Source {
     ) -> Result<Exit, Failure> {
         if !self.history.assumed().real_time {
             return Err(Failure::usage(format!(
-                "{}: this format has no real-time order, and any other format would add one that was never recorded",
+                "{}: this format has no real-time order, and converting it would add an order that was never recorded",
                 self.path.display()
             )));
         }

@@ -15,7 +15,7 @@ use crate::{
     terminal::Terminal,
 };
 
-/// Deletes old runs, or only lists the runs that it would delete.
+/// Deletes old runs. With `--dry-run`, or outside a terminal without `--yes`, it lists these runs instead of deleting them.
 pub(crate) fn gc(args: &GcArgs, terminal: &Terminal) -> Result<Exit, Failure> {
     let store = terminal.store()?;
     let runs = store.list()?;
@@ -65,8 +65,9 @@ pub(crate) fn gc(args: &GcArgs, terminal: &Terminal) -> Result<Exit, Failure> {
     Ok(Exit::Pass)
 }
 
-/// Returns the runs that may be deleted, newest first. The following runs are kept: the `args.keep` newest runs, recent runs with
-/// a violation, the run with the shortest proof of each finding, and runs in progress.
+/// Returns the runs that may be deleted, newest first. The following runs are kept: the `args.keep` newest runs, failed runs
+/// that are younger than `args.keep_failing`, and runs in progress. The runs in `proofs` are kept too, because each has the shortest
+/// proof of some finding.
 fn doomed<'a>(
     runs: &'a [RunEntry],
     args: &GcArgs,

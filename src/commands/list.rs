@@ -62,7 +62,7 @@ fn runs(args: &ListArgs, terminal: &Terminal) -> Result<Exit, Failure> {
     let now = Utc::now();
     if let Some(Age(longest)) = args.since {
         // A run that was copied from another machine may have a start time in the future, because clocks differ. Such a run
-        // counts as new.
+        // is always recent enough for `--since`.
         entries.retain(|e| {
             (now - e.started).to_std().is_ok_and(|age| age <= longest) || e.started > now
         });

@@ -64,7 +64,7 @@ pub(crate) fn workloads(args: &ListArgs, terminal: &Terminal) -> Result<Exit, Fa
 struct Known {
     name: String,
     limits: &'static str,
-    /// The questions that the checker decides, each with the workloads and consistency levels for which it decides them.
+    /// The questions that the checker decides. Each question comes with the workloads and consistency levels to which it applies.
     decides: Vec<(String, Vec<Asked>)>,
 }
 
@@ -246,7 +246,7 @@ pub(crate) fn cases(args: &ListArgs, terminal: &Terminal) -> Result<Exit, Failur
     let sources = Sources::of(&said)?;
     if !sources.names.is_empty() {
         return Err(Failure::usage(format!(
-            "{} is neither a configuration file nor a target; for the cases of ./{DEFAULT_FILE}: schism list cases",
+            "{} is neither a configuration file nor a target; to list the cases of ./{DEFAULT_FILE}: schism list cases",
             sources.names[0]
         )));
     }

@@ -15,7 +15,8 @@ use crate::{
     terminal::Terminal,
 };
 
-/// Writes the calls of a finding to a file, reads them back, and checks them like a whole history.
+/// Writes the calls of finding `number` to the file `to`, reads them back, and checks them as if they were a whole history.
+/// `what` is the name of the run or file in which the finding was made.
 pub(super) fn minimal(
     what: &str,
     judged: &Judged,
@@ -90,7 +91,7 @@ pub(super) fn minimal(
     }
     if shown().any(|finding| finding.property == found.property) {
         terminal.say(&format!(
-            "these calls alone are a violation, too, but other calls are needed to identify it as {}\n",
+            "these calls alone still show a violation, but other calls are needed to identify it as {}\n",
             found.code
         ));
         return Ok(());

@@ -1,4 +1,4 @@
-//! The subcommands, one file each.
+//! The subcommands of `schism`. Each subcommand has its own module. The remaining modules contain parts of subcommands.
 
 pub(crate) mod accept;
 pub(crate) mod adapter;

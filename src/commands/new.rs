@@ -1,5 +1,5 @@
 //! `schism new`: creates a folder for testing the user's own database. The files in the folder work out of the box, and are
-//! meant to be edited.
+//! meant to be edited. With `--node` or `--model`, the command writes a node program or a model program instead.
 
 use std::{fs, path::Path};
 
@@ -12,7 +12,7 @@ use crate::{
     terminal::Terminal,
 };
 
-/// The nightly workflow.
+/// A GitHub Actions workflow that runs the test every night.
 const WORKFLOW: &str = include_str!("../../examples/ci/github.yml");
 /// Where the CI service looks for the workflow.
 const WORKFLOW_PLACE: &str = ".github/workflows/nightly.yml";
@@ -26,7 +26,8 @@ const PART: &str = "\n# ---";
 /// A model program, which decides which answers are correct.
 const MODEL: &str = include_str!("../../examples/models/register.py");
 
-/// Writes a single file for the user to edit. Returns its name and the path that a shell needs to run it.
+/// Writes a single file for the user to edit. `text` receives the file's base name and returns the content. Returns the file's
+/// name, and the path with which a shell can run the file.
 fn file(
     name: &str,
     extension: &str,
@@ -75,7 +76,7 @@ fn node(name: &str, language: NodeIn, terminal: &Terminal) -> Result<Exit, Failu
         NodeIn::Rust => node_in_rust(name)?,
     };
     terminal.print(&format!(
-        "created {file}, a node that answers `echo`; to run five of them\n    {build}schism run --program {program} --workload echo\n"
+        "created {file}, a node that answers `echo`; to run five such nodes:\n    {build}schism run --program {program} --workload echo\n"
     ));
     Ok(Exit::Pass)
 }
@@ -119,8 +120,8 @@ fn node_in_rust(name: &str) -> Result<Written, Failure> {
     fs::create_dir_all(folder.join("src"))
         .map_err(|e| Failure::infrastructure(format!("cannot create {name}: {e}")))?;
     let program = format!("target/release/{own}");
-    // Schism's own lints warn about macros such as `println!`, so the example has an attribute that allows them. Remove this
-    // attribute, because the user's program does not need it.
+    // Schism's own lints warn about macros such as `println!`, so the example has an attribute that allows them. The user's
+    // program does not need this attribute, so the copy leaves it out.
     let main = include_str!("../../examples/nodes/rust/src/main.rs").replace(
         "#![allow(clippy::print_stdout, clippy::print_stderr)]\n\n",
         "",
@@ -250,7 +251,7 @@ pub(crate) fn new(args: &NewArgs, terminal: &Terminal) -> Result<Exit, Failure> 
         "{shown}/{asks}: how schism calls {name}; edit it until this test passes:\n    \
          schism adapter test {shown}/{file}{at}\n\
          {shown}/schism.yaml: the configuration of a run; to start one:\n    cd {shown} && schism run\n\
-         {shown}/{WORKFLOW_PLACE}: a workflow that runs it every night\n"
+         {shown}/{WORKFLOW_PLACE}: a workflow that starts a run every night\n"
     ));
     Ok(Exit::Pass)
 }
@@ -278,7 +279,7 @@ fn program(workload: &Spoken) -> String {
     let (own, how) = match own {
         Some(own) => (
             own.to_owned(),
-            "It works out of the box with SQLite: replace that with your own database.",
+            "It works out of the box with SQLite; replace SQLite with your own database.",
         ),
         None => (
             unwritten(workload),

@@ -29,7 +29,7 @@ impl ReadingArgs {
         }
     }
 
-    /// Returns the first of these flags that was given, if any.
+    /// Returns the name of a reading flag that the user gave, if any. If there are several, returns the first in the list below.
     pub(crate) fn given(&self) -> Option<&'static str> {
         let options = [
             ("--workload", self.workload.is_some()),

@@ -1,5 +1,5 @@
-//! `schism report`: regenerates the report pages of finished runs from their stored results. A run is checked again only if its
-//! results come from an older version of schism that stored too little.
+//! `schism report`: regenerates the report pages of finished runs from their stored results. The checkers normally do not run
+//! again. The exception is a run from an older version of schism, whose stored results lack details that the pages need.
 
 use reports::VerdictFile;
 use runner::store::{RunDir, VERDICT};

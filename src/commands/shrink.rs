@@ -75,13 +75,13 @@ pub(crate) fn shrink(args: &ShrinkArgs, terminal: &Terminal) -> Result<Exit, Fai
         Some(Stop::Interrupted) => terminal.say("stopped\n"),
         None => {}
     }
-    // Most tries are deleted by now, and the overview page must not list them.
+    // The search has deleted the directories of most tries. Write the overview page again, so that it no longer lists them.
     let store = terminal.store()?;
     index::render(&store, &baseline::read(terminal.baseline())?)?;
     let interrupted = search.interrupts.exit();
     let Some(best) = search.best else {
         terminal.print(&format!(
-            "not reproduced: {} in {} with all its faults, so there is nothing to shrink\n",
+            "not reproduced: {} in {} with all the faults of the run, so there is nothing to shrink\n",
             whole.classes_text(),
             Rate {
                 hits: 0,
@@ -152,8 +152,8 @@ impl Search<'_> {
         if lines.len() == 1 {
             self.with(whole, &[])?;
         }
-        // Until now, a candidate was kept as soon as enough tries had shown the violation, and a try could stop at the first
-        // violation. To get an exact rate and a complete record, repeat the smallest run without these two shortcuts.
+        // The steps above take two shortcuts: they keep a candidate as soon as enough tries have shown the violation, and a try
+        // may stop at the first violation. To get an exact rate and a complete record, repeat the smallest run without them.
         let Some(best) = &self.best else {
             return Ok(());
         };

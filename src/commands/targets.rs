@@ -1,5 +1,5 @@
-//! `schism list targets`: prints every supported system with its workloads, faults and settings. For a system that this build
-//! lacks, it prints the command that adds the system.
+//! `schism list targets`: prints every supported system with its workloads, faults and settings. If this build of schism lacks
+//! a system, the list shows the command that installs a build with that system.
 
 use control::{Node, System};
 use kit::Service;
@@ -20,7 +20,7 @@ use crate::{
 /// A target and its description.
 struct Known {
     entry: &'static Entry,
-    /// The workloads that the target serves, with the consistency level that it promises for each.
+    /// The workloads that the target serves, as pairs of a workload's name and the consistency level that the target promises.
     workloads: Vec<(&'static str, &'static str)>,
     /// The parts of the target that faults can act on, such as `its leader`. The network, the machines and the clocks are left
     /// out, because they do not depend on the target.
@@ -69,7 +69,7 @@ fn known(
                 let service = entry.service(&registry::usual_options(), nodes.collect());
                 service.expect("adapters are not listed as targets")
             };
-            // Some systems are a single server.
+            // Try three nodes first. Fall back to one node, because some systems consist of a single server.
             let service = on(3).or_else(|_| on(1))?;
             looked_at(&service)
         }
@@ -146,7 +146,7 @@ fn as_text(known: &[Known]) -> String {
             .collect();
         page.push_str(&format!("    workloads  {}\n", workloads.join(", ")));
         page.push_str(&format!(
-            "    faults     of the network, the machines and the clocks; of {}\n",
+            "    faults     of the network, the machines and the clocks; also of {}\n",
             known.faults.join(", ")
         ));
         page.push_str(&format!("    tried      {}\n", known.tried));

@@ -2,8 +2,8 @@
 //! runs. A case can cite an earlier publication of its violation (`published:`). If a case found a violation but cites no
 //! publication, the command exits with the same code as a run that found a violation.
 //!
-//! If the folder of runs has no run of a case, the existing rows of that case stay unchanged. So a machine that tests only some
-//! systems can update its part of the table.
+//! The results come from the indexed folder of runs. A case that has no runs in that folder keeps its existing rows in the table.
+//! So a machine that tests only some systems can update its part of the table.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -27,7 +27,7 @@ use crate::{
     track_record::TrackRecord,
 };
 
-/// Writes the table.
+/// Updates the table in `file`. The cases come from the configuration files `configs`, and their runs come from `index`.
 pub(super) fn write(
     file: &Path,
     configs: &[PathBuf],
@@ -65,7 +65,7 @@ pub(super) fn write(
         return Ok(Exit::Pass);
     }
     terminal.say(&format!(
-        "found a violation, but `published:` names no earlier report of it: {}\n",
+        "these cases found a violation, but `published:` names no earlier report of it: {}\n",
         news.join(", ")
     ));
     Ok(Exit::Fail)
@@ -102,7 +102,8 @@ fn runs_by_version<'a>(case: &Case, index: &'a Index) -> BTreeMap<String, Vec<&'
         .iter()
         .filter(|entry| is_of(entry, case))
         .collect();
-    // A run may break before the system reports its version. That run is counted under the most recently reported version.
+    // A run may end with an error before the system reports its version. Such a run is counted under the version that was most
+    // recently reported in another run of this case.
     let known = entries
         .iter()
         .rev()

@@ -7,8 +7,8 @@
 //! fault_sets:
 //!   storm: { partition: { every: 5s }, wan: { loss: 5% } }
 //! ```
-//! A fault set is `none`, `all`, a name from `fault_sets`, or fault names joined by `+`. A fault in a `+` list takes its settings
-//! from the top-level `faults:`, if it has any there.
+//! A fault set is `none`, `all`, a name from `fault_sets`, or fault names joined by `+`. If the top-level `faults:` has settings
+//! for a fault, these settings also apply when the fault appears in a `+` list.
 
 use nemesis::{Faults, ScheduleSpec};
 use serde::{Deserialize, Deserializer, de};
@@ -17,7 +17,7 @@ use serde_yaml::{Mapping, Value};
 use super::{ClusterConfig, Expect, RunConfig, SeedChoice, TargetConfig, WorkloadName, Workloads};
 use crate::exit::Failure;
 
-/// An entry of `cases`. The keys in `OWN` describe the entry itself. All other keys override the same keys of the configuration.
+/// An entry of `cases`. The keys in `OWN` describe the entry itself. Any other key overrides the top-level key of the same name.
 #[derive(Debug, Clone, Default, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub(crate) struct CaseConfig {
@@ -31,8 +31,8 @@ pub(crate) struct CaseConfig {
     pub(crate) seeds: Seeds,
     /// An earlier publication about the violation that this case finds. `schism index --track-record` cites the publication.
     pub(crate) published: Option<String>,
-    // The values of the fields below are not used. They are parsed here only to report errors with their position in the file.
-    // These keys take effect when the entry is merged into the configuration.
+    // No code reads the fields below. They exist so that an error in one of these keys is reported with its position in the file.
+    // The keys still take effect, because the YAML of the entry is later merged into the configuration.
     target: TargetConfig,
     cluster: ClusterConfig,
     workloads: Workloads,

@@ -80,7 +80,8 @@ fn innermost(message: &str) -> Option<(usize, usize)> {
     Some((line.parse().ok()?, digits.parse().ok()?))
 }
 
-/// Returns the line and column of a duplicate key. The YAML library reports only `map`, the position of the enclosing map.
+/// Returns the line and column of a duplicate key. The YAML library reports only the position of the enclosing map, which the
+/// caller passes as `map`.
 fn duplicate(message: &str, text: &str, map: (usize, usize)) -> Option<(usize, usize)> {
     let (_, rest) = message.split_once("duplicate field `")?;
     let key = rest.split('`').next()?;

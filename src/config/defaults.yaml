@@ -17,7 +17,7 @@ target:
   at: []                 # addresses of nodes that are already running, such as [localhost:7000]
 
 cluster:                 # { lab: 5 }, or { nodes: [db1, db2, db3], ssh: { user: admin } }, or { compose: docker-compose.yml }
-  lease: 15s             # if schism dies, its nodes undo their faults by themselves after this time
+  lease: 15s             # if schism dies, each node undoes its own faults after this time
 
 workload: register       # the workload to run; schism list workloads shows all
 
@@ -36,4 +36,4 @@ run:
 cases: []                # [{ workload: register, faults: [none, partition+kill], seeds: 3 }]: if any cases are listed, they run instead of the single workload and faults above
 repeat: 1                # how many times to run each case, each time with a different seed
 retry_errors: 0          # how many times to retry a case after an infrastructure error
-jobs: 1                  # how many cases to run at the same time, if each has its own cluster
+jobs: 1                  # how many cases to run at the same time; each of them needs its own cluster

@@ -18,7 +18,7 @@ use crate::{args::RunArgs, exit::Failure, registry, subject};
 
 /// The built-in defaults.
 pub(crate) const DEFAULTS: &str = include_str!("defaults.yaml");
-/// Variables with the prefix `SCHISM_` that are not values of the configuration.
+/// Environment variables that begin with `SCHISM_` but do not set a value of the configuration.
 const NOT_VALUES: [&str; 3] = ["SCHISM_RUNS", "SCHISM_CORPORA", "SCHISM_ARTEFACTS"];
 
 /// The source of a value.
@@ -352,7 +352,7 @@ impl Layers {
     }
 
     /// Formats the whole configuration as YAML, with the seed that was drawn, and with the source of each value that is
-    /// not a default. The result can be run again.
+    /// not a default. The result is a valid configuration file, with which the run can be repeated.
     pub(crate) fn to_yaml(&self, seed: &str) -> String {
         self.render(seed, false)
     }

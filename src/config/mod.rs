@@ -59,13 +59,13 @@ pub(crate) struct Config {
     pub(crate) workloads: Workloads,
     /// The faults to inject.
     pub(crate) faults: Faults,
-    /// The order of the faults.
+    /// The schedule that decides when each fault is injected.
     pub(crate) schedule: ScheduleSpec,
     /// The duration, the speed and the seed.
     pub(crate) run: RunConfig,
     /// The expected consistency levels.
     pub(crate) expect: Expect,
-    /// The cases to run, instead of this single configuration.
+    /// The cases, which are variants of this configuration. If any are listed, they run instead of the configuration itself.
     pub(crate) cases: Vec<CaseConfig>,
     /// Named fault sets for cases.
     pub(crate) fault_sets: BTreeMap<String, Faults>,
@@ -74,7 +74,7 @@ pub(crate) struct Config {
     /// How many times to run each case, each time with a different seed.
     #[serde(default = "once")]
     pub(crate) repeat: u32,
-    /// The time limit for all cases.
+    /// The time limit for all cases together.
     pub(crate) budget: Option<Time>,
     /// How many times to retry a case after an error that the target did not cause.
     pub(crate) retry_errors: u32,
@@ -103,7 +103,7 @@ pub(crate) struct TargetConfig {
     pub(crate) write_quorum: u8,
     /// How two concurrent writes are resolved in quorum mode.
     pub(crate) conflicts: Conflicts,
-    /// The nodes that count as replicas in quorum mode.
+    /// The rule for which nodes count as replicas of a key in quorum mode: strict or sloppy.
     pub(crate) quorums: Quorums,
     /// The delivery guarantee of queues in consensus mode, such as at-least-once.
     pub(crate) delivery: Delivery,
@@ -276,8 +276,8 @@ impl Config {
     pub(crate) fn resolve(args: &RunArgs) -> Result<(Self, Layers), Failure> {
         let sources = Sources::of(args)?;
         match sources.names {
-            // An argument that is neither a file nor a target could only name a case. This command cannot select cases, so it
-            // reports the argument as unknown.
+            // An argument that is neither a file nor a target is taken as the name of a case. This command cannot select cases,
+            // so it reports the argument as unknown.
             [name, ..] => Err(Failure::usage(crate::registry::unknown(name))),
             [] => sources.config(),
         }
@@ -364,7 +364,7 @@ impl Config {
         if self.cluster.engine_host.is_some() && !has_engine {
             return bad(
                 "cluster.engine_host",
-                "specify the containers on this host with `docker`, `podman` or `compose`"
+                "also specify the containers on that host with `docker`, `podman` or `compose`"
                     .to_owned(),
             );
         }

@@ -1,4 +1,4 @@
-//! Merges an entry of `cases` or a profile into a configuration ([`Layers`]). Also reduces a configuration to the part that
+//! Merges a profile, or an entry of `cases`, into a configuration ([`Layers`]). Also reduces a configuration to the part that
 //! concerns a single run.
 
 use std::collections::BTreeMap;

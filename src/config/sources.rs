@@ -47,8 +47,8 @@ impl<'a> Sources<'a> {
         };
         if let (Some(target), [name, ..]) = (target, names) {
             return Err(Failure::usage(format!(
-                "{name}: case names cannot follow a target, and {target} was read as a target. Give the configuration file that \
-                 defines the cases first, or put them in ./{DEFAULT_FILE}"
+                "{name}: case names cannot follow a target, and {target} was read as a target. Put the configuration file \
+                 before the case names, or define the cases in ./{DEFAULT_FILE}"
             )));
         }
         Ok(Self {
@@ -77,7 +77,7 @@ impl<'a> Sources<'a> {
         Ok(layers)
     }
 
-    /// Returns the configuration without its cases.
+    /// Returns the base configuration and its layers. No entry of `cases` is applied.
     pub(crate) fn config(&self) -> Result<(Config, Layers), Failure> {
         let layers = self.layers(None)?;
         Ok((Config::of(&layers)?, layers))

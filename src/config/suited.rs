@@ -27,7 +27,8 @@ impl Layers {
     }
 }
 
-/// Adds subtractions to the counter workload if it is named `pn-counter`, as in Maelstrom.
+/// Turns on subtractions in the counter workload if the user chose the workload by the name `pn-counter`. That is Maelstrom's name
+/// for a counter with subtractions.
 pub(super) fn with_subtractions(tree: &mut Value) {
     let Value::Mapping(whole) = tree else { return };
     if whole.get("workload").and_then(Value::as_str) != Some("pn-counter") {

@@ -7,9 +7,9 @@ use control::{Command, Engine};
 use super::{inspect::Found, machine::Machine};
 use crate::exit::Failure;
 
-/// Returns a command prefix that passes on the variable `DOCKER_HOST`. The prefix is needed because the command runs as root, and
-/// does not inherit the user's environment. If `machine` is a remote host, the variable is ignored. Otherwise, the variable must
-/// name a local Unix socket, or this function returns an error.
+/// Returns a command prefix that passes on the variable `DOCKER_HOST`. The prefix is needed because Docker's commands run as root,
+/// and do not inherit the user's environment. If `machine` is a remote host, the variable is ignored. Otherwise, this function
+/// returns an error if the variable names anything but a local Unix socket.
 fn environment(machine: &Machine) -> Result<Vec<String>, Failure> {
     let Some(host) = std::env::var("DOCKER_HOST")
         .ok()
@@ -22,8 +22,8 @@ fn environment(machine: &Machine) -> Result<Vec<String>, Failure> {
     }
     let login = host.strip_prefix("ssh://").unwrap_or("[USER@]HOST");
     Err(Failure::usage(format!(
-        "DOCKER_HOST is {host}: schism needs root on the machine that runs the containers; run it there, or let it log in with \
-         --engine-host {login}"
+        "DOCKER_HOST is {host}: schism needs root on the machine that runs the containers; run schism on that machine, \
+         or log in to it with --engine-host {login}"
     )))
 }
 

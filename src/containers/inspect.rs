@@ -75,8 +75,8 @@ pub(super) struct Door {
 }
 
 impl Published {
-    /// Returns where clients reach this published port, or `None` if it is published only on loopback. `any` is the address to
-    /// use if the port is published on all addresses. If that address is needed but not given, the result is `None` too.
+    /// Returns where clients reach this published port. If the port is published on all addresses, clients use the address `any`,
+    /// so the result is `None` if `any` is `None`. The result is also `None` if the port is published only on loopback.
     fn door(&self, any: Option<&str>, inside: u16) -> Option<Door> {
         let host = match self.host_ip.as_str() {
             "" | "0.0.0.0" | "::" => any?,

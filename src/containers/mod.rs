@@ -1,5 +1,5 @@
-//! Containers as the nodes of a run. Schism installs and configures nothing in them. Clients use the system that already runs
-//! there, and faults act on the containers.
+//! Lets a run use containers as its nodes. Schism installs and configures nothing in them. Clients use the system that already
+//! runs there, and faults act on the containers.
 
 mod engine;
 mod inspect;
@@ -67,8 +67,8 @@ fn engine_of(cluster: &ClusterConfig) -> &'static str {
     }
 }
 
-/// Checks that the container engine or Kubernetes answers, and returns the name of its program. For Kubernetes, also checks the
-/// configured pods and faults. `usual` is the port at which the system usually serves clients.
+/// Checks that the container engine or Kubernetes answers. Returns the name of the command-line tool, such as `docker`. For
+/// Kubernetes, also checks the configured pods and faults. `usual` is the port at which the system usually serves clients.
 pub(crate) fn answers(config: &Config, usual: u16) -> Result<&'static str, Failure> {
     if let Some(pods) = &config.cluster.pods {
         return pods::answers(config, pods, usual);
@@ -77,7 +77,8 @@ pub(crate) fn answers(config: &Config, usual: u16) -> Result<&'static str, Failu
     engine::find(&Machine::of(&config.cluster)?, name).map(|_| name)
 }
 
-/// Refuses to send a password to another machine, unless the user has chosen whether to encrypt it.
+/// Fails if clients would send a password to another machine and the configuration says nothing about TLS. Any explicit TLS
+/// setting is accepted, even `off`.
 pub(crate) fn guard_password(config: &Config) -> Result<(), Failure> {
     let to = match (&config.cluster.pods, &config.cluster.engine_host) {
         (Some(_), _) => "pods",
@@ -87,8 +88,8 @@ pub(crate) fn guard_password(config: &Config) -> Result<(), Failure> {
     let login = &config.target.login;
     if login.password.is_some() && login.tls.is_none() && login.ca.is_none() {
         return Err(Failure::usage(format!(
-            "target.tls: connections to {to} leave this machine and would expose the password; set it to `unverified` to encrypt \
-             them, or to `off`"
+            "target.tls: connections to {to} leave this machine and would expose the password; set this key to `unverified` \
+             to encrypt them, or to `off` to accept the risk"
         )));
     }
     Ok(())
@@ -141,7 +142,8 @@ pub(crate) fn find(cluster: &ClusterConfig, usual: u16, ui: &Ui) -> Result<Nodes
         let nothing = Command::new(["true"]);
         if !machine.exec(&container.within(nothing))?.success() {
             return Err(Failure::usage(format!(
-                "the processes of the container {} are not on {machine}; run schism where its engine runs, or name that machine with --engine-host",
+                "the processes of the container {} are not on {machine}; run schism on the container's host, \
+                 or name that host with --engine-host",
                 found.name()
             )));
         }

@@ -20,7 +20,8 @@ const PATIENCE: Duration = Duration::from_secs(180);
 pub(crate) struct Started {
     machine: Machine,
     compose: Vec<String>,
-    /// The command that ends the containers: `down`, or `stop` if they existed before the run.
+    /// The Compose command that ends the containers. It is `stop`, which keeps them, if they existed before the run. Otherwise
+    /// it is `down`, which also removes them.
     end: &'static str,
 }
 

@@ -25,7 +25,8 @@ pub(super) trait Housing: Send + Sync {
 pub(super) struct Contained {
     /// The system with all its nodes.
     pub(super) system: Arc<dyn System>,
-    /// One copy of the system per node. Each copy knows only its own node. The whole system is healthy when all copies are.
+    /// One `System` value per node, for health checks. Each value knows only its own node. The whole system is healthy when all
+    /// of these values report that they are healthy.
     pub(super) each: Vec<Arc<dyn System>>,
     /// The engine or the cluster that runs the containers.
     pub(super) housing: Arc<dyn Housing>,

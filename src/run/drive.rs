@@ -46,7 +46,7 @@ use crate::{
     ui::Ui,
 };
 
-/// How far a phase may exceed its planned duration before it is stopped.
+/// The extra time that a phase gets beyond its planned duration. After that time, the phase is stopped.
 const SLACK: Duration = Duration::from_secs(30);
 /// The time limit for one step of a fault.
 const PATIENCE_WITH_FAULTS: Duration = Duration::from_secs(120);
@@ -73,7 +73,7 @@ pub(crate) struct Ready {
     pub(crate) deadman: DeadMan,
     /// The settings of the workload.
     pub(crate) settings: Settings,
-    /// The workload's operations that the target does not support. They are known once the target is running.
+    /// The workload's operations that the target does not support. They are determined after the target has started.
     pub(crate) lacks: Lacks,
 }
 
@@ -104,7 +104,7 @@ pub(crate) fn run(ready: Ready, ui: &Arc<Ui>) -> Result<Concluded, Failure> {
     let (cluster, system) = (ready.cluster.clone(), Arc::clone(ready.service.system()));
     let settle = ready.config.run.settle.0.max(system.recovers_within());
     let mut meta = ready.meta.clone();
-    // All times are relative to this moment. Record the moment at once, because the run may be killed.
+    // All times are relative to this moment. Write its wall-clock time to disk now, so that it is known even if schism is killed.
     let clock = RunClock::start();
     meta.zero = Some(chrono::Utc::now());
     dir.write_json(META, &meta)?;
@@ -197,8 +197,8 @@ async fn drive(
         ..usual
     };
     let mut broken = Vec::new();
-    // This token ends the workload. An interrupt triggers it, and so does the first violation under `--fail-fast`. It is also
-    // triggered if all calls fail at the start of the run.
+    // This token ends the workload early in three cases: the run is interrupted, a violation is found under `--fail-fast`, or all
+    // calls fail at the start of the run.
     let enough = StopToken::new();
     let asked = subject::named(config.workload.0)?.workload;
     let mut clients = asked.expect("a runnable workload").driven.open(Setup {
@@ -221,8 +221,8 @@ async fn drive(
     })?;
 
     let first_fault = FirstFault::default();
-    // The injector carries out the faults. Its orders come from `nemesis`, a second driver of the same type as the clients'
-    // driver. `nemesis` has as many workers as the fault schedule can use.
+    // The injector carries out the faults. Its orders come from `nemesis`, which is created below. `nemesis` is a `Driver`, like
+    // the one that runs the clients. It has as many workers as the fault schedule can use.
     let injector = injector(
         &dir,
         &cluster,

@@ -1,4 +1,4 @@
-//! Step 6 of a run: checks the recorded history, even if an earlier step failed.
+//! Step 6 of a run: checks the recorded history, even if an earlier step failed. The parent module describes all steps.
 
 use std::{sync::mpsc::RecvTimeoutError, time::Duration};
 
@@ -8,7 +8,7 @@ use runner::store::RunDir;
 use crate::{bug_report, exit::Failure, judge::Circumstances, pages, signals::Signals, subject};
 
 /// Checks the recorded history, and returns the report. Also returns a message if some results could not be written to disk.
-/// Returns an error if the user skips the check.
+/// Returns an error if the user skips the check with a second Ctrl-C or SIGTERM.
 pub(super) fn judge(
     dir: &RunDir,
     circumstances: Circumstances,

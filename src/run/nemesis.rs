@@ -1,6 +1,6 @@
-//! Connects the nemesis, which injects the faults, to the driver that usually makes the clients' calls. To the driver, the
-//! nemesis looks like any other target. Each call to this target is an order to the nemesis, for example to inject or heal a
-//! fault. The order is carried out on a thread that is allowed to block.
+//! Connects the nemesis, which injects the faults, to the driver. The driver is the code that makes the clients' calls to a
+//! target (a system under test). To the driver, the nemesis looks like one more target. Each call to this target is an order to
+//! the nemesis, for example to inject or heal a fault. The order is carried out on a thread that is allowed to block.
 
 use std::sync::Arc;
 

@@ -1,4 +1,4 @@
-//! Defines the request for a run, and creates the run's directory with everything that is known before the run starts.
+//! Defines the request for a run. Also creates the run's directory, and records there everything that is known before the run starts.
 
 use std::time::Duration;
 
@@ -27,7 +27,7 @@ pub(crate) struct Order {
     pub(crate) seed: Seed,
     /// The names of the case and its faults. If `None`, both are derived from the configuration.
     pub(crate) called: Option<Called>,
-    /// Whether to apply the baseline (the list of accepted findings), and whether it must be up to date.
+    /// Whether the baseline (the list of accepted findings) must be up to date. `None` if no baseline is applied.
     pub(crate) baseline: Option<Strict>,
     /// The command line that asked for the run.
     pub(crate) argv: Vec<String>,

@@ -35,8 +35,8 @@ pub(crate) struct Reached {
     pub(crate) adapter: Option<Arc<AdapterFile>>,
     /// The directory for the error output of the adapter's programs. It is set later, once the run has a directory.
     pub(crate) complaints: Complaints,
-    /// The record of the run's data on existing servers. It is set only if a built-in target is already running, or runs in
-    /// containers.
+    /// The record of the data that the run stores on existing servers. It is set only for a built-in target that is already
+    /// running or that runs in containers.
     pub(crate) space: Option<Space>,
     /// The resources that must exist until the end of the run.
     pub(crate) held: Held,
@@ -204,7 +204,7 @@ fn served(config: &Config, ui: &Ui) -> Result<Reached, Failure> {
     let space = Space::new(&config.target);
     let service = space.service()?;
     ui.note(&format!(
-        "{} is already running, so no faults are injected; this run writes only to {} and removes it at the end",
+        "{} is already running, so no faults are injected; this run writes only to {}, which is removed at the end",
         config.target.adapter, space.name
     ));
     let nodes = config.target.at.iter().enumerate();
@@ -436,7 +436,7 @@ pub(crate) fn read_adapter(path: &Path) -> Result<Arc<AdapterFile>, Failure> {
     }
 }
 
-/// Returns the program that starts a node of an adapter's database.
+/// Returns the executable that starts a node of an adapter's database: the first word of the launch command.
 pub(crate) fn program(config: &Config) -> Result<String, Failure> {
     let file = adapter_file(config)?;
     let launched = launchable(&file, &[Node::new("n1", "127.0.0.1")])?;
@@ -474,8 +474,8 @@ pub(crate) fn hosts(config: &Config) -> Access {
     }
 }
 
-/// Creates or finds a lab, or returns the hosts of the configuration. `install` runs before a lab is created, because
-/// the nodes of a lab see what is installed on this machine.
+/// Returns the hosts that the configuration names. If it names none, creates or finds a lab. `install` installs the system on this
+/// machine, where the nodes of a lab can see it. It is called only if a new lab is needed, before that lab is created.
 pub(crate) fn nodes(
     config: &Config,
     ui: &Ui,

@@ -61,7 +61,8 @@ pub(super) fn unserved(config: &Config, service: &kit::Service) -> Result<(), Fa
 
 /// Refuses all faults that can never work here, in one message and before anything is deployed.
 ///
-/// Optional faults, such as those of `--faults all`, are not refused. The impossible ones are removed from the configuration.
+/// Optional faults, such as those of `--faults all`, are not refused. If an optional fault is impossible here, it is removed from
+/// the configuration.
 pub(super) fn impossible(
     config: &mut Config,
     cluster: &Cluster,

@@ -1,5 +1,5 @@
-//! Step 7 of a run: writes the verdict of a run that ended with an error or was stopped before its first call. For all other
-//! runs, see [`pages::publish`]. A run's directory counts as complete once it contains the verdict.
+//! Step 7 of a run: writes the verdict in two cases. Either the run was stopped before its first call, or it ended with an error.
+//! For all other runs, see [`pages::publish`]. A run's directory counts as complete once it contains the verdict.
 
 use std::sync::Arc;
 

@@ -1,5 +1,5 @@
-//! Stops a run in which no call succeeds. If all calls fail in the first seconds, even before the first fault, the rest of the
-//! run would show nothing more.
+//! Stops a run in which no call succeeds. If all calls of the first seconds fail, including those made before any fault was
+//! injected, the rest of the run would show nothing more.
 
 use std::{
     sync::{Arc, OnceLock},
@@ -11,7 +11,7 @@ use runner::{Counters, RunClock, StopToken};
 
 use crate::ui::Ui;
 
-/// How long all calls may fail before the run is stopped. If the system's recovery time is longer, that time is used instead.
+/// How long the run waits for its first successful call. If the system's recovery time is longer, that time is used instead.
 const ENOUGH: Duration = Duration::from_secs(10);
 /// The minimum time without faults at the start of the workload. If the first fault comes sooner, it could be the cause of the
 /// failures, so the run is not stopped.

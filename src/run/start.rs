@@ -33,8 +33,8 @@ const HEALING: Duration = Duration::from_secs(30);
 pub(super) fn serve(ready: Ready, ui: &Arc<Ui>) -> Result<Concluded, Failure> {
     let (cluster, system) = (ready.cluster.clone(), Arc::clone(ready.service.system()));
     let (disks, environments) = lay(&ready)?;
-    // Dropping the last handle would remove the uploaded files from the nodes. Keep a handle, because the files are needed until
-    // the last filesystem is unmounted.
+    // Dropping the last reference to `uploads` would remove the uploaded files from the nodes. Keep a reference, because the files
+    // are needed until the last filesystem is unmounted.
     let _uploads = Arc::clone(&ready.capabilities.uploads);
     let ledger = ready.dir.path().join(LEDGER);
     let dir = ready.dir.clone();
@@ -50,7 +50,7 @@ pub(super) fn serve(ready: Ready, ui: &Arc<Ui>) -> Result<Concluded, Failure> {
     if concluded.as_ref().is_err_and(|e| e.exit == Exit::Bug) {
         heal_after_a_bug(&ledger, &cluster, ui);
     }
-    // Unmount the filesystems first. The system removes its directories when it stops, and by then they must not contain mounts.
+    // Unmount the filesystems first. Stopping the system removes its directories, which must not contain mounts at that point.
     let unmounted = disks.unmount();
     let stopped = system.stop(&cluster);
     if stopped.is_ok() {
@@ -135,7 +135,7 @@ fn start(
     ui: &Arc<Ui>,
 ) -> Result<Concluded, Failure> {
     let (cluster, system) = (&ready.cluster, ready.service.system());
-    // The user can stop the run here, without waiting until the target is ready.
+    // Watch for signals from now on, so that the user can stop the run even before the target is ready.
     let signals = Signals::watch()?;
     let _ear = signals.listen()?;
     let patient = || match signals.failure("stopped before the first call to the target") {

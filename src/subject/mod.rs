@@ -149,7 +149,8 @@ impl Subject {
         })
     }
 
-    /// Returns how to read a copy of a history in another format, so that the copy means the same as the original.
+    /// Returns the settings for reading a history after it was copied to the format `to`. With these settings, the copy means the
+    /// same as the original.
     pub(crate) fn reading(&self, assumed: Assumed, to: Notation) -> Reading {
         let initial = match (self.name, to) {
             ("register", Notation::Edn) => {
@@ -227,7 +228,8 @@ pub(crate) fn workloads() -> &'static [Subject] {
     })
 }
 
-/// Returns all levels of a subject. The list is `'static`, because configuration errors keep a reference to it.
+/// Returns all levels of a workload, or an empty list for a model. The list is `'static`, because configuration errors keep a
+/// reference to it.
 pub(crate) fn expectations(subject: &Subject) -> &'static [&'static str] {
     static ALL: OnceLock<Vec<(&'static str, Vec<&'static str>)>> = OnceLock::new();
     let all = ALL.get_or_init(|| {

@@ -1,4 +1,4 @@
-//! The models of `--model`, for checking linearizability. They have the same names as in `checkers::linear::models`.
+//! The models that `--model` can select for a check of linearizability. They have the same names as in `checkers::linear::models`.
 
 use checkers::linear::{
     Judge, LinearizableAs, Object,
@@ -23,7 +23,8 @@ pub(super) static MODELS: [Subject; 17] = [
         open::<FencedMutex>(from, how, objects)
     }),
     model("fifo-queue", |from, how| open::<Fifo>(from, how, objects)),
-    // This model can be detected from a file: Porcupine's key-value histories use this set of functions, and no workload does.
+    // schism can tell from a history file that this model applies. Porcupine's key-value histories use this set of functions, and
+    // no workload uses the same set.
     Subject {
         functions: &["get", "put", "append"],
         fits: |shape| shape.has("get") && (shape.has("put") || shape.has("append")),

@@ -6,6 +6,7 @@
 //! {"state":null,"call":{"f":"write","value":3,"returned":3}}         {"states":[3]}
 //! {"state":3,"call":{"f":"read","value":null,"returned":4}}          {"states":[]}
 //! ```
+//! The question `begin` asks for the initial states. In the answer, `observes` lists the functions that never change the state.
 //! If several states are possible, all are kept. An order of calls is valid if at least one state is left after the last call.
 //! Answers are cached, so that no question is asked twice.
 
@@ -118,8 +119,8 @@ impl Program {
         })
     }
 
-    /// Asks the program which states are possible next, and returns their indexes. Once the program has failed, every call
-    /// is accepted and leaves the state unchanged, because the verdict will be discarded anyway.
+    /// Asks the program which states are possible next, and returns their indexes. Once the program has failed, answers
+    /// every new question with the unchanged state `of`. This does no harm, because the verdict will be discarded anyway.
     fn states(&mut self, of: u32, question: &Value, text: String) -> Vec<u32> {
         if let Some(known) = self.known.get(&(of, text.clone())) {
             return known.clone();

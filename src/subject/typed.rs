@@ -39,7 +39,7 @@ pub(crate) enum Notation {
 pub(super) enum From<'a> {
     /// A file in any format.
     File(&'a Path),
-    /// An empty history, which is only used to find out which checkers apply.
+    /// An empty history. Its only use is to find out which checkers apply.
     Nothing,
 }
 

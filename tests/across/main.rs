@@ -46,7 +46,8 @@ fn an_accepted_finding_is_known_until_it_expires_and_hides_no_other_result() {
     let after = std::fs::read_to_string(shell.path().join("runs/index.jsonl")).expect("there");
     assert_eq!(before, after);
 
-    // Compare a run with itself. There is no difference, and the output says that the run is too short to estimate the noise.
+    // Compare a run with itself. There is no difference, and the output says that the run is too short for an estimate of how much
+    // its measurements vary by chance.
     shell
         .schism(&["compare", "latest", "latest"])
         .code(0)

@@ -81,7 +81,8 @@ fn the_adapter_passes_its_checks() {
     assert_eq!(checks.len(), 18, "{page}");
 }
 
-/// A run: its workload, a change to the adapter, the options of the mock, and the expected exit code.
+/// A run: its workload, a change to the adapter, the options of the mock, and the expected exit code. The change is optional. It
+/// is a pair of a text in the adapter's source and its replacement.
 type Run = (
     &'static str,
     Option<(&'static str, &'static str)>,
@@ -96,10 +97,11 @@ const RUNS: [Run; 8] = [
     // errors as violations.
     ("register", None, &["--errors", "0.05"], 0),
     ("counter", None, &["--errors", "0.05"], 0),
+    // The option `--loses` makes the mock lose changes that it has acknowledged. A run must find the loss.
     ("register", None, &["--loses", "0.05"], 1),
     ("counter", None, &["--loses", "0.05"], 1),
-    // After the errors 12009 and 17019, the call may have happened. The next two runs change the adapter to report `fail` for
-    // one of these errors, and must therefore find a violation.
+    // After the errors 12009 and 17019, the call may have happened. Each of the next two runs changes the adapter so that it
+    // wrongly reports `fail` for one of these errors. The run must therefore find a violation.
     (
         "register",
         Some(("(10000, 13014)", "(10000, 13014, 12009)")),

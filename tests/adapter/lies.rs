@@ -15,7 +15,7 @@ fn honest_adapters_pass_every_check() {
         let shell = Shell::new();
         with(&shell, &[]);
         let (ended, checks) = tested(&shell, file, &[]);
-        // Only look for failed checks. On a busy machine, checks that depend on time may also give advice.
+        // Require that no check fails, but allow the result `advice`. On a busy machine, checks that depend on timing may give it.
         assert_eq!(bad(&checks), [""; 0], "{file}: {checks:#?}");
         assert_eq!(ended.code, Some(0));
         assert_eq!(checks.len(), 12);
@@ -158,7 +158,7 @@ fn each_mistake_is_caught_by_the_intended_check() {
     }
 }
 
-/// Runs `each` for all elements at the same time. This is fast, because the calls mostly wait.
+/// Runs `each` for all elements at the same time. This saves time, because `each` spends most of its time waiting.
 fn side_by_side<T: Sync>(all: &[T], each: impl Fn(&T) + Sync) {
     std::thread::scope(|scope| {
         for one in all {
@@ -248,8 +248,8 @@ fn a_missing_server_exits_with_4_and_bad_arguments_exit_with_2() {
     }
 }
 
-/// Tests an adapter whose node loses its data when it is killed. Calls that are made during the kill prove nothing, because their
-/// data is lost even if the adapter is honest. So a lying adapter must be caught by the calls that are made during other faults.
+/// Tests an adapter for a database that loses its data when its process is killed. Calls made during the fault `kill` prove nothing,
+/// because their data is lost even if the adapter is honest. So the calls made during other faults must expose a lying adapter.
 #[test]
 #[ignore = "long"]
 fn a_lie_about_time_limits_is_caught_where_the_node_forgets_its_data() {

@@ -1,7 +1,7 @@
 //! Tests adapters, the files and programs that tell schism how to call a database. The adapters call a real etcd, a real Redis,
 //! and a mock of Couchbase. Correct adapters must pass the checks of `schism adapter test`. Each wrong adapter has one deliberate
 //! defect (a *lie*), and must fail the check for that defect. The tests do not need root. If a database is not installed, its
-//! tests print a message and are skipped. If `SCHISM_REQUIRE_ETCD` is set, as in CI, those tests fail instead.
+//! tests print a message and are skipped. But if `SCHISM_REQUIRE_ETCD` is set, as in CI, any missing database makes its tests fail.
 
 mod couchbase;
 mod lies;

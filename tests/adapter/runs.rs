@@ -1,5 +1,5 @@
-//! Tests runs against a user's own database, which schism calls through an adapter. Each test supplies the database itself.
-//! Schism injects no faults into a database that it did not start.
+//! Tests of `schism run` against a user's own database, which schism calls through an adapter. The database is provided by each
+//! test, not by the run under test. Schism injects no faults into a database that it did not start.
 
 use std::{
     net::TcpListener,
@@ -65,8 +65,8 @@ impl Drop for Redis {
     }
 }
 
-/// A stand-in for the user's database: a background run of schism's embedded store. The nodes of this run also answer the calls
-/// of the adapter under test.
+/// A stand-in for the user's database: a background run of schism's embedded store. The adapter under test sends its calls
+/// to the nodes that this background run has started.
 struct Toy(Child);
 
 impl Toy {
@@ -212,7 +212,7 @@ fn running_servers_get_calls_but_no_faults() {
         .expect("the run wrote a verdict");
     let verdict: Value = serde_json::from_str(&verdict).expect("JSON");
     assert_eq!(verdict["case"], "register × none × redis", "{verdict}");
-    // The final reads alone are 64 calls, because four clients read sixteen keys.
+    // The final reads alone are 64 calls, because each of four clients reads sixteen keys.
     assert!(verdict["ops"]["ok"].as_u64() > Some(64), "{verdict}");
     let calls = std::fs::read_to_string(shell.path().join("runs/latest/history.jsonl"))
         .expect("the run wrote a history");

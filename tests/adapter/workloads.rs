@@ -9,8 +9,8 @@ use super::{Shell, bad, have, runs::Redis, tested, with};
 
 const REDIS: [&str; 3] = ["redis-server", "python3", "setpriv"];
 
-/// The lock that lets only one of these tests run at a time, because each of them starts many programs. Other tests may run at
-/// the same time.
+/// The lock for tests that start many programs, so that only one such test runs at a time. Tests that do not take the lock may
+/// still run alongside that test.
 pub(super) static ALONE: Mutex<()> = Mutex::new(());
 
 /// Returns the results of the checks of a workload.
@@ -125,8 +125,8 @@ fn a_lie_about_a_workload_is_caught_by_its_checks() {
     }
 }
 
-/// The changes that split a transfer into two scripts. The first script takes the money from one account, and the second adds it
-/// to the other. A read between the two scripts misses the money.
+/// The edits to the Redis adapter that split a transfer into two Lua scripts. The first script takes the money from one account,
+/// and the second adds it to the other. A read between the two scripts misses the money. Each edit is `(file, old text, new text)`.
 const TORN: [(&str, &str, &str); 2] = [
     (
         "redis-lua.py",
@@ -266,7 +266,7 @@ fn an_adapter_file_can_serve_the_bank_workload_over_http() {
     assert_eq!(bad(&checks), [""; 0], "{checks:#?}");
     assert_eq!((ended.code, checks.len()), (Some(0), 6));
     // Change the adapter file to report a timeout as `fail`, which claims that the call did not happen. A call that timed out
-    // may still have happened, so the check for lies must fail.
+    // may still have happened, so the check "lie drill" must catch this false claim.
     let lies = "timeout: 1s\noutcomes: { fail: [refused, reset, timeout] }\nlaunch:";
     shell.write("bank.yaml", &BANK_FILE.replace("launch:", lies));
     let (_, checks) = tested(&shell, "bank.yaml", &[]);

@@ -22,7 +22,7 @@ cases: [{ name: first }, { name: second }, { name: third }]
 ";
 const PATIENCE: Duration = Duration::from_secs(120);
 
-/// Starts a campaign, and returns it while its second case is running.
+/// Starts a campaign, and waits until its second case is running. Returns the campaign's process.
 fn in_the_second(shell: &Shell, more: &[&str]) -> Child {
     let args = [&["run", "--progress", "none", "--quiet", "--json"], more].concat();
     let mut command = shell.command(&args);

@@ -11,8 +11,8 @@ use crate::support::Shell;
 
 /// The number of times that a group of runs is started.
 const TIMES: usize = 2;
-/// The number of runs in a group. They run at the same time. Runs are compared only within their group, because other work
-/// on the machine affects simultaneous runs equally.
+/// The number of runs in a group. They run at the same time. Other work on the machine affects simultaneous runs equally, but
+/// may differ between groups. So a run is compared only with the other runs of its group.
 const AT_ONCE: usize = 10;
 
 #[test]

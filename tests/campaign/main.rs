@@ -315,7 +315,7 @@ fn a_suite_exits_with_the_code_of_its_worst_case() {
     let junit = text(&format!("suites/{id}.junit.xml"));
     assert_eq!(junit.matches("<rerunError ").count(), 2, "{junit}");
     assert!(!junit.contains("flaky"), "{junit}");
-    // The page has a row for each suite, with the results of all its runs, including the repeated runs.
+    // `index.html` has a row for each suite, with the results of all its runs, including the repeated runs.
     let page = text("index.html");
     for said in [
         id,

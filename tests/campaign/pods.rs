@@ -1,5 +1,5 @@
-//! Runs the scripts of `examples/ci/kubernetes.yaml` as its pods would: in a shared folder, with the variables that Kubernetes
-//! sets.
+//! Tests the scripts in `examples/ci/kubernetes.yaml` without Kubernetes. The tests run each script as a pod would run it: in a
+//! shared folder, and with the environment variables that Kubernetes sets.
 
 use std::{path::Path, process::Command};
 

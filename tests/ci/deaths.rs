@@ -36,7 +36,8 @@ fn phases(runs: &Path) -> Vec<String> {
         .collect()
 }
 
-/// Starts a run, and kills it as soon as `reached` is true. Returns whether `in_time` was still true after the kill.
+/// Starts a run, and kills it as soon as `reached` is true. Returns whether the kill came early enough, which `in_time` decides
+/// after the kill. Returns false if the run ends by itself first.
 fn kill_when(shell: &Shell, reached: impl Fn() -> bool, in_time: impl Fn() -> bool) -> bool {
     let mut child = shell
         .command(&RUN)
@@ -106,7 +107,7 @@ fn a_run_killed_in_any_phase_is_healed_readable_and_sealed_when_it_is_judged() {
             .code(3)
             .says("UNKNOWN")
             .says("interrupted")
-            .says("it is complete now");
+            .says("its verdict is now written");
         let verdict = std::fs::read_to_string(runs.join("latest/verdict.json"));
         let verdict: serde_json::Value =
             serde_json::from_str(&verdict.expect("a verdict")).expect("JSON");
@@ -120,10 +121,10 @@ fn a_run_killed_in_any_phase_is_healed_readable_and_sealed_when_it_is_judged() {
         let index = std::fs::read_to_string(runs.join("index.jsonl")).expect("an index");
         assert_eq!(index.lines().count(), 1, "{phase}: {index}");
         // The first `schism check` wrote the files that the interrupted run lacked. So a second check must not say again that the
-        // run "is complete now".
+        // verdict "is now written".
         let again = shell.schism(&["check", "latest"]);
         assert!(
-            !again.err.contains("it is complete now"),
+            !again.err.contains("its verdict is now written"),
             "{phase}: {}",
             again.err
         );

@@ -59,7 +59,7 @@ fn events_match_the_schema_however_the_run_ends() {
     signal(&child, "-INT");
     let said = finish(child).code(130);
     assert_eq!(conforms(&shell, &said)["verdict"], "unknown");
-    // The events in the folder of the run are the same as in the output.
+    // Every event that was saved in the run's folder is also in the output, and both end with the same event.
     let kept = file(&shell, "events.jsonl");
     let kept: Vec<&str> = kept.lines().collect();
     let said: Vec<&str> = said.out.lines().collect();

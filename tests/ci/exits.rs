@@ -35,7 +35,7 @@ fn checking_several_histories_exits_with_the_most_serious_code() {
     shell.write("fail", &history("1"));
     shell.write("unknown", "");
     shell.write("error", "nonsense\n");
-    // The program cannot guess the workload of an empty file, so the command names it.
+    // schism cannot guess the workload of an empty file, so pass `--workload`.
     let said = shell.schism(&["check", "unknown", "--workload", "register"]);
     said.code(3).says("stats/nothing-succeeded");
     let table: [(&[&str], i32); 13] = [
@@ -292,7 +292,8 @@ fn compare_exits_with_1_if_a_gate_is_exceeded_and_with_0_otherwise() {
 fn after_a_panic_schism_heals_writes_a_dump_and_exits_with_70() {
     let shell = Shell::new();
     let mut command = shell.command(&[&LONG[..], &["--json"]].concat());
-    // With this variable, the thread that records calls panics while a fault is in force.
+    // `SCHISM_PROPERTY_PANIC` makes schism panic at the named point. With `workload`, the thread that records calls panics while a
+    // fault is in force.
     let said = command.env("SCHISM_PROPERTY_PANIC", "workload").output();
     let said = support::ended(said.expect("it starts")).code(70);
     let said = said.says("bug in schism").says("details are in ");

@@ -1,5 +1,5 @@
-//! Tests what schism writes when it runs as a step in GitHub Actions: annotations, the step summary, step outputs and commands that
-//! mask secrets.
+//! Tests what schism writes when it runs as a step in GitHub Actions: annotations, the step summary, the step outputs, and the
+//! commands that mask secrets.
 
 use std::{path::Path, process::Command};
 
@@ -164,7 +164,7 @@ fn secrets_are_masked_before_any_other_output_and_only_on_a_runner() {
     ];
     assert_eq!(lines, masks, "{}", said.err);
     // An `::add-mask::` line contains the secret itself, and only GitHub's runner removes the line from the log. So schism must
-    // not print these lines anywhere else.
+    // print these lines only when it runs on such a runner.
     let mut elsewhere = shell.command(&[&args[..], &["--ci", "github"]].concat());
     elsewhere
         .env("SUDO_WORD", "third")

@@ -1,6 +1,6 @@
-//! Tests how the program behaves for scripts and CI services: its exit codes, its reaction to signals, what remains after a kill
-//! or a bug in schism, its JSON output, and the files for GitHub. Also tests the output for simple terminals. The runs use the
-//! embedded store. They need no root.
+//! Tests the behaviour of schism that scripts and CI services rely on: its exit codes, its reaction to signals, its JSON output,
+//! and the files that it writes for GitHub. Also tests the output for simple terminals, and what schism leaves behind when it is
+//! killed or hits a bug of its own. The tests run against the embedded store, and do not need root.
 
 mod deaths;
 mod events;

@@ -1,6 +1,6 @@
-//! Tests `schism run` with an adapter, the program through which schism calls a database. Here the adapter is a script of a few
-//! lines, without a database. The tests check which of the adapter's files and messages a run keeps, and what happens if the
-//! database never answers.
+//! Tests `schism run` with an adapter, the program through which schism calls a database. These tests use no real database.
+//! One test checks which of the adapter's files and messages a run keeps; its adapter is a short script. The other test checks what
+//! happens if the database never answers.
 
 use std::{path::Path, process::Stdio, time::Duration};
 
@@ -64,7 +64,7 @@ fn a_run_keeps_the_adapter_files_without_secrets_and_prints_adapter_messages_if_
 
     let all = shell.schism(&[&run[..], &["--progress", "none", "-vv"]].concat());
     assert!(all.err.contains(heard[0]), "{}", all.err);
-    // With `-vv`, each call has its own line. The number in the line can be passed to `schism show`.
+    // With `-vv`, each call has its own line. The line starts with the number of the call, which `schism show` accepts.
     let mut lines = all.err.lines();
     let line = lines.find(|l| l.contains("  p") && l.contains(heard[1]));
     let line = line.unwrap_or_else(|| panic!("{}", all.err));

@@ -1,5 +1,5 @@
 //! Tests how schism handles files: input in unusual encodings or from a pipe, output to links, pipes and a full disk, the
-//! ownership of results under sudo, and models in the user's own script files.
+//! ownership of results under sudo, and a user's script as the model against which a history is checked.
 
 use std::{
     fs,
@@ -14,7 +14,7 @@ use crate::{
     support::{Shell, ended, have},
 };
 
-/// A file, the command that reads it, the exit code, and a part of the output.
+/// A test case: the name of a file, its content, the command that reads it, the expected exit code, and a part of the expected output.
 type Row = (
     &'static str,
     &'static [u8],
@@ -115,7 +115,7 @@ fn unusual_configuration_files_are_read_or_rejected_with_a_clear_error() {
     let deep = "[".repeat(200_000);
     shell.write("deep.yaml", &format!("run: {deep}"));
     let said = shell.schism(&["config", "show", "deep.yaml"]).code(2);
-    said.says("line 1: more than 100 brackets are nested");
+    said.says("line 1: brackets are nested more than 100 deep");
     let long = format!("run: {{ {}: 1 }}", "x".repeat(5000));
     shell.write("long.yaml", &long);
     let said = shell.schism(&["config", "show", "long.yaml"]).code(2);

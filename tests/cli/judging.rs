@@ -16,6 +16,7 @@ fn edn(calls: &[(&str, &str, &str)]) -> String {
 
 #[test]
 fn each_kind_of_history_is_recognized_and_judged() {
+    // The expected workload, the calls (see `edn`), the expected verdict, and a text that the verdict's line must contain.
     type Row = (
         &'static str,
         &'static [(&'static str, &'static str, &'static str)],

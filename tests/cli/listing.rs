@@ -1,4 +1,4 @@
-//! Tests the output of `schism list`, both as text and as JSON. The list of runs is not tested here.
+//! Tests the output of `schism list`, both as text and as JSON. The list of past runs is not tested here.
 
 use serde_json::Value;
 
@@ -103,6 +103,7 @@ fn targets_say_what_they_serve_and_promise_and_how_they_are_set() {
         .says("isolation=serializable: the isolation level of all transactions");
 }
 
+/// Checks the track record, a Markdown page that has one table of results for each system.
 #[test]
 fn a_track_record_has_each_case_with_what_its_runs_showed() {
     let shell = Shell::new();
@@ -144,8 +145,8 @@ cases:
     );
     assert_eq!(row("never"), None);
 
-    // The track record is a Markdown page with a table of results for each system. If a system has no runs on this machine, an
-    // update keeps that system's table. The command refuses to overwrite a file that is not a track record.
+    // If a system has no runs on this machine, an update of the page keeps that system's table. The command refuses to overwrite
+    // a file that is not a track record.
     let elsewhere = "\n## other 1.2\n\n| Case |\n|---|\n| theirs |\n";
     shell.write("record.md", &format!("{page}{elsewhere}"));
     shell.schism(&record).code(0);

@@ -1,4 +1,4 @@
-//! Tests that histories of other test tools are read correctly and get the correct verdict.
+//! Tests `schism check` on histories in the formats of other test tools. Each must be read correctly and get the correct verdict.
 
 use std::io::Write as _;
 

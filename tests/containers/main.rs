@@ -53,7 +53,7 @@ fn have_docker() -> bool {
     false
 }
 
-/// Runs all tests one after the other in the private engine, because their containers use the same ports.
+/// Runs all Docker tests in the private engine. They run one after the other, because their containers use the same ports.
 #[test]
 #[ignore = "runs beside the private engine"]
 fn inside_the_private_engine() {

@@ -14,7 +14,7 @@ fn an_engine_host_needs_containers_and_is_overridden_by_lab() {
     shell
         .schism(&["run", "alone.yaml"])
         .code(2)
-        .says("specify the containers on this host");
+        .says("specify the containers on that host");
     // `--lab` overrides `engine_host` in the file. schism validates the host before the number of nodes. If the host were not
     // ignored, this command would fail with the error above, and not with an error about the number of nodes.
     shell

@@ -193,7 +193,7 @@ pub(crate) fn what_cannot_be_a_node_is_refused(members: &Members) {
     engine.set_nonblocking(true).expect("a socket");
     let address = engine.local_addr().expect("bound");
     let elsewhere = with_engine(format!("tcp://{address}"));
-    elsewhere.code(2).says("run it there");
+    elsewhere.code(2).says("run schism on that machine");
     assert!(engine.accept().is_err(), "schism connected to the engine");
     let nobody = missing.path().join("nobody.sock");
     let silent = with_engine(format!("unix://{}", nobody.display()));

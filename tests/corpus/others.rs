@@ -28,7 +28,7 @@ struct Question {
     verdict: &'static str,
 }
 
-/// Returns the checks for a row of the table, which lists all histories with their expected verdicts.
+/// Returns the checks for one row of `corpora.tsv`. A row names a history, its model and its expected verdict.
 fn questions(path: &str, model: &str, expected: &str) -> Vec<Question> {
     let words: Vec<&str> = model.split(' ').collect();
     let asked = |options: &[&str], passes: bool| Question {
@@ -64,8 +64,8 @@ fn questions(path: &str, model: &str, expected: &str) -> Vec<Question> {
 
 /// Returns the checker's verdict, adjusted to the conventions of the other projects. Only one case needs adjusting: if a counter
 /// is never read, schism says `unknown`, because there is too little evidence. The other projects let such a history pass, so this
-/// function returns `pass` for it. The checks `stats` and `coverage` are ignored, because they only report that too few calls or
-/// reads succeeded.
+/// function returns `pass` for it. The checks `stats` and `coverage` are ignored, because they do not judge consistency: they
+/// report that too few calls or reads succeeded.
 fn answer(verdict: &Value) -> &str {
     let checks = verdict["checks"].as_array().expect("a list");
     let circumstance = |check: &&Value| check["name"] == "stats" || check["name"] == "coverage";

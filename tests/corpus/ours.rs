@@ -4,7 +4,7 @@
 //! The file `tests/histories/WORKLOAD/NAME.txt` has up to three parts: a comment about the history, an optional line with options
 //! for `schism check`, and the drawing. Each column of the drawing stands for ten milliseconds. In the same folder, `NAME.jsonl` is
 //! the journal that the drawing describes, and `NAME.json` is the output of `schism check --json`. With `UPDATE_HISTORIES=1`, the
-//! test writes these two files again. Review them before you commit them.
+//! test regenerates `NAME.jsonl` and `NAME.json`. Review them before you commit them.
 
 use std::{
     collections::{BTreeMap, BTreeSet},

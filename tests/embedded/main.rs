@@ -255,7 +255,7 @@ fn after_a_run_is_killed_its_processes_end_and_check_and_heal_still_work() {
     assert!(left.is_empty(), "{left:?}");
 }
 
-/// Returns the command lines of all processes that mention this directory.
+/// Returns the command line of each running process whose command line contains `path`.
 fn processes_mentioning(path: &str) -> Vec<String> {
     std::fs::read_dir("/proc")
         .expect("/proc")
@@ -367,8 +367,8 @@ fn slow_faults_cause_no_stall_warning_and_skipped_faults_are_listed_in_one_line(
     )
     .expect("it can be written");
     // The first fault kills n1, and the second one changes the clock of n1. Schism cannot check the clock of a killed node, so
-    // the attempt to heal the second fault runs into its timeout. If client calls stalled for that long, schism would print a
-    // warning. It must not print this warning while it only waits for a fault to be healed.
+    // the attempt to heal the second fault runs into its timeout. Schism prints a warning if client calls stall for that long.
+    // Here schism is only waiting for a fault to be healed, so the warning must not appear.
     let args = ["run", "schism.yaml", "--mode", "quorum", "--time", "11s"];
     let ran = shell.schism(&args);
     let orders = std::fs::read_to_string(shell.path().join("runs/latest/orders.jsonl"));

@@ -1,5 +1,5 @@
 //! Tests each replication mode of the embedded store. A mode must show the violations that theory predicts for it, and must keep
-//! the guarantees that it promises. `docs/theory.md` shows the same commands.
+//! the guarantees that it promises. `docs/theory.md` lists similar `schism run embedded` commands, and what they find.
 
 use crate::{
     support::{Ended, Shell},
@@ -31,7 +31,8 @@ fn breaks_in_a_way(args: &str, names: &[&str]) {
     shell.schism(&["check", "latest"]).code(1).says(name);
 }
 
-/// Tests that the run finds no violation, that a fault was verified, and that more than 20 calls succeeded. Returns the verdict.
+/// Tests that the run finds no violation, that schism verified the effect of at least one fault, and that more than 20 calls
+/// succeeded. Returns the verdict.
 #[track_caller]
 fn keeps(args: &str) -> serde_json::Value {
     let shell = Shell::new();

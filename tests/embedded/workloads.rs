@@ -1,5 +1,5 @@
 //! Tests every workload of the embedded store, the replicated database that is built into schism. If the store uses consensus,
-//! the workloads pass under faults. If it uses quorums of a single node, the workloads fail.
+//! the workloads pass under faults. If each read or write waits for just one node (a quorum of one), the workloads fail.
 
 use std::sync::{Mutex, PoisonError};
 

@@ -1,5 +1,5 @@
-//! Tests the scripts that control daemons on nodes, with the shell and the tools of BusyBox. `tests/hosts/run` tests all faults
-//! on nodes that have only BusyBox.
+//! Tests that the scripts for controlling daemons on nodes work with the shell and the tools of BusyBox. A separate test,
+//! `tests/hosts/run`, tries all faults on nodes that have only BusyBox.
 
 use std::{fs, os::unix::fs::PermissionsExt as _, process::Command as Process};
 

@@ -1,5 +1,5 @@
-//! Tests what databases keep after power losses. The tests add elements to a set, read the set after each power loss, and let a
-//! checker judge the answers.
+//! Tests which writes to a database survive a power loss. The tests add elements to a set, read the set after each power loss, and
+//! let a checker judge the answers.
 
 use std::{
     fs::File,

@@ -1,6 +1,6 @@
 //! Tests that nodes return to their earlier state if schism is killed by SIGKILL, at any moment and under every kind of fault.
-//! Either `schism heal` heals the nodes, or they heal themselves when their lease expires. The lease is a timeout for contact with
-//! schism.
+//! Either `schism heal` heals the nodes, or they heal themselves when their lease expires. A node's lease expires if the node has
+//! not heard from schism for a set time.
 
 use std::{
     process::{Child, Stdio},
@@ -117,8 +117,8 @@ fn under_each_fault_the_nodes_heal_within_the_lease() {
     let before = state(&lab);
     let faults = possible(&shell, &lab);
     assert!(faults.len() >= 3, "{faults:?}");
-    // The test of each fault takes a while. So all faults are tested only if `SCHISM_REQUIRE_ROOT` is set, as in CI.
-    // Otherwise, the test covers just the most common faults.
+    // The test of each fault takes a while. So by default, the test covers just the most common faults. It covers all faults if
+    // `SCHISM_REQUIRE_ROOT` is set, as in CI.
     let few = std::env::var_os("SCHISM_REQUIRE_ROOT").is_none();
     let only = std::env::var("SCHISM_PROPERTY_FAULT")
         .ok()
@@ -181,7 +181,7 @@ fn killed_at_any_moment_nothing_is_left_behind() {
     );
 }
 
-/// Kills runs at random moments. Returns the number of faults that had been injected.
+/// Kills runs at random moments. Returns the total number of faults that the runs injected before they were killed.
 fn kill_again_and_again(seed: u64, kills: u64) -> usize {
     let shell = Shell::new();
     let lab = Lab::up(&shell, &format!("kills{seed}"), "3");
@@ -274,7 +274,7 @@ fn a_program_that_was_sent_to_the_nodes_is_gone_whenever_schism_dies() {
     heals_by_itself(&lab, &before, "a death under a fault and heal");
     std::fs::remove_file(shell.path().join("runs/latest/faults.jsonl")).expect("file exists");
 
-    // `heal` works at once, without waiting until the nodes heal themselves.
+    // This time, run `heal` right after the kill, before the nodes heal themselves. `heal` must remove the copy at once.
     faulty();
     assert!(all_sent(), "the program was removed before `heal` ran");
     shell.schism(&["heal"]).code(0);

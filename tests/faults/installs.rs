@@ -1,5 +1,6 @@
-//! Tests the installation of packages on a node. Even after an installation that was killed, the new service must not start at
-//! the next boot, and other services must still be able to start.
+//! Tests the installation of packages on a node. During an installation, schism uses `policy-rc.d` to keep all services from
+//! starting. Afterwards, other services must be able to start again, but the new service must not start at the next boot. This
+//! must hold even if the installation was killed.
 
 use control::{Processes, RemoteExt, System, quote};
 

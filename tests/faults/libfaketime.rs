@@ -1,6 +1,6 @@
-//! Tests the clock fault that uses the library libfaketime to skew a server's clock. A PostgreSQL server that was started with
-//! the library must show the wrong time in its answers to queries. The library has no effect on Go programs, so schism must
-//! refuse the fault for them.
+//! Tests the fault `clock: { with: libfaketime }`, which skews a server's clock through the library libfaketime. During the
+//! fault, a PostgreSQL server that was started with the library must answer queries with the skewed time. The library has no
+//! effect on Go programs, so schism must refuse the fault for them.
 
 use std::time::{Duration, Instant};
 
@@ -173,7 +173,7 @@ fn a_database_that_was_started_with_libfaketime_goes_by_a_wrong_clock_in_a_lab()
         shows(&world, "n2", offset);
         shows(&world, "n1", 0);
         if number == 1 {
-            // A server that is restarted also follows the wrong clock.
+            // If the server is restarted during the fault, its clock must still be skewed.
             let (node, system) = (world.cluster.nodes()[1].clone(), world.system.clone());
             for command in [system.kill(&node), Processes::start(&*system, &node)] {
                 world.cluster.remote("n2").run(&command).expect("it runs");

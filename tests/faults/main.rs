@@ -43,7 +43,7 @@ use support::{Shell, eventually};
 /// The path of the program under test.
 const PROGRAM: &str = env!("CARGO_BIN_EXE_schism");
 
-/// A lab that several runs of a test can use. It is removed when the test ends.
+/// A lab in which a test can run schism several times. The lab is removed when the test ends.
 struct Lab<'a> {
     shell: &'a Shell,
     name: String,

@@ -405,7 +405,7 @@ fn cpu_memory_and_descriptor_faults_take_effect_and_heal_in_a_lab() {
     soon("n3 serves", || connects("n1", "10.77.0.3") == "yes");
     world.inject(2);
     // Try several times. The server may still be closing the connections of the previous check. That frees file descriptors, so
-    // the server can accept new connections until the fault lowers its limit again.
+    // the server can accept new connections until the fault notices this and lowers the server's descriptor limit further.
     soon("n3 stops accepting connections", || {
         connects("n1", "10.77.0.3") == "no"
     });
@@ -481,7 +481,8 @@ fn a_node_that_loses_its_power_comes_back_with_its_disk_and_nothing_else() {
 fn a_node_that_loses_its_power_comes_back_with_its_disk_and_nothing_else_in_a_lab() {
     let world = World::new("power", "{ power: { at: n2 } }");
     let (before, traces) = (world.numbers(), world.all_traces());
-    // Leave a file on the disk, a file in memory, and a process. Only the file on the disk survives a power loss.
+    // On each node, create a file on the disk and a file in memory, and start a process.
+    // Only the file on the disk survives a power loss.
     world.on_each("echo kept >/var/lib/kept; echo lost >/run/lost");
     world.on_each("setsid sleep 300 </dev/null >/dev/null 2>&1 & exit 0");
     let born = "sed 's/.*) //' /proc/1/stat | cut -d' ' -f20";

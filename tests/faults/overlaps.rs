@@ -1,13 +1,14 @@
-//! Tests two different faults at the same time on one node with a real etcd. The second fault begins while the first is in
-//! force, and they are healed in either order. The tests use their own scripts, independent of the injecting code, to measure
-//! whether a fault is in force.
+//! Tests two different faults that hit the same node of a real etcd cluster at the same time. The second fault begins while the
+//! first is in force, and they are healed in either order. To measure whether a fault is in force, the tests use their own scripts,
+//! which are independent of the injecting code.
 
 use crate::{
     nodes::{World, apart, soon},
     root,
 };
 
-/// The faults. Each has a script for `n1` or `n2` that prints `yes` while the fault is in force.
+/// The faults, all of which hit `n2`. Each entry has the settings of the fault, the node on which to run a script, and that script.
+/// The script prints `yes` while the fault is in force.
 const FAULTS: [(&str, &str, &str); 9] = [
     (
         "partition: { at: [[n2]] }",

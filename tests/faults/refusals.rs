@@ -52,8 +52,8 @@ fn untrusted_inaccessible_or_unusable_hosts_are_refused_and_named() {
     };
     let shell = Shell::new();
     let lab = Lab::up(&shell, "refuse", "3");
-    // This address only exists in the lab's network. Outside of it, packets to the address would go to the default gateway, so
-    // schism must refuse the address.
+    // The address 10.77.0.1 exists only in the lab's network, and the next command runs outside that network. Its packets would go
+    // to the default gateway instead of the node, so schism must refuse the address.
     let said = shell
         .schism(&["run", "etcd", "--node", "10.77.0.1"])
         .code(2);

@@ -18,7 +18,8 @@ use crate::{
 
 const PORT: u16 = 7000;
 
-/// The wrapper script. Its arguments are the node's name and the Redis command, which it runs in a different way on each node.
+/// The wrapper script. Its arguments are the node's name and the command line of the Redis server. The script starts the server in
+/// a different way on each node.
 const RUN: &str = r#"
 node=$1; shift
 case $node in
@@ -128,7 +129,7 @@ fn faults_strike_the_server_however_it_was_started() {
 }
 
 fn faults_strike_the_server_however_it_was_started_in_a_lab() {
-    // First two partitions, and then each of the other faults on each node.
+    // The list of faults begins with two partitions. After them comes each of the other faults on each node.
     let cuts = ["{ at: [[n3]] }", "{ at: [[n3]], ports: [7000] }"];
     let kinds = ["kill", "terminate", "pause"];
     let struck = NODES.iter().flat_map(|node| kinds.map(|kind| (kind, node)));

@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
-# Starts three test nodes, and runs a command that can reach them over SSH. The nodes run a different Linux distribution from this
-# machine. The nodes and the command run in private network and PID namespaces, and everything ends with the command.
+# Starts three test nodes and a jump host, and runs a command that can reach them over SSH. The nodes run a different Linux
+# distribution from this machine. The nodes and the command run in private network and PID namespaces. When the command ends, all
+# other processes in these namespaces are killed.
 #   cluster.sh ROOT ETCD COMMAND...      ROOT is the root filesystem of a node; the folder ETCD has static builds of etcd and etcdctl
 # The command reaches the nodes as a user would. ~/.ssh/config has the aliases db1, db2 and db3, with host names, a port and a
 # user. db3 is behind a fourth node, the jump host db4. Only an SSH agent has the key, and known_hosts is hashed.

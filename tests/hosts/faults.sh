@@ -13,7 +13,8 @@ case $system in
   etcd) target=etcd faults+=(move-leader maintenance membership fill@n2 kill@n2) ;;
   redis) target='{ adapter: redis, topology: cluster, flush: commit }' faults+=('{ disk: { how: slow } }' lose-unsynced) ;;
 esac
-# These faults may crash a server. So each of them hits the same node, and is followed by a kill fault, which restarts that node.
+# These faults may crash a server. So they all hit n2, and each is followed by a kill fault on n2. Healing the kill fault starts the
+# server again.
 for fault in descriptors read-only corrupt; do faults+=("$fault@n2" kill@n2); done
 {
   echo "target: $target"

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
-# Builds the root filesystem of an Alpine-like node in $1: musl is its only C library, and BusyBox provides its shell and all its
-# tools. The node also has the SSH server Dropbear, iptables and Redis. These programs are built from Debian's source packages,
-# because Debian's binaries need glibc, and Debian's BusyBox lacks some tools that Alpine's has.
+# Fills the directory $1 with the root filesystem of an Alpine-like node. The node's only C library is musl, and BusyBox provides
+# its shell and all its tools. The node also has iptables, Redis and the SSH server Dropbear. BusyBox and these three are built
+# from Debian's source packages, because Debian's binaries need glibc, and Debian's BusyBox lacks some tools that Alpine's has.
 set -euo pipefail
 root=$1 work=$1.build
 mkdir -p "$root" "$work"/{lists/partial,none,include}

@@ -4,7 +4,8 @@
 set -euo pipefail
 static=$1 dynamic=$2
 
-# Runs a command of schism on the nodes. The command must exit with the code $1, and its output must match the pattern $2.
+# ends CODE PATTERN COMMAND...: runs the schism command COMMAND against the nodes db1 to db3. The command must exit with CODE,
+# and its output must match PATTERN.
 ends() {
   local code=$1 words=$2 said status=0
   shift 2
@@ -13,6 +14,7 @@ ends() {
   [ $status = "$code" ] && tr -s '\n ' ' ' <<<"$said" | grep -- "$words" >/dev/null ||
     { echo "the command exited with $status; expected exit code $code and output that matches: $words"; exit 1; }
 }
+# Runs the shell script $1 as root on db2. In schism's output, db2 is called n2.
 on_db2() { ssh -F "$HOME/.ssh/config" db2 '$(command -v sudo) sh -e' <<<"$1"; }
 # Replaces the program $1 on db2 by one that prints $2.
 pretend() { on_db2 "file=\$(command -v $1); rm \$file; printf '#!/bin/sh\necho $2\n' >\$file; chmod 755 \$file"; }

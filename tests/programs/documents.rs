@@ -16,8 +16,8 @@ fn blocks() -> Vec<(String, String)> {
     parts.map(block).collect()
 }
 
-/// Runs a command of the page, but for a shorter time. A run that must find a violation gets more time, because the violation may
-/// take more than one partition to appear.
+/// Runs a command of the page, and asserts that it exits with `code`. Shortens each `schism run`. A run that must find a violation
+/// (`code` 1) gets more time than the others, because the violation may take more than one partition to appear.
 fn run(shell: &Shell, line: &str, code: i32) -> Ended {
     let line = line.split(" #").next().unwrap_or_default();
     let mut words: Vec<&str> = line.split_whitespace().skip(1).collect();
@@ -48,6 +48,7 @@ fn the_listings_of_the_page_do_what_it_says() {
                     .lines()
                     .filter_map(|line| line.strip_prefix("$ schism "))
                 {
+                    // On the page, a comment after a command can say that the command fails, or that this test does not run it.
                     let code = match line.split_once("# ").map(|(_, end)| end) {
                         Some(end) if end.starts_with("FAIL") => 1,
                         Some(end) if end.starts_with("not run") => continue,

@@ -20,7 +20,8 @@ const WORKLOADS: [&str; 10] = [
     "lin-kv",
 ];
 
-/// Returns whether a language is installed. If it is missing, the test only prints a message, even in CI.
+/// Returns whether `program`, the interpreter or compiler of a language, is installed. If it is missing, prints a message. The
+/// caller then skips its test instead of failing, even in CI.
 #[expect(clippy::print_stderr, reason = "a test that did not run must say so")]
 fn installed(program: &str) -> bool {
     let there = Command::new(program).arg("--help").output().is_ok();

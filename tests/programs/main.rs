@@ -1,6 +1,9 @@
-//! Tests `schism run` on node programs of the kind that users write for Maelstrom's exercises. Correct programs must
-//! pass. For broken programs, the report must explain the violation. If a program breaks the protocol, the error must name the
-//! mistake. The programs are in Python, JavaScript and Go, and were written from the description of the protocol.
+//! Tests `schism run` on node programs. Such a program implements one node of a distributed system and speaks Maelstrom's JSON
+//! protocol, like the programs that users write for Maelstrom's exercises.
+//!
+//! Correct programs must pass. If a program's algorithm is wrong, the report must explain the violation. If a program breaks the
+//! protocol, the error must name the mistake. The programs are in Python, JavaScript and Go, and were written from the
+//! description of the protocol.
 
 mod deaths;
 mod documents;

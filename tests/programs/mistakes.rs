@@ -1,5 +1,6 @@
-//! Tests mistakes that beginners make when they write a node program for the target `program`. For each mistake, schism's error
-//! message must say what is wrong. If the program printed something wrong, the message must quote that output.
+//! Tests how schism reports the mistakes that beginners make in a node program. A node program is the user's own implementation of
+//! a node, which the target `program` runs. For each mistake, schism's error message must say what is wrong. If the program printed
+//! something wrong, the message must quote that output.
 
 use crate::{run, shell, support::Shell};
 

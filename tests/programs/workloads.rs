@@ -1,5 +1,5 @@
-//! Tests that correct programs pass under latency and partitions, and that schism finds the mistakes in programs that are wrong
-//! on purpose.
+//! Tests `schism run --program`, in which each node is a small program that exchanges messages with the others. Correct programs
+//! must pass under latency and partitions. Other programs have deliberate bugs, which schism must find.
 
 use std::path::Path;
 
@@ -111,8 +111,8 @@ fn the_generated_rust_node_passes_the_echo_workload() {
         .says("PASS");
 }
 
-/// Tests a counter whose replicas differ for a long time. The check during the run must not report a read of a lagging replica as
-/// a violation.
+/// Tests a counter whose replicas exchange their values only every 12 seconds, so reads often return old values. This is allowed.
+/// The check that schism makes during the run must not report such a read as a violation.
 #[test]
 #[ignore = "long"]
 fn a_counter_that_is_merged_late_raises_no_alarm() {

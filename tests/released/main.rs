@@ -1,5 +1,6 @@
-//! Tests backward compatibility with schism's first release. The files that this release wrote must still be readable. Its
-//! configuration files, adapters, command-line flags and public Rust items must still work unchanged.
+//! Tests backward compatibility with schism's first release. The current version must be able to read the files that the first
+//! release wrote. The configuration files, adapters, command-line flags and public Rust items of the first release must still work
+//! unchanged.
 
 mod items;
 #[path = "../support/mod.rs"]
@@ -26,15 +27,15 @@ fn copy(from: &Path, to: &Path) {
     }
 }
 
-/// Returns a shell in a copy of a folder that the first release wrote. The folder contains a run that found a violation, and a
-/// baseline that accepts this violation as known.
+/// Returns a shell whose working directory is a copy of `files/store`, a folder that the first release wrote. The folder contains
+/// a run that found a violation, and a baseline that accepts this violation as known.
 fn with_run() -> Shell {
     let shell = Shell::new();
     copy(&files().join("store"), shell.path());
     shell
 }
 
-/// The id of the run in the folder.
+/// The id of the run in `files/store`.
 const RUN: &str = "20261218T024101Z-av9qx";
 
 #[test]

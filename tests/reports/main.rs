@@ -96,9 +96,9 @@ fn the_pages_are_made_again(shell: &Shell) {
 }
 
 /// Checks that the minimal history of a finding shows the same kind of violation as the finding. Also checks that this history
-/// is minimal: after any one call is removed, the rest no longer shows that kind of violation. For example, a lost write needs
-/// two reads, because with only one read the violation counts as a stale read. The check does not try to remove a write whose
-/// value is read.
+/// is minimal: after any one call is removed, the rest no longer shows that kind of violation. The rest may show another kind.
+/// For example, a lost write needs two reads, and with only one of them the violation counts as a stale read. The check does not
+/// try to remove a write whose value is read.
 fn the_proof_is_least(shell: &Shell, finding: &Value) {
     shell
         .schism(&["check", "latest", "--finding", "1", "--minimal"])

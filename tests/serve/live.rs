@@ -22,7 +22,8 @@ pub(crate) struct Frame {
     pub(crate) data: Value,
 }
 
-/// Reads a stream until it ends, or until `enough` is true.
+/// Reads a stream of events until it ends, or until `enough` returns true. `last` is sent as the header `Last-Event-ID`, which
+/// asks the server to resume after that event.
 pub(crate) fn read_until(
     server: &Server,
     path: &str,

@@ -13,6 +13,7 @@ use super::{
     support::{Shell, eventually},
 };
 
+/// Checks that the browser has reported no error, and has sent requests only to `server`.
 fn quiet(browser: &Browser, server: &Server, name: &str) {
     assert_eq!(browser.complaints(), [""; 0], "{name} reported errors");
     let origin = format!("http://{}/", server.at);
@@ -25,8 +26,8 @@ fn quiet(browser: &Browser, server: &Server, name: &str) {
     assert_eq!(others, [""; 0], "{name} contacted another server");
 }
 
-/// Saves three screenshots of the page: in light mode, in dark mode, and at the width of a phone. Checks that the page fits this
-/// width.
+/// Checks that the page fits the width of a phone. If `SCHISM_ARTEFACTS` is set, also saves three screenshots of the page: in light
+/// mode, in dark mode, and at the width of a phone.
 fn keep(browser: &mut Browser, name: &str) {
     let picture = |browser: &mut Browser, palette: &str| {
         let Some(place) = std::env::var_os("SCHISM_ARTEFACTS") else {

@@ -1,5 +1,5 @@
-//! Starts `schism serve`, and sends it requests exactly as they are written in the tests. The requests go over a plain TCP
-//! connection, because an HTTP client would normalize their paths.
+//! Starts `schism serve` and sends requests to it. Each request goes over a plain TCP connection, exactly as the test wrote it,
+//! because an HTTP client would normalize the request's path.
 
 use std::{
     collections::BTreeMap,
@@ -105,7 +105,7 @@ impl Server {
         kill_process(pid, Signal::INT).expect("the server can be signalled");
     }
 
-    /// Returns everything that the server prints until it ends.
+    /// Waits for the server to end, and returns the rest of its output as `(stdout, stderr)`.
     pub(crate) fn last_words(&mut self) -> (String, String) {
         let (mut out, mut err) = (String::new(), String::new());
         let (stdout, stderr) = (self.child.stdout.as_mut(), self.child.stderr.as_mut());
@@ -172,7 +172,7 @@ fn dechunked(mut body: &[u8]) -> Vec<u8> {
     }
 }
 
-/// Creates the files of a run. If `live` is true, the run looks as if this process were running it.
+/// Creates the files of a run. If `live` is true, the run appears to be still in progress, in the test's own process.
 pub(crate) fn a_run(shell: &Shell, place: &str, live: bool) {
     let dir = shell.path().join("runs").join(place);
     std::fs::create_dir_all(dir.join("nodes/n1")).expect("writable");
@@ -200,6 +200,8 @@ pub(crate) fn a_run(shell: &Shell, place: &str, live: bool) {
     }
 }
 
+/// Returns the id and the start time of this process. The start time is field 22 of `/proc/self/stat`, and the first field after
+/// the process name is field 3.
 fn ours() -> (u32, u64) {
     let stat = std::fs::read_to_string("/proc/self/stat").expect("/proc is mounted");
     let (_, rest) = stat.rsplit_once(')').expect("a name");

@@ -7,8 +7,8 @@ use std::{
     time::{Duration, Instant},
 };
 
-/// The arguments of a run that finds a stale read. The run injects partitions into a store whose read and write quorums are
-/// a single node. The test must add the duration, such as `--time 4s`.
+/// The arguments of a run that finds a stale read. The run partitions the network of a store in which one node is enough for
+/// a read or a write. The test must add the duration, such as `--time 4s`.
 pub const STALE: [&str; 14] = [
     "run",
     "embedded",
@@ -86,8 +86,8 @@ impl Shell {
         ended(self.command(args).output().expect("the program starts"))
     }
 
-    /// Runs schism, and retries at most twice if the verdict is `unknown`. Any other result is returned at once. Retries are
-    /// needed because a machine that is busy with other tests can be too slow for the calls or the faults of a run.
+    /// Runs schism, and retries at most twice if the verdict is `unknown` (exit code 3). Any other result is returned at once.
+    /// Retries are needed because other tests can slow the machine down so much that a run's calls or faults take too long.
     pub fn judged(&self, args: &[&str]) -> Ended {
         let mut last = self.schism(args);
         for _ in 0..2 {

@@ -10,8 +10,8 @@ pub struct Page {
 }
 
 impl Page {
-    /// Returns the page of the newest run in the directory `shell`. If `SCHISM_ARTEFACTS` names a folder, also copies the page
-    /// and other files of the run to that folder, so that CI can keep them.
+    /// Returns the page of the newest run. `shell` is the directory in which the test ran schism. If `SCHISM_ARTEFACTS` names a
+    /// folder, also copies the page and other files of the run to `runs/{name}` in that folder, so that CI can keep them.
     pub fn of_latest(shell: &Path, name: &str) -> Self {
         let run = shell.join("runs/latest");
         let html = std::fs::read_to_string(run.join("report.html")).expect("a page of the run");

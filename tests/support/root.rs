@@ -14,9 +14,9 @@ use super::support::eventually;
 
 static ALONE: Mutex<()> = Mutex::new(());
 
-/// Locks the machine for a test that needs root. Only one such test runs at a time, because each one checks that nothing is left
-/// on the machine. Returns `None` if such tests cannot run here, or if `SCHISM_PROPERTY_ROOT=elsewhere` says that another step
-/// of CI runs them.
+/// Takes the mutex that the tests that need root share. These tests must run one at a time, because each one checks that nothing
+/// is left on the machine. Returns `None` if such tests cannot run here, or if `SCHISM_PROPERTY_ROOT=elsewhere` says that another
+/// step of CI runs them.
 pub fn or_skip() -> Option<MutexGuard<'static, ()>> {
     if std::env::var("SCHISM_PROPERTY_ROOT").is_ok_and(|how| how == "elsewhere") {
         eprintln!("\n!!! NOT RUN: SCHISM_PROPERTY_ROOT says that another step runs it.\n");

@@ -26,8 +26,8 @@ fn logs_of_a_cluster_keep_every_message_while_a_leader_is_cut_off() {
     root::assert_nothing_left(shell.path());
 }
 
-/// Uses a lab that outlives the run, as a user's own hosts do. Kafka is killed at the end of the run, so the JVM has no chance
-/// to delete any temporary files.
+/// Checks that a run leaves no files on a node. The test's lab outlives the run, as a user's own hosts do. Files could easily
+/// remain: Kafka is killed at the end of the run, so the JVM has no chance to delete any temporary files.
 #[test]
 #[ignore = "long"]
 fn a_run_leaves_no_files_on_a_node() {

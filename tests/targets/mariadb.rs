@@ -1,6 +1,6 @@
-//! Tests MariaDB in a lab, both as a single server and as a Galera cluster. Also tests a server that schism did not start. A lab
-//! is a set of nodes that schism creates on this machine. Creating a lab requires root. The tests need Debian's mariadb-server and
-//! galera-4.
+//! Tests MariaDB in a lab, both as a single server and as a Galera cluster. A lab is a set of nodes that schism creates on this
+//! machine, and creating one requires root. One more test uses a server that schism did not start. The tests need Debian's
+//! mariadb-server and galera-4.
 
 use std::{
     net::TcpListener,
@@ -34,7 +34,8 @@ fn is_here() -> bool {
     here
 }
 
-/// Waits until no other test uses a lab, and returns a lock. Returns `None` if MariaDB is missing or no lab can be created here.
+/// Waits until no other test uses a lab, and returns a guard that keeps the other tests waiting. Returns `None` if MariaDB is
+/// missing or no lab can be created here.
 fn lab() -> Option<MutexGuard<'static, ()>> {
     is_here().then(root::or_skip).flatten()
 }

@@ -20,8 +20,8 @@ fn have_server() -> bool {
     got.status.success()
 }
 
-/// A configuration in which the primary is cut off from all other nodes, but not from its clients, until another node has
-/// replaced it.
+/// A configuration that cuts the primary off from all other nodes, but not from its clients. The partition lasts long enough for
+/// another node to become the primary.
 const CUT: &str = "
 target: { adapter: mongodb, write_concern: 1, read_concern: local }
 cluster: { lab: 3 }

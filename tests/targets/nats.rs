@@ -45,7 +45,7 @@ fn a_server_that_syncs_late_loses_acknowledged_messages_on_power_loss() {
         return;
     };
     let shell = Shell::new();
-    // Debian's version acknowledges messages before they are on the disk. Newer versions do the same with NATS' default setting.
+    // Debian's version acknowledges messages before they are on the disk. So do newer versions, unless `sync_interval` is set.
     let args = [
         "run",
         "nats",
@@ -133,7 +133,7 @@ fn a_run_logs_in_to_an_existing_server_and_removes_its_streams() {
         ended(command.output().expect("schism starts"))
     };
     asked(PASSWORD).code(0).says("PASS");
-    // The server removes the directory of an account when its last stream is removed.
+    // The server keeps a directory for each NATS account, and removes it together with the account's last stream.
     let left = std::fs::read_dir(shell.path().join("data/jetstream")).expect("the store exists");
     assert_eq!(left.count(), 0, "the run must remove its streams");
     asked("wrong").code(4).says("authorization violation");

@@ -55,7 +55,8 @@ fn an_external_crate_adds_a_database_and_a_workload() {
     let args = ["run", "dispenser", "--lab", "1", "--workload", "tickets"];
     let kills = ["--faults", "kill", "--time", "8s"];
     let mut args = [&args[..], &kills].concat();
-    // By default, this target lets Redis keep its data only in memory, so Redis forgets the issued numbers when it is killed.
+    // The target `dispenser` is a Redis server that issues increasing ticket numbers. By default, the server keeps its data only
+    // in memory, so it forgets the issued numbers when it is killed.
     run(&args).code(1).says("was given after number");
     run(&["check", "latest"])
         .code(1)

@@ -292,7 +292,8 @@ fn binaries() -> Option<PathBuf> {
     newest
 }
 
-/// Waits until no other test uses a lab, and returns a lock. Returns `None` if tests with a lab cannot run here.
+/// Waits until no other test uses a lab, and returns a guard that keeps other such tests waiting. Returns `None` if tests with a
+/// lab cannot run here.
 fn lab() -> Option<MutexGuard<'static, ()>> {
     binaries().and_then(|_| root::or_skip())
 }
@@ -344,7 +345,8 @@ fn an_external_server_is_tested_over_tls_and_left_unchanged() {
     let unencrypted = ["--set", "target.tls=off"];
     asked(&unencrypted).code(4).says("--set target.tls=on");
 
-    // A run that is killed cannot remove its schema from the database. `heal` and the next run must remove it.
+    // A run that is killed cannot remove its schema from the database. Check that `heal` removes such a schema. Then check that
+    // the next run also removes one.
     let killed = || {
         let mut child = server.command(&shell, &["--workload", "set", "--time", "60s"]);
         let child = child.stdout(Stdio::null()).stderr(Stdio::null()).spawn();

@@ -1,5 +1,5 @@
 //! Tests RabbitMQ with quorum queues and with mirrored queues. The tests run in a lab, which is a cluster that schism creates on
-//! this machine. They need root and Debian's packages.
+//! this machine. They need root and Debian's package `rabbitmq-server`.
 
 use crate::{root, support::Shell};
 

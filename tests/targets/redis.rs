@@ -1,6 +1,6 @@
-//! Tests Redis as a single server, with replicas and Sentinel, and as a cluster. These tests run in a lab, which is a set of nodes
-//! that schism creates on this machine. One more test uses a server that schism did not start. The tests need Debian's Redis
-//! packages, and the lab needs root.
+//! Tests four setups of Redis: a single server, a primary with replicas and Sentinel, a cluster, and Redlock. These tests run in a
+//! lab, which is a set of nodes that schism creates on this machine. One more test uses a server that schism did not start. The
+//! tests need Debian's Redis packages, and the lab needs root.
 
 use std::{
     net::TcpListener,

@@ -1,4 +1,4 @@
-//! Tests every workload that etcd serves, with five members under partitions, kills and pauses.
+//! Tests etcd's workloads. Each run uses a cluster of five members, and injects partitions, kills or pauses.
 
 use crate::{root, support::Shell};
 

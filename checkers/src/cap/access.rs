@@ -9,7 +9,7 @@ use super::{Access, Availability, Cap, Choice, Consistency, Recovery};
 /// The window in which calls are counted.
 pub(super) struct Window {
     pub(super) from: Nanos,
-    /// The time of the heal, or the end of the record.
+    /// The time at which the partition was healed, or the end of the history if it was not healed.
     pub(super) until: Nanos,
     pub(super) healed: Option<Nanos>,
     /// The start of the next fault that affects this side. Later calls say nothing about the recovery.
@@ -84,7 +84,7 @@ pub(super) fn access<'a, O: Operation>(
 }
 
 /// Returns the lengths of two outages: the longest one, and the one that was still going on when the window ended. A length is
-/// zero if there was no such outage.
+/// zero if there was no such outage. An outage lasts from the start of an unanswered call until the next answer to any call.
 fn outages(moments: &[(Nanos, bool)], until: Nanos) -> (Nanos, Nanos) {
     let (mut since, mut longest) = (None::<Nanos>, Nanos(0));
     let length = |since: Nanos, to: Nanos| Nanos(to.0.saturating_sub(since.0));

@@ -5,7 +5,7 @@ use history::{History, Nanos, Operation, Outcome, Span};
 use super::{Cap, Consistency, Use, sides::is_member};
 use crate::{Finding, Verdict};
 
-/// The findings of the consistency checkers, with their calls.
+/// The findings of the consistency checkers. Each finding is stored with the calls that prove it.
 pub(super) struct Blame<'a, O: Operation> {
     cap: &'a Cap<O>,
     findings: Vec<(&'a Finding, Vec<&'a Span<O>>)>,
@@ -59,8 +59,8 @@ impl<'a, O: Operation> Blame<'a, O> {
         }
     }
 
-    /// Returns the call that a violation is assigned to. It is one of the calls that prove the violation (the witness). The
-    /// documentation of the parent module describes how the call is chosen.
+    /// Returns the call that a violation is assigned to. The calls that prove a violation are its witness, and the returned
+    /// call is one of them. The documentation of the parent module describes how the call is chosen.
     fn accused(
         &self,
         finding: &Finding,

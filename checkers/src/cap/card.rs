@@ -89,7 +89,7 @@ pub struct Access {
     pub tried: u64,
     /// The number of calls that were answered before the heal.
     pub accepted: u64,
-    /// The number of calls that were only answered after the heal.
+    /// The number of calls whose answer did not arrive until after the heal.
     pub late: u64,
     /// The number of calls that were refused.
     pub failed: u64,

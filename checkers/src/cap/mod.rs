@@ -18,10 +18,10 @@
 //! - *Availability* is measured by the outcomes of the calls to a side's nodes between the injection and the heal.
 //!   If the system answered a call with "no" (a compare-and-set whose comparison failed), the call counts as accepted; see
 //!   [`Cap::answers`]. If an answer came only after the heal, the call counts as not answered during the partition.
-//! - *Consistency* is judged by other checkers, and [`Cap::judged`] adds their verdicts. Each violation is assigned to one of
-//!   the calls that prove it. If an accepted write was lost, the violation is assigned to that write. Otherwise, it is assigned
-//!   to the proof's last read during the partition, or to the proof's last write if there is no such read. This rule is only a
-//!   convention: an anomaly is a relation between calls, so no single call causes it.
+//! - *Consistency* is judged by other checkers, and [`Cap::judged`] adds their verdicts. Each violation comes with the calls
+//!   that prove it, and is assigned to one of those that were open during the partition. If an accepted write was lost, the
+//!   violation is assigned to that write. Otherwise, it is assigned to the last read among these calls, or to the last write if
+//!   there is no read. This rule is only a convention: an anomaly is a relation between calls, so no single call causes it.
 //! - The *normal case* is the time without faults. It is described by the latency of calls and the staleness of reads (Abadi,
 //!   "Consistency tradeoffs in modern distributed database system design", 2012: "else latency or consistency", the second half
 //!   of PACELC).
@@ -103,8 +103,8 @@ impl<O: Operation> Cap<O> {
         self
     }
 
-    /// Sets which failures count as answers: those in which the system was available and said no. The default is the classes
-    /// `cas-mismatch`, `empty` and `held`.
+    /// Sets the function that tells whether a failure is an answer, which means that the system was available and said no. By
+    /// default, failures of the classes `cas-mismatch`, `empty` and `held` are answers.
     pub fn answers(mut self, answers: fn(&Reason) -> bool) -> Self {
         self.answers = answers;
         self

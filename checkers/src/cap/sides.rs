@@ -82,7 +82,7 @@ fn partition<O: Operation>(
 }
 
 /// Returns the sides of a partition: groups of nodes that could still talk to each other, each with its role. If the fault
-/// recorded no groups, its targets are one side, and all other nodes are the other side.
+/// recorded no groups, the nodes that it hit are one side, and all other nodes are the other side.
 fn groups<O: Operation>(fault: &FaultSpan, history: &History<O>) -> Vec<(Vec<String>, Role)> {
     if fault.sides.len() > 1 {
         let all: usize = fault.sides.iter().map(Vec::len).sum();

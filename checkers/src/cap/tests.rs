@@ -23,7 +23,8 @@ fn uses(call: &RegisterCall) -> Option<Use> {
     })
 }
 
-/// Returns a partition with these sides, such as `n1 n2|n3 n4 n5`. The times `from` and `healed` are columns of the drawing.
+/// Returns a partition with these sides, such as `n1 n2|n3 n4 n5`. In a drawn history, the time of an event is its column
+/// number, so `from` and `healed` are column numbers too.
 fn cut(id: u32, sides: &str, from: u64, healed: Option<u64>) -> FaultSpan {
     let names = |side: &str| side.split_whitespace().map(str::to_owned).collect();
     FaultSpan {
@@ -47,7 +48,7 @@ fn drawn(drawing: &str) -> History<Register> {
 }
 
 /// Judges a history for linearizability, and returns its card: the report of what the system gave up during partitions. Time is
-/// measured in columns of the drawing. More than twenty columns without an answer count as an outage.
+/// measured in columns of the drawing. A period without an answer is an outage if it lasts more than twenty columns.
 fn card(drawing: &str, faults: Vec<FaultSpan>) -> Card {
     let history = drawn(drawing);
     let verdict = Linearizable::default().check(&history, Budget::default());
@@ -186,7 +187,7 @@ fn a_side_without_clients_is_not_tried_and_never_unavailable() {
 
 #[test]
 fn a_side_is_interrupted_if_it_answers_again_and_stopped_if_it_does_not() {
-    // The partition lasts from column 10 to column 130. Only the answers in this time count.
+    // The partition lasts from column 10 to column 130. An answer counts only if it arrives during the partition.
     let of = |line: &str| {
         let history = drawn(&format!("p0@n1: {line}"));
         let cap = judge(

@@ -154,7 +154,8 @@ fn back(of: Use, access: &Access) -> Option<String> {
     }
 }
 
-/// Describes all partitions, grouped by the role of the side.
+/// Summarizes all partitions. Sides that have the same role, such as the minorities of all partitions, are described together.
+/// `unproven` is the number of partitions that were injected but not confirmed.
 pub(super) fn card(partitions: &[Partition], unproven: u64) -> String {
     let unseen = match unproven {
         0 => String::new(),
@@ -227,7 +228,7 @@ pub(super) fn normal(normal: &Normal, judged: bool, untold: bool) -> String {
         (Some(Nanos(0)), 0) => "No read was found to be stale.".to_owned(),
         (Some(most), _) => format!("Reads were stale by up to {}.", time(most)),
         (None, 0) if untold => {
-            "More violations were counted than described, and some of them may have happened during that time."
+            "Some violations were only counted, not described, and they may have happened during that time."
                 .to_owned()
         }
         (None, 0) if judged => "No violation was found during that time.".to_owned(),

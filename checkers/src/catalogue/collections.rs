@@ -27,7 +27,7 @@ pub(super) fn rows() -> Vec<Row> {
         row(
             "stale-read",
             "stale read",
-            "a read missed an element whose addition had been acknowledged before it began, but later reads have it",
+            "a read missed an element whose addition had been acknowledged before the read began; later reads have the element",
             "add 1 ok · read → [] · read → [1]",
             &["linearizable-set"],
             "reads from a replica that has not caught up",

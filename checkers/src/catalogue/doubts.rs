@@ -118,7 +118,7 @@ pub(super) const DOUBTS: &[Doubt] = &[
         code: "staleness/undecided",
         words: "the checker found only a lower and an upper bound for how many versions the reads were behind, and the \
                 promised limit lies between these bounds",
-        remedy: "expect fewer or more versions, or set a time limit instead",
+        remedy: "lower or raise the limit on versions, or limit staleness by time instead",
     },
     Doubt {
         code: "write-skew/no-contest",
@@ -162,7 +162,7 @@ pub(super) const DOUBTS: &[Doubt] = &[
     },
     Doubt {
         code: "set/nothing-stable",
-        words: "elements were acknowledged, but no later read could have shown one",
+        words: "elements were acknowledged, but no read came late enough to show any of them",
         remedy: "read every set at the end, after all faults are healed",
     },
     Doubt {
@@ -187,7 +187,7 @@ pub(super) const DOUBTS: &[Doubt] = &[
     },
     Doubt {
         code: "stats/nothing-succeeded",
-        words: "for some kind of call, none succeeded",
+        words: "at least one kind of call never succeeded",
         remedy: "check the errors: the target may be unreachable, or may not support the call",
     },
     Doubt {
@@ -243,6 +243,6 @@ pub(super) const DOUBTS: &[Doubt] = &[
     Doubt {
         code: "sessions/nothing-read",
         words: "no read returned a value that identifies its write",
-        remedy: "make the workload read, and write each value only once",
+        remedy: "add reads to the workload, and write each value only once",
     },
 ];

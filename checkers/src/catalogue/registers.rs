@@ -1,4 +1,4 @@
-//! Describes the anomalies of single objects, such as registers, that should be linearizable. Each anomaly is a row of the
+//! Describes the anomalies that violate the linearizability of a single object, such as a register. Each anomaly is a row of the
 //! catalogue. `schism explain CODE` prints the row for a code.
 
 use super::Row;
@@ -93,7 +93,7 @@ pub(super) fn rows() -> Vec<Row> {
             "no order explains the calls",
             "no order of the calls that respects real time explains what was returned",
             "write 1, write 2 overlap · read → 1 · read → 2 · read → 1",
-            "any of the above, where values were written more than once and no simpler cause can be identified",
+            "any cause of the other register anomalies, when values were written more than once and no simpler anomaly can be identified",
             HERLIHY,
         ),
     ]

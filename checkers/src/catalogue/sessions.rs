@@ -47,7 +47,7 @@ pub(super) fn rows() -> Vec<Row> {
         row(
             "write-before-its-cause",
             "write seen before its cause",
-            "a session read a value and then an older one, although the newer value was written after its writer had read the older one",
+            "a session read a value and then an older one, although the writer of the newer value had read the older one before writing",
             "process 1: write 1 · process 2: read → 1, then write 2 · process 3: read → 2, then read → 1",
             &["writes-follow-reads"],
             ORDER,

@@ -1,6 +1,7 @@
 //! Creates the finding (the report of a violation) for an object whose calls have no legal order. The finding shows a *witness*:
-//! a subset of the calls that is enough to prove the violation. Before a small witness is reported, the oracle [`brute`] checks
-//! it again by trying every order. If the oracle finds a legal order, the violation is not reported, and the verdict is `unknown`.
+//! a subset of the calls that is enough to prove the violation. A small witness is checked again before it is reported. This
+//! second check is the *oracle*, [`brute`], which tries every order of the witness's calls. If the oracle finds a legal order, the
+//! violation is not reported, and the verdict is `unknown`.
 
 use history::{History, Index};
 

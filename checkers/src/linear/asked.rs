@@ -76,8 +76,8 @@ pub(super) fn split<M: Object>(history: &History<M::Recorded>) -> Vec<One<'_, M>
     objects
 }
 
-/// Returns the number that stands for the object of the key `number`: the smallest number among the keys of that object. This is
-/// the "find" of union-find.
+/// Finds the object to which the key with this `number` belongs. Returns the smallest key number of that object, which identifies
+/// the object. This is the "find" of union-find.
 fn leader(leaders: &mut [u32], mut number: u32) -> u32 {
     while leaders[number as usize] != number {
         let above = leaders[number as usize];
@@ -113,9 +113,10 @@ impl<M: Model> Question<M> {
 }
 
 impl<M: Object> One<'_, M> {
-    /// Builds the question of whether the `kept` calls have a legal order. Considers the history only up to the event `until`.
-    /// Calls that were made after `until` are left out. A call that was answered after `until` may or may not have taken effect
-    /// by then. If it has, its answer is the one that was recorded.
+    /// Builds the question of whether some calls have a legal order: those whose position in `spans` satisfies `kept`.
+    ///
+    /// Considers the history only up to the event `until`. Calls that were made after `until` are left out. A call that was
+    /// answered after `until` may or may not have taken effect by then. If it has, its answer is the one that was recorded.
     ///
     /// If a whole history has a legal order, it also has one up to each `until` (Herlihy & Wing 1990, section 3: the property
     /// is prefix-closed). To get that shorter order, cut the full order after the last call that had ended by `until`. No call

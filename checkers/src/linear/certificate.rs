@@ -11,10 +11,10 @@
 //! {"version":1,"model":"fifo-queue","initial":null,"objects":[{"keys":[7],"calls":[0,2,5,[5,1]]}]}
 //! ```
 //!
-//! Each number in `calls` is the position of an invocation in the history. A recorded call can stand for several calls of the
-//! model, its *parts*: for example, a drain of a queue stands for several dequeues. Above, `5` is the first part of the recorded
-//! call at position 5, and `[5,1]` is its second part. A call of unknown outcome took effect if and only if it is listed in
-//! `calls`.
+//! An entry of `calls` names a call by the position of its invocation in the history. A recorded call can stand for several calls
+//! of the model, its *parts*: for example, a drain of a queue stands for several dequeues. Above, `5` is the first part of the
+//! recorded call at position 5, and `[5,1]` is its second part. A call of unknown outcome took effect if and only if it is listed
+//! in `calls`.
 
 use history::{History, Index, Key, Outcome};
 use serde::{Deserialize, Serialize};
@@ -112,7 +112,7 @@ pub enum Refusal {
     /// This call succeeded, but the certificate lacks the call or one of its parts.
     #[error("the call at event {} succeeded, but is missing from the certificate", .0.0)]
     Missing(Index),
-    /// The order contradicts real time: a call ended before another one began, but comes after it.
+    /// The order contradicts real time: the call `late` ended before the call `early` began, but the order puts `early` first.
     #[error("the call at event {} ended before the one at event {} began, but comes after it", late.0, early.0)]
     RealTime {
         /// The call that began later, but comes first in the order.

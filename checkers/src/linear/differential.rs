@@ -1,4 +1,4 @@
-//! Tests the two algorithms that judge registers, `zones` and the search, on small random histories. They must agree with the
+//! Tests the two algorithms that judge registers (`zones` and `search`) on small random histories. Both must agree with the
 //! oracle `brute`, which tries every order of the calls. Also checks the witnesses: the calls that prove a violation.
 
 use history::{
@@ -263,7 +263,7 @@ fn a_limited_search_gives_up_or_agrees_with_the_oracle() {
     );
 }
 
-/// A register that does not tell the search which calls only read and which calls overwrite the value.
+/// A model of a register that gives the search no hints about which calls are read-only and which overwrite the value.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 struct Unhinted(CasRegister);
 
@@ -296,7 +296,8 @@ fn search_needs_no_hints() {
     }
 }
 
-/// A model of a queue. Unlike in a register, no call overwrites the state, so the order of the calls stays visible.
+/// A model of a queue. A write to a register overwrites the state, but no call to a queue does. So the state still shows the
+/// order of earlier calls.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Hash)]
 struct Fifo(Vec<u8>);
 

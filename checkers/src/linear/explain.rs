@@ -20,8 +20,8 @@ const WRITES_BEFORE: usize = 3;
 pub(super) struct Told {
     pub(super) finding: Finding,
     pub(super) lapse: Duration,
-    /// Whether all earlier values of the register were gone for good. `None` unless a read found the register empty after
-    /// several writes.
+    /// Whether the register lost its data: a read found it empty, and no later call saw any of its earlier values. The field is
+    /// `None` unless the finding is about a read that found the register empty after several writes.
     pub(super) wiped: Option<bool>,
 }
 
@@ -39,7 +39,7 @@ impl Told {
     }
 }
 
-/// Returns the finding that describes a witness. `minimal` tells whether the witness was fully reduced.
+/// Returns the finding that describes a witness. `minimal` tells whether all unnecessary calls were removed from the witness.
 pub(super) fn tell(
     history: &History<Register>,
     register: &Register1,

@@ -32,8 +32,8 @@ const EXPLAINED: usize = 64;
 /// The limit on the total number of calls in the explained conflicts of a key. Once it is exceeded, further conflicts are only
 /// counted. A single conflict can be large, because a chain of compare-and-sets may be as long as the history.
 const EFFORT: usize = 100_000;
-/// To reduce a witness, the checker judges parts of the history. The budget for each part is the whole budget divided by this
-/// number.
+/// The checker *reduces* a witness by removing the calls that it does not need. To find these calls, the checker judges parts of
+/// the history. The budget for each part is the whole budget divided by this number.
 const SHRINKING: u64 = 20;
 /// When the search gets stuck, the checker first guesses that the last few calls before that point are a witness. The budget for
 /// each test of this guess is the whole budget divided by this number.
@@ -272,9 +272,12 @@ fn judge_by_search(
     }
 }
 
-/// Ways to treat compare-and-sets as writes: all of them, only those of unknown outcome, or none. A write is possible wherever
-/// a compare-and-set is. So if the changed history is impossible, the original one is impossible, too. The change gives smaller
-/// witnesses: a write expects no value, so the witness can omit the call that wrote the expected value.
+/// Three ways to change a history, which are tried in this order. The first turns every compare-and-set into a write. The second
+/// does this only to those of unknown outcome. The third changes nothing.
+///
+/// A write is possible wherever a compare-and-set is. So if the changed history is impossible, the original one is impossible,
+/// too. The change gives smaller witnesses: a write expects no value, so the witness can omit the call that wrote the expected
+/// value.
 const LOOSE: [fn(&Op) -> Op; 3] = [
     |op| match op.kind {
         Kind::Cas(_) => Op {

@@ -23,9 +23,9 @@ use super::{
 };
 use crate::{Budget, Cause, Checker, Evidence, Finding, Verdict, findings::evidence};
 
-/// The size limit for searching an object after the shortcut has found a violation. If the object has at most this many calls,
-/// the search runs anyway, because only the search finds the moment at which the calls cease to have a legal order. This search
-/// gets the usual number of steps divided by `LOOKING`.
+/// The largest number of calls for which the search still runs after the shortcut has found a violation in an object. The search is
+/// useful even then, because only the search finds the moment at which the calls cease to have a legal order. In this case, the
+/// search gets the usual number of steps divided by `LOOKING`.
 const SEARCHED: usize = 1000;
 const LOOKING: u64 = 100;
 
@@ -189,8 +189,8 @@ fn judge<M: Object>(
     }
 }
 
-/// Combines the conclusions about all objects into one verdict. If several objects fail, the verdict has only the finding with
-/// the smallest witness.
+/// Combines the conclusions about all objects into one verdict. If several objects fail, the verdict has a single finding: the one
+/// whose proof (its `witness`) has the fewest calls.
 fn conclude<O: Codec>(history: &History<O>, judged: Vec<Judged>) -> Verdict {
     let objects = judged.len() as u64;
     let mut found: Option<Finding> = None;

@@ -4,12 +4,12 @@
 //! [`Linearizable`] judges registers. [`LinearizableAs`] judges any [`Object`]. An object is a [`Model`] plus the functions
 //! needed to judge recorded histories. The built-in models and their names are in [`models`].
 //!
-//! Several algorithms do the work, and all of them agree with the oracle in [`brute`] on random histories:
+//! Several algorithms do the work. Tests on random histories compare each of them with the brute-force checker in [`brute`]:
 //! - `zones` is for registers, if no value is written twice. It takes O(n log n).
 //! - [`distinct`] is for queues, stacks, priority queues and sets, if no value is inserted twice. It takes O(n log n).
 //! - [`search()`] is for any [`Model`].
 //!
-//! Whenever a history passes, a [`certificate`] can prove that it is linearizable.
+//! Whenever a history passes, a [`certificate`] can prove that the history is linearizable.
 
 mod accuse;
 mod asked;

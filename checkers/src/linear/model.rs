@@ -6,7 +6,7 @@ use history::{Operation, Register, RegisterCall, RegisterOp, RegisterReturn};
 
 /// A sequential specification: the state of one object, and the effect of each call on it.
 ///
-/// A new model takes about twenty lines. This one is a counter that only grows and returns its new value:
+/// A new model takes about twenty lines. This one is a counter that never decreases. Each call returns the new value:
 ///
 /// ```
 /// use schism_checkers::linear::{Answer, Model, Problem, search};

@@ -46,10 +46,11 @@ pub trait Object: Model + Send + Sync {
         None
     }
 
-    /// Returns marks that determine which calls may be removed to shrink a non-linearizable history. The marks must guarantee
-    /// that if the remaining calls are not linearizable, then neither is the whole history. By default, only read-only calls may
-    /// be removed, because a legal order stays legal without them. [`Marks`] describes how to allow other removals. A model that
-    /// allows more must prove that its marks give this guarantee.
+    /// Returns the *marks* of each call in `spans`. Marks determine which calls may be removed to shrink a non-linearizable history.
+    /// The marks must guarantee that if the remaining calls are not linearizable, then neither is the whole history.
+    ///
+    /// By default, only read-only calls may be removed, because a legal order stays legal without them. [`Marks`] describes how to
+    /// allow other removals. A model that allows more must prove that its marks give the guarantee above.
     fn marks(spans: &[&Span<Self::Recorded>]) -> Vec<Marks> {
         let inert = |span: &&Span<Self::Recorded>| {
             let mut asked = Self::asked(span, spans.len()).into_iter();

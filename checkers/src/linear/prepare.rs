@@ -3,9 +3,9 @@
 //!
 //! - Keys are judged separately: a history is linearizable if and only if the calls on each key are (Herlihy & Wing 1990,
 //!   theorem 1).
-//! - Failed calls did not happen. They are dropped, and only their values are kept, to explain reads that saw such a value. (A
-//!   refused compare-and-set also shows that the register did not hold the expected value. The checker ignores this
-//!   evidence, since systems also refuse for other reasons.)
+//! - Failed calls did not happen. They are left out of the table. Their values are kept separately, to explain any read that saw
+//!   such a value. (A refused compare-and-set also suggests that the register did not hold the expected value. The checker ignores
+//!   this evidence, since systems also refuse for other reasons.)
 //! - Reads with an unknown outcome show nothing and change nothing. They are dropped.
 //! - The time of an event is its position in the history, plus one. So 0 is before all events.
 //! - Values become numbers in order of appearance; 0 is the initial value.
@@ -21,7 +21,7 @@ use super::{NEVER, Problem, model::CasRegister};
 /// A hash map for lookups only. The code never iterates over it, since its order is random.
 pub(super) type FastMap<K, V> = HashMap<K, V, RandomState>;
 
-/// The number of the initial value.
+/// The number that stands for the initial value.
 pub(super) const INITIAL: u32 = 0;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
@@ -32,7 +32,7 @@ pub(super) enum Kind {
     Cas(u32),
 }
 
-/// A call that happened, or may have happened.
+/// An op: a call that happened, or may have happened.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct Op {
     pub(super) kind: Kind,

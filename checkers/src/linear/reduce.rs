@@ -3,11 +3,12 @@
 //!
 //! Calls are removed in only two ways:
 //!
-//! - The search reports the first event at which the calls have no legal order. Calls that were made after this event may be
-//!   removed, and calls that ended after it count as unfinished: see [`One::question`].
-//! - The object's [`Marks`](super::Marks) say which other calls may be removed. A call makes and sees marks: for example, a write
-//!   makes the mark of its value, and a read of that value sees the mark. The write must stay as long as the read stays. Each
-//!   model gives its own proof that its marks are correct.
+//! - The search reports the earliest event such that the history up to that event is impossible. Calls that were made after this
+//!   event may be removed, and calls that ended after it count as unfinished: see [`One::question`].
+//! - The object's [`Marks`](super::Marks) say which other calls may be removed. A *mark* is a label through which one call depends
+//!   on another: one call *makes* the mark, and the other *sees* it. For example, a write makes the mark of its value, and a read
+//!   of that value sees the mark. The write must stay as long as the read stays. Each model gives its own proof that its marks are
+//!   correct.
 //!
 //! The method is delta debugging (Zeller & Hildebrandt 2002) over *units*. A unit consists of calls that must be removed
 //! together. The reduction removes smaller and smaller ranges of units, until no single unit can be removed. If the search cannot
@@ -25,7 +26,8 @@ const SHRINKING: u64 = 200;
 /// The limit on search steps per remaining call, in attempts that remove several units at once. These attempts often remove the
 /// calls that determine the state. The remaining calls then have so many possible orders that a longer search is not worthwhile.
 const GUESSING: u64 = 256;
-/// The reduction stops after it has judged parts with this many calls in total.
+/// The limit on the total work of a reduction. Each attempt counts the calls of the part that it judges. Once the sum exceeds this
+/// limit, no more parts are judged.
 const EFFORT: u64 = 5_000_000;
 
 /// The remaining part of a history, from which nothing more can be removed.
@@ -121,7 +123,8 @@ pub(super) fn reduce<M: Object>(
     }
 }
 
-/// The groups of calls that must be removed together, and the calls that prevent their removal.
+/// The units of a history, and the dependencies between them. A unit cannot be removed while a remaining call outside the unit sees
+/// one of its marks.
 #[derive(Clone)]
 pub(super) struct Units {
     /// Whether each call is still present.
@@ -216,7 +219,8 @@ impl Units {
         (0..self.members.len() as u32).filter(there).collect()
     }
 
-    /// Removes the unwanted units, but keeps a unit if a remaining call sees one of its marks. Returns whether any unit was removed.
+    /// Removes the units in `unwanted`, but keeps a unit if a remaining call outside it sees one of its marks. Returns whether any
+    /// unit was removed.
     pub(super) fn remove(&mut self, unwanted: &[u32]) -> bool {
         let mut open: Vec<u32> = unwanted.to_vec();
         let mut wanted = vec![true; self.members.len()];

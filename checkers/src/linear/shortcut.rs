@@ -13,7 +13,7 @@ use super::{
     problem::{Class, Op},
 };
 
-/// Converts the calls of a problem.
+/// Converts each call of `problem`, which holds the calls on one object, with the function `call`.
 fn translated<M: Model + Default, C>(
     problem: &Problem<M>,
     call: impl Fn(&Class<M>, Op) -> Option<C>,

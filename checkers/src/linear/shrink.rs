@@ -35,8 +35,8 @@ use std::collections::BTreeSet;
 use super::prepare::{INITIAL, Kind, Op, Register1};
 
 /// Builds a separate register from `ops`, a subset of the ops of `register`. Values are renumbered, so that the cost of judging a
-/// few ops does not depend on the total number of values. A compare-and-set becomes a write if only removed calls wrote the value
-/// that it expects.
+/// few ops does not depend on the total number of values. A compare-and-set becomes a write if its expected value was written
+/// by removed calls and by no call in `ops`.
 pub(super) fn part(register: &Register1, ops: &[Op]) -> Register1 {
     let mut old: Vec<u32> = ops
         .iter()
@@ -76,8 +76,8 @@ pub(super) fn part(register: &Register1, ops: &[Op]) -> Register1 {
     }
 }
 
-/// Returns `ops`, adjusted for the removal of all other ops: a compare-and-set becomes a write if only removed calls wrote the
-/// value that it expects.
+/// Returns `ops`, adjusted for the removal of all other ops: a compare-and-set becomes a write if its expected value was
+/// written by removed calls and by no call in `ops`.
 pub(super) fn alone(register: &Register1, ops: &[Op]) -> Vec<Op> {
     let made: BTreeSet<u32> = ops.iter().filter_map(Op::brings).collect();
     let here = |from| from == INITIAL || made.contains(&from);
@@ -90,8 +90,8 @@ pub(super) fn alone(register: &Register1, ops: &[Op]) -> Vec<Op> {
         .collect()
 }
 
-/// Returns the kind that `op` has in a reduced history. A compare-and-set becomes a write if only removed calls wrote the value
-/// that it expects.
+/// Returns the kind that `op` has in a reduced history. A compare-and-set becomes a write if its expected value was written by
+/// removed calls and by no remaining call. `here` tells whether a value is the initial value or is written by a remaining call.
 fn kind_in_part(register: &Register1, op: &Op, here: impl Fn(u32) -> bool) -> Kind {
     match op.kind {
         Kind::Cas(from) if !here(from) && register.made[from as usize] => Kind::Write,

@@ -1,5 +1,5 @@
-//! Classifies a register's violation of linearizability from its *witness*: the calls that prove the violation. A *mutation* is a
-//! write or a compare-and-set.
+//! Decides in which way a register violated linearizability, for example by a stale read. The input is a *witness*: the calls that
+//! prove the violation. A *mutation* is a write or a compare-and-set.
 
 use super::prepare::{FastMap, INITIAL, Kind, Op, Register1};
 

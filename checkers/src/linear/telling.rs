@@ -53,7 +53,8 @@ pub(super) fn told<M: Object>(
     sentences
 }
 
-/// Describes the calls of a witness, and the time up to which the calls still had a legal order.
+/// Describes the calls of a witness, and says up to what time the object's calls still had a legal order. `until` is the index of
+/// the first answer that no order explains. `ordered` is the number of calls that succeeded before that answer.
 pub(super) fn explain<M: Object>(
     history: &History<M::Recorded>,
     one: &One<'_, M>,

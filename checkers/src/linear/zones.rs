@@ -99,8 +99,8 @@ impl Happened {
         Self { kept, because }
     }
 
-    /// Adds an observer to the conflict for each of its ops of unknown outcome. The observer shows that the op happened. Without
-    /// these observers, the conflict would prove nothing.
+    /// Extends the conflict: for each op in it whose outcome is unknown, adds the op that observed its value. This observer shows
+    /// that the op happened. Without these observers, the conflict would prove nothing.
     fn prove(&self, conflict: &mut Conflict) {
         let mut at = 0;
         while let Some(op) = conflict.ops.get(at) {
@@ -113,7 +113,7 @@ impl Happened {
     }
 }
 
-/// The earliest end and the latest start within a block, with the ops that have them.
+/// The earliest end and the latest start within a block. `ends` is the op that ends first, and `starts` is the op that starts last.
 #[derive(Debug, Clone, Copy)]
 struct Zone {
     first_end: u32,

@@ -20,8 +20,8 @@ use crate::{
     words::Words,
 };
 
-/// The largest number of calls that are tried as the start of a cycle in each strongly connected component. The cycle that is
-/// found is guaranteed to be the shortest only if the component has at most this many calls.
+/// The largest number of calls, per strongly connected component, from which the search for a cycle starts. In a component with
+/// more calls than this, the cycle that is found may not be the shortest.
 const STARTS: usize = 16;
 
 /// Judges transactions that both send and poll.

@@ -134,8 +134,9 @@ impl Judge<'_, '_, '_> {
         }
     }
 
-    /// Compares a record with the previous record that the consumer received from this log. Returns the value of `before` for
-    /// the next record.
+    /// Compares a record with the previous record that the consumer received from this log. `stays` is true if the consumer
+    /// must continue from its last position, because the log was assigned to it and no rebalance affected the log. Returns the
+    /// value of `before` for the next record.
     fn record(
         &mut self,
         key: u32,

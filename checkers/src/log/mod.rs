@@ -13,8 +13,8 @@
 //! | `poll-skip`, `int-poll-skip` | a consumer went past a message that another consumer received; with `int-`, within one call |
 //! | `nonmonotonic-poll`, `int-…` | a consumer received an offset after it had received the same or a higher one |
 //! | `nonmonotonic-send`, `int-…` | a client sent one message after another, and the later message got the lower offset |
-//! | `aborted-read` | a polled message was only sent by calls that failed |
-//! | `phantom-value`, `future-read` | a polled message was never sent, or was only sent later |
+//! | `aborted-read` | a message was polled, although every call that sent it failed |
+//! | `phantom-value`, `future-read` | a polled message was never sent, or was not sent until after the poll |
 //! | `precommitted-read` | a transaction polled a message that it sent itself |
 //! | `G1c` | a cycle of transactions in which each one polled a message that the next one sent |
 //!
@@ -27,17 +27,18 @@
 //! - The jump follows a call of unknown outcome.
 //! - The history does not show whether the consumer subscribed to its logs or was assigned them.
 //!
-//! Jepsen decides once for the whole run which jumps are allowed, whereas this checker decides for each consumer. In addition,
-//! [`Streams::allowing`] allows all findings with a given code. The checker ignores gaps between the offsets that one transaction
-//! wrote, since Kafka does not promise consecutive offsets.
+//! Jepsen decides once for the whole run which jumps are allowed, whereas this checker decides for each consumer. In addition, a
+//! caller can use [`Streams::allowing`] to tolerate all findings with a given code. The checker ignores gaps between the offsets that
+//! one transaction wrote, since Kafka does not promise consecutive offsets.
 //!
 //! **Sound** (all reported violations are real) if offsets and messages are reported correctly. One rule needs further
 //! assumptions, and its findings say so. This rule reports a message as lost if it was never polled although a later one was.
 //! The loss is certain only if each consumer begins at the start of a log or where another consumer stopped. The rule also needs
 //! the answer to every poll, so it is skipped if a poll has an unknown outcome.
 //!
-//! **Incomplete**: messages beyond the highest polled offset are *unseen*, and are only counted. The check takes O(n log n) time
-//! for n records.
+//! **Incomplete**: messages beyond the highest polled offset are *unseen*. They are counted, but not checked.
+//!
+//! The check takes O(n log n) time for n records.
 
 mod circles;
 mod consumers;

@@ -15,6 +15,7 @@ use crate::{
 /// A message that was sent.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Sent {
+    /// The number of the log, which is its position in `Logs::keys`.
     pub(super) key: u32,
     pub(super) value: i64,
     /// The call, by its position in the history.
@@ -298,7 +299,8 @@ fn unsent(logs: &Logs<'_>, words: &Words<'_, Log>, findings: &mut Findings<'_, L
     }
 }
 
-/// Finds messages that were never polled, although a later message of the same log was polled.
+/// Finds messages that were never polled, although a message with a higher offset in the same log was polled. Finds nothing if
+/// the outcome of any poll is unknown, because that poll may have received the missing messages.
 fn below_the_highest(logs: &Logs<'_>, history: &History<Log>, findings: &mut Findings<'_, Log>) {
     let words = Words(history);
     let may_have_polled = |span: &Span<Log>| match (&span.call, &span.outcome) {

@@ -1,5 +1,5 @@
-//! Checks the producers of Kafka-style logs. The offsets of a client's messages must increase in the order of sending, and no
-//! transaction may receive its own messages.
+//! Checks the producers of Kafka-style logs. Within each log, the offsets of a client's messages must increase in the order of
+//! sending. Also, no transaction may receive its own messages.
 
 use std::collections::BTreeMap;
 
@@ -60,7 +60,7 @@ pub(super) fn judge(logs: &Logs<'_>, history: &History<Log>, findings: &mut Find
 }
 
 /// Reports the transaction at position `at` if it received one of its own messages. That message was not yet committed, and
-/// consumers must only see committed messages.
+/// consumers must never see uncommitted messages.
 fn precommitted(at: usize, words: &Words<'_, Log>, findings: &mut Findings<'_, Log>) {
     let span = words.span(at);
     let sends = did(span).filter_map(|(step, _)| match step {

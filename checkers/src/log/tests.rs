@@ -43,8 +43,8 @@ fn a_lost_message_gets_a_complete_finding() {
     let Verdict::Fail(found) = verdict(drawing) else {
         panic!("expected a violation");
     };
-    // Two rules find this violation: one only compares offsets, and the other follows a single consumer. The finding comes from
-    // the offset rule, because that rule needs fewer calls as a witness, although its confidence is lower.
+    // Two rules find this violation. The offset rule compares nothing but offsets, and the consumer rule follows a single consumer.
+    // The offset rule has the lower confidence, but its witness has fewer calls. So the finding comes from the offset rule.
     assert_eq!(found.len(), 1);
     assert_eq!((found[0].code.as_str(), found[0].more), ("lost-write", 1));
     assert_eq!(found[0].witness, [Index(0), Index(6)]);

@@ -9,14 +9,14 @@ use history::{Event, History, Index, Moment, Nodes, Operation};
 use super::{Ended, Watch};
 use crate::{Budget, Checker, Verdict};
 
-/// A watch that passes each call alone to a checker.
+/// A watch that runs a checker on each call separately.
 pub struct Alone<C> {
     name: &'static str,
     checker: C,
 }
 
 impl<C> Alone<C> {
-    /// Returns a watch called `name`, which passes each call alone to `checker`.
+    /// Returns a watch called `name`, which runs `checker` on each call separately.
     pub fn new(name: &'static str, checker: C) -> Self {
         Self { name, checker }
     }

@@ -2,9 +2,9 @@
 //! value that is read must lie between the lowest and the highest possible value.
 //!
 //! The checker [`Bounds`](crate::Bounds) explains how these two bounds are computed. While an addition is still open, the watch
-//! assumes that it may take effect. **Sound**: every alarm proves a violation. The watch misses a violation if only an open
-//! addition can explain a value, and that addition later fails. The checker [`Bounds`](crate::Bounds) finds such violations
-//! after the run. The watch stores two sums for each open call.
+//! assumes that it may take effect. The watch is **sound**: every alarm proves a violation. But it can miss a violation.
+//! Suppose that a value is possible only because of an open addition. The watch accepts the value, even if that addition later
+//! fails. The checker [`Bounds`](crate::Bounds) finds such violations after the run. The watch stores two sums for each open call.
 
 use history::{
     Index, Key, Outcome,

@@ -8,8 +8,8 @@ use std::ops::Range;
 #[derive(Debug, Default)]
 pub(super) struct Maxima {
     len: usize,
-    /// The tree. Node i has the children 2i and 2i + 1, and the leaves fill the second half of the array. The length is zero or a
-    /// power of two.
+    /// The tree. Node i has the children 2i and 2i + 1, and the leaves fill the second half of the array. The length of the array
+    /// is zero or a power of two.
     nodes: Vec<(u32, u32)>,
 }
 

@@ -111,8 +111,8 @@ impl<O: Operation> Watcher<O> {
         }
     }
 
-    /// Receives an event, and returns an alarm if the events so far prove a violation. Completions without a call are ignored
-    /// here: [`History::new`](history::History::new) rejects them.
+    /// Receives an event, and returns an alarm if the events so far prove a violation. A completion that has no matching
+    /// invocation is ignored here, because [`History::new`](history::History::new) rejects it later.
     pub fn event(&mut self, event: &Event<O>) -> Option<Alarm> {
         let seen = self.watch.event(event);
         let ended = self.pair(event);

@@ -10,10 +10,10 @@
 //!
 //! - A cluster joins a block when its write is known to have happened. By then, all earlier writes in the chain are known to
 //!   have happened, too. So a cluster always joins at the end of its block, and two blocks never become one.
-//! - When a call ends, its end is later than all known events, so no known call began after it ended. The call can therefore only
-//!   contradict calls that ended before it began.
+//! - When a call ends, its end is later than all known events, so no known call began after it ended. So if the call contradicts
+//!   another call, that other call ended before this one began.
 //! - *Within* a block, the depth of a cluster is its position in the chain. If call A ended before call B began, the two
-//!   contradict each other iff A is deeper than B. So a call only needs to be remembered if it is deeper than all calls that
+//!   contradict each other iff A is deeper than B. So the watch remembers a call only if that call is deeper than all calls that
 //!   ended before it. The remembered calls form a list that is sorted both by depth and by time.
 //! - *Between* blocks, let s be the latest start and f the earliest end of the calls in a block. Blocks 1 and 2 contradict each
 //!   other iff f1 < s2 and f2 < s1. The f of a block is fixed as soon as one of its calls ends. So the blocks can be kept
@@ -99,7 +99,8 @@ impl Watch<Register> for Registers {
     }
 }
 
-/// Returns the position of an event. Positions count from 1, so that 0 is before all events.
+/// Returns the position of an event. Positions count from 1, so that 0 is before all events. A call is identified by the position
+/// of its invocation.
 fn place(index: Index) -> u32 {
     index.0 + 1
 }
@@ -123,19 +124,19 @@ struct Object {
     numbers: Map<Option<i64>, usize>,
     clusters: Vec<Cluster>,
     blocks: Vec<Block>,
-    /// For each block, the earliest end of its calls, in ascending order. `starts` lists the blocks in the same order, each with
-    /// its latest start and its position in `blocks`.
+    /// One entry for each block: the earliest end of the block's calls. The entries are in ascending order. `starts` lists the
+    /// blocks in the same order, each with its latest start and its index in `blocks`.
     ends: Vec<u32>,
     starts: Maxima,
 }
 
-/// A value, with its writer and its reads.
+/// The state of one value's cluster. The reads of the value belong to the cluster, but are not stored here.
 #[derive(Debug)]
 struct Cluster {
     value: Option<i64>,
     /// The position of the event that invoked the write of this value.
     called: u32,
-    /// If the writer is a compare-and-set, the position in `clusters` of the value that it replaced.
+    /// If the writer is a compare-and-set, the index in `clusters` of the value that it replaced.
     from: Option<u32>,
     state: State,
     /// The position of the compare-and-set that replaced this value; 0 if none is known.
@@ -163,12 +164,12 @@ struct Member {
 
 #[derive(Debug, Default)]
 struct Block {
-    /// The position of the block in `ends`.
+    /// The index of the block in `ends`.
     rank: Option<u32>,
     first_to_end: Member,
     last_to_start: Member,
-    /// The ended calls that are deeper than all calls that ended before them. Each entry has the depth, the end and the start
-    /// of a call. Calls of depth 0 are left out.
+    /// The completed calls that set a new record of depth: each is deeper than all calls that ended before it. An entry is the
+    /// call's `(depth, end, start)`. Calls of depth 0 are left out.
     deepest: Vec<(u32, u32, u32)>,
 }
 
@@ -215,7 +216,7 @@ impl Object {
         distinct
     }
 
-    /// Records that a writer certainly failed. Returns a contradiction if its value was seen.
+    /// Records that the write of `value` certainly failed. Returns a contradiction if a call has already seen `value`.
     fn failed(&mut self, value: i64) -> Result<(), Impossible> {
         let number = self.number(Some(value));
         let cluster = &mut self.clusters[number];

@@ -1,9 +1,9 @@
 //! Checks grow-only sets while the run is in progress. (Such an online checker is called a watch.) Each read is compared with the
 //! elements that clients have tried to add, and with the elements that must be in the set.
 //!
-//! A read may only return elements that a client tried to add. It must not return an element whose add had failed, or the same
-//! element twice. A linearizable set must also return every element that was known before the read began. An element becomes known
-//! when its add is acknowledged, or when a read returns it.
+//! A read must not return an element that no client tried to add, an element whose add had failed, or the same element twice. A
+//! linearizable set must also return every element that was known before the read began. An element becomes known when its add is
+//! acknowledged, or when a read returns it.
 //!
 //! **Sound**: every alarm proves a violation. The watch misses two kinds of violations:
 //!

@@ -1,10 +1,11 @@
-//! Finds violations during a run, by applying ordinary checkers to the events recorded so far. Normally, these checkers judge only
-//! the whole record, after the run. A checker that judges during the run is called a watch.
+//! Finds violations during a run, by applying ordinary checkers to the events recorded so far. Normally, these checkers run once,
+//! after the run, on the whole record. A checker that judges during the run is called a watch.
 //!
 //! This watch is used for data types that have no faster watch. It judges the record again whenever the record has grown by half.
-//! So if a check takes linear time, all checks together take about three times as long as the last one. The watch is **sound** if
-//! its checkers treat an open call as a call whose outcome is unknown. An alarm can be late: the record may grow by half between a
-//! violation and its alarm. The watch stores the whole record, and stops when the record is [too long](MOST).
+//! So if a check takes linear time, all checks together take about three times as long as the last one. The watch is **sound** (it
+//! raises no false alarm) if its checkers treat a call that has not ended yet as a call whose outcome is unknown. An alarm can be
+//! late: the record may grow by half between a violation and its alarm. The watch stores the whole record, and stops when the
+//! record is [too long](MOST).
 
 use history::{Event, History, Moment, Nodes, Operation};
 

@@ -1,5 +1,5 @@
-//! Checkers of transactions that read several registers, where each register is written once. These reads reveal the order of
-//! the writes: a read that sees write A but misses write B implies that A came before B.
+//! Checkers for histories in which each register is written once, and each read covers several registers. These reads reveal the
+//! order of the writes: a read that sees write A but misses write B implies that A came before B.
 //!
 //! A read *has* a key if it returned the value that was written to the key. It *lacks* the key if it found no value there. Keys
 //! that are written more than once are only counted, not checked, since it is unknown which of their values is newer.
@@ -39,7 +39,7 @@ struct Looks {
 }
 
 impl Looks {
-    /// Collects the reads of a history. Ignores values that do not match the only write to their key.
+    /// Collects the reads of a history. If a read returns a value that was not written to its key, that value is ignored.
     fn of(history: &History<Snapshot>) -> Self {
         let mut writers: BTreeMap<&Key, Vec<usize>> = BTreeMap::new();
         for (at, span) in history.spans().iter().enumerate() {

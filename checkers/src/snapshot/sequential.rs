@@ -1,12 +1,13 @@
-//! The checker `sequential`: if a read sees a write of a client, it also sees all earlier writes of the same client.
+//! The checker `sequential`: a read that sees one write of a client must also see all earlier writes of that client.
 //!
 //! This is sequential consistency of single writes: the writes of each client take effect in the client's order (Lamport, "How
 //! to Make a Multiprocessor Computer", 1979). A read is allowed to miss a write whose outcome is unknown. That write is always
 //! the last call of its client, so no later write depends on it.
 //!
-//! **Sound** for strong session serializability, and for all causally consistent systems, if each key is written once.
-//! **Complete** for a pair of writes if a single read covers both keys. The cost is O(n·k log k) for n reads of k keys. The
-//! checker is modelled on Jepsen's `sequential` test, which reads the keys one by one, starting with the key written last.
+//! The checker is **sound** if each key is written once: it then never reports a system that is strong session serializable or
+//! causally consistent. It is **complete** for any two writes whose keys are covered by a single read: if that read sees only the
+//! later write, the checker reports it. The cost is O(n·k log k) for n reads of k keys. The checker is modelled on Jepsen's
+//! `sequential` test. That test reads the keys one by one, starting with the key written last.
 
 use std::collections::BTreeMap;
 

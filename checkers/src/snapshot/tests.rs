@@ -1,5 +1,5 @@
-//! Tests the checkers `long-fork`, `causal-reverse` and `sequential`, with histories that are drawn as diagrams and with random
-//! ones.
+//! Tests the checkers `long-fork`, `causal-reverse` and `sequential`. Some of the histories are drawn as diagrams, and the others
+//! are generated at random.
 
 use history::{Index, Nanos, dsl};
 use rand::{RngExt, SeedableRng};
@@ -94,7 +94,7 @@ fn each_checker_reports_only_its_own_anomaly() {
     let lost =
         format!("p0: |-write x 1 info-|\np1:                    |-write y 1-|\np2:    |-{read}-|");
     assert_eq!(words(&lost), ["pass", "pass", "pass"]);
-    // Each key is written twice. The checkers can only judge keys that are written once.
+    // Each key is written twice. The checkers cannot judge a key that is written more than once.
     let twice = format!("{own}\np3: |-write x 2-|\np4: |-write y 3-|");
     assert_eq!(words(&twice), ["unknown", "unknown", "unknown"]);
 }

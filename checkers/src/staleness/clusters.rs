@@ -1,8 +1,8 @@
-//! Divides the calls of one register into clusters, from which the staleness of its reads is computed. A cluster consists of a
-//! value, its write and its reads.
+//! Divides the calls of one register into clusters. The staleness of the reads is computed from these clusters. A cluster consists
+//! of a value, the call that wrote the value, and the calls that read the value.
 //!
-//! A compare-and-set counts as a read of the expected value and a write of the new value. The two may happen at different
-//! moments during the call. A write of unknown outcome counts only if another call observed its value, as in
+//! A compare-and-set counts as a read of the expected value and a write of the new value. This read and this write may happen
+//! at different moments during the call. A write of unknown outcome counts only if another call observed its value, as in
 //! [`linear`](crate::linear).
 
 use std::collections::BTreeMap;
@@ -49,12 +49,13 @@ impl Cluster {
 pub(super) enum Unclear {
     /// A value was written twice.
     Repeated,
-    /// A read returned a value that no call had tried to write before the read ended.
+    /// A read returned a value that no call had tried to write before the read ended. The number is the index of the read among
+    /// the history's calls.
     Unfounded(usize),
 }
 
-/// The effects of one call. `start` and `end` are either positions in the history or clock times. All calls of a list use the
-/// same unit.
+/// The effects of one call. `start` and `end` are either positions in the history or clock times. All `Op`s that are processed
+/// together use the same one of these two units.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Op {
     pub(super) observes: Option<Option<i64>>,

@@ -3,9 +3,9 @@
 //!
 //! A key can be measured only if no value is written to it twice. The checker computes two numbers for each key:
 //! - The smallest k such that, in some order of the calls, every read returns one of the last k values written (k-atomicity). If
-//!   k is 1 or 2, the result is exact. Otherwise, the result is a lower and an upper bound for k; see `versions`.
+//!   k is 1 or 2, the result is exact. Otherwise, the result is a lower and an upper bound for k; see `versions.rs`.
 //! - The smallest Δ such that the calls are linearizable if every read is treated as if it had begun Δ earlier (Δ-atomicity).
-//!   The result is exact; see `seconds`.
+//!   The result is exact; see `seconds.rs`.
 //!
 //! All times come from the recorded history. If one call ends exactly when another begins, the two count as overlapping.
 //! Without a promise, the checker only measures.
@@ -14,8 +14,8 @@
 //! other cases, it is `unknown`, for example if values are written twice. A compare-and-set is judged as a separate read and
 //! write, so its atomicity is not checked. [`Linearizable`](crate::Linearizable) does check the atomicity.
 //!
-//! **Complexity** for a key with n calls: at most 63 steps of O(n log n) for Δ, and usually O(n log n) for k; see `seconds` and
-//! `versions`. Keys are judged in parallel.
+//! **Complexity** for a key with n calls: at most 63 steps of O(n log n) for Δ, and usually O(n log n) for k; see `seconds.rs` and
+//! `versions.rs`. Keys are judged in parallel.
 
 mod clusters;
 mod seconds;
@@ -117,7 +117,8 @@ fn judge(history: &History<Register>) -> Vec<(&Key, One)> {
 
 type Measured = (Staleness, Option<[usize; 2]>, Vec<usize>);
 
-/// Returns the staleness of one key, the stalest read with the write that it missed, and the calls that prove the staleness.
+/// Measures one key. Returns its staleness, the pair `[stalest read, write that this read missed]`, and the calls that prove the
+/// staleness.
 fn measure(history: &History<Register>, calls: &[usize]) -> Result<Measured, Unclear> {
     let ordered = clusters::clusters(&clusters::ops(history, calls, by_position))?;
     let timed = clusters::clusters(&clusters::ops(history, calls, by_clock))?;
@@ -133,9 +134,9 @@ fn measure(history: &History<Register>, calls: &[usize]) -> Result<Measured, Unc
     Ok((found, pair, proof))
 }
 
-/// Returns the stale read with the write that it missed, and the calls that prove the staleness. A cluster consists of one value's
-/// write and its reads. `behind` names two clusters that conflict: each would have to come before the other. The proof has up to
-/// three calls from each of the two: the write, the read that starts last, and the call that ends first.
+/// Returns the pair `[stale read, write that this read missed]`, and the calls that prove the staleness. A cluster consists of the
+/// write of one value and the reads of that value. `behind` names two clusters that conflict: each would have to come before the
+/// other. The proof has up to three calls from each of the two: the write, the read that starts last, and the call that ends first.
 fn told(clusters: &[Cluster], behind: Behind) -> (Option<[usize; 2]>, Vec<usize>) {
     let mut calls = Vec::new();
     let mut limits = |i: usize| {
@@ -171,8 +172,8 @@ impl Checker<Register> for BoundedStaleness {
     }
 
     fn limits(&self) -> &'static str {
-        "sound if no value is written twice: it fails only if no order is valid, and is unknown if more than two \
-         versions or repeated values leave the answer open"
+        "sound if no value is written twice: it fails only if no order is valid, and may be unknown if values repeat \
+         or more than two versions are allowed"
     }
 
     fn check(&self, history: &History<Register>, _: Budget) -> Verdict {
@@ -232,7 +233,7 @@ impl Checker<Register> for BoundedStaleness {
             if let Some((key, found)) = undecided {
                 return Verdict::Unknown(Cause {
                     text: format!(
-                        "on key {key}, reads needed at least the last {} values, and {} were enough; the exact \
+                        "on key {key}, explaining the reads takes at least the last {} values, and at most {}; the exact \
                          number is unknown",
                         found.versions.at_least, found.versions.at_most
                     ),
@@ -314,8 +315,8 @@ fn late(
 const EFFORT: usize = 4_000_000;
 
 /// Returns a small set of calls in which some read is more than `k` versions old, and whether the set is minimal. The function
-/// tries to remove half of the values with their reads, then a quarter, and so on. Such a removal never makes the other reads
-/// staler, so whatever remains is a proof for the whole history, too.
+/// tries to remove half of the writes, then a quarter, and so on. Each write is removed together with the reads of its value. Such
+/// a removal never makes the other reads staler, so whatever remains is a proof for the whole history, too.
 fn few(history: &History<Register>, calls: &[usize], k: u64) -> (Vec<usize>, bool) {
     let ops = clusters::ops(history, calls, by_position);
     let mut left = clusters::clusters(&ops).unwrap_or_default();

@@ -1,10 +1,10 @@
-//! Measures the staleness of reads in time: finds the smallest Δ for which a register is Δ-atomic. The result is exact. A binary
-//! search takes at most 63 steps of O(n log n) each.
+//! Measures how stale reads are, as a duration: finds the smallest Δ for which a register is Δ-atomic. The result is exact. It is
+//! found by a binary search, which takes at most 63 steps of O(n log n) each.
 //!
 //! A history is Δ-atomic if it becomes linearizable when the start of every read is moved Δ earlier (Golab, Li & Shah,
 //! "Analyzing consistency properties for fun and profit", PODC 2011). So a read may return a value that was current up to Δ
-//! before the read began. Earlier starts remove constraints and add none. So if a history is Δ-atomic for some Δ, it is also
-//! Δ-atomic for every larger Δ.
+//! before the read began. Moving the start of a read earlier can remove ordering constraints, but never adds one. So if a history
+//! is Δ-atomic for some Δ, it is also Δ-atomic for every larger Δ.
 //!
 //! The cluster of a value consists of its write and its reads. Cluster A must come before cluster B if some call of A ends before
 //! some call of B starts. Two clusters conflict iff each must come before the other. Only the starts of reads depend on Δ. If two
@@ -40,7 +40,8 @@ pub(super) fn behind(clusters: &[Cluster]) -> Option<Behind> {
         }
     }
     let (a, b) = conflict(clusters, &order, &last, low).expect("`low` has a conflict");
-    // The stale cluster is the one whose reads resolve the conflict when their starts are moved earlier by `high`.
+    // Decide which of the two clusters is stale. A cluster is stale if moving the starts of its own reads earlier by `high` is
+    // enough to resolve the conflict.
     let enough = |x: usize, y: usize| clusters[x].last_start(high) <= clusters[y].end;
     let (stale, newer) = if enough(a, b) { (a, b) } else { (b, a) };
     Some(Behind {
@@ -50,8 +51,8 @@ pub(super) fn behind(clusters: &[Cluster]) -> Option<Behind> {
     })
 }
 
-/// Returns two clusters that would each have to come before the other, after the starts of all reads are moved back by
-/// `earlier`.
+/// Returns two clusters that conflict for Δ = `earlier`, that is, each would have to come before the other. `order` lists the
+/// positions of the clusters, sorted by `end`. For each cluster, `last` holds the start of its write and the start of its last read.
 fn conflict(
     clusters: &[Cluster],
     order: &[u32],
@@ -63,7 +64,7 @@ fn conflict(
         read.map_or(write, |read| write.max(read - earlier))
     };
     let end = |i: u32| clusters[i as usize].end;
-    // For each prefix of the order: the cluster that starts last.
+    // For each prefix of `order`: the cluster that contains the call with the latest start.
     let mut latest: Vec<u32> = Vec::with_capacity(order.len());
     for &i in order {
         let best = latest.last().copied().unwrap_or(i);

@@ -3,8 +3,8 @@
 //!
 //! The algorithm is limited backtracking, from Golab, Hurwitz & Li, "On the k-atomicity-verification problem" (ICDCS 2013),
 //! section III. It builds the order of the writes from the end to the beginning:
-//! - It guesses which of the remaining writes is the last one. A write can be the last one if no other remaining write began
-//!   after it had certainly happened. (A write has certainly happened once it has ended, or once a read of its value has ended.)
+//! - It guesses which of the remaining writes is the last one. A write has *certainly happened* once it has ended, or once a
+//!   read of its value has ended. A write W can be the last one if no other remaining write began after W had certainly happened.
 //! - If a read began after the guessed write had certainly happened, the read comes after that write in the order. All such reads
 //!   must therefore return the value of the guessed write, or the value of the write before it.
 //! - If some of these reads return another value, the write of that value must come directly before the guessed one. The same
@@ -142,7 +142,7 @@ impl<'a> Search<'a> {
         self.removed.push(cluster);
     }
 
-    /// Undoes the latest removals, in reverse order, until only the first `mark` are left.
+    /// Undoes the latest removals, in reverse order, until `removed` has only `mark` entries.
     fn restore(&mut self, mark: usize) {
         while self.removed.len() > mark {
             let cluster = self.removed.pop().expect("more than `mark` are left");

@@ -1,13 +1,13 @@
 //! Measures how stale the reads of a register are, counted in versions. The module finds bounds on the smallest k for which the
-//! register is k-atomic. If k is 1 or 2, the result is exact. The cost is O(n log n), plus the time that the module `two` needs to
-//! decide whether k is 2.
+//! register is k-atomic (defined below). If this smallest k is 1 or 2, the result is exact. The cost is O(n log n), plus the time
+//! that the module `two` needs to decide whether k is 2.
 //!
 //! A history is k-atomic if its calls have an order that respects real time, and in which every read returns one of the last k
 //! values written (Aiyer, Alvisi & Bazzi 2005). For k above 2, we know of no polynomial algorithm, but these bounds always hold:
 //!
-//! - *At least*: consider a value and a read of it. Count the writes that began after the value was certainly written, and had
-//!   certainly happened before the read began. In every order, these writes come after the write of the value and before the
-//!   read. So k is larger than the number of these writes.
+//! - *At least*: consider a value and a read of it. Count the writes that meet two conditions: they began after the value was
+//!   certainly written, and they had certainly happened before the read began. In every order, these writes come after the write
+//!   of the value and before the read. So k is larger than the number of these writes.
 //! - *At most*: take an order of the writes that respects real time. Put each read as early as possible: after the write of its
 //!   value, and after all writes that had certainly happened before the read began. The result is an order of all calls, so its
 //!   k is an upper bound. Two orders of the writes are tried, by start time and by end time, and the smaller bound is used.

@@ -34,13 +34,13 @@ struct Writer {
     last: bool,
     /// Whether the value was appended more than once. It is then unknown which append a read saw.
     ambiguous: bool,
-    /// The position of the value in the longest list that was read, from 1; 0 if the value is not in it.
+    /// The position of the value in the longest list that was read. Positions start at 1, and 0 means that the list lacks the value.
     place: u32,
     /// Whether the value was seen in a read that is not a prefix of the longest read.
     stray: bool,
 }
 
-/// A read. Its list does not contain the reader's own earlier appends.
+/// A read. The reader's own earlier appends have been removed from the end of `list`, except for the reads in `Lists::broken`.
 #[derive(Debug, Clone, Copy)]
 struct Read<'h> {
     list: &'h [i64],
@@ -298,8 +298,8 @@ impl<'h> Lists<'h> {
         }
         newest.dedup();
         part.fan(&newest, &unseen, Label::Rw);
-        // Find a transaction that read the newest version and appended to it. Its append comes before all other unseen ones. One
-        // such transaction is enough: if there are two, an update was lost, and the edges above already show that.
+        // Find a transaction that read the longest list and also made an unseen append. That append comes before all other unseen
+        // ones. One such transaction is enough: if there are two, an update was lost, and the edges above already show that.
         let next = newest.iter().find(|txn| unseen.binary_search(txn).is_ok());
         if let Some(next) = next {
             part.fan(&[*next], &unseen, Label::WwNext);

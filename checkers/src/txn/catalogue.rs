@@ -12,7 +12,7 @@ use super::Level;
 pub enum Anomaly {
     /// A read saw a value that was never written.
     GarbageRead,
-    /// A read saw a value that its own transaction only writes later.
+    /// A read saw a value that its own transaction does not write until later.
     FutureRead,
     /// An element occurs in a list more often than it was appended.
     DuplicateElements,
@@ -47,15 +47,15 @@ pub enum Anomaly {
 /// The events that the checker tries to arrange in an order that explains all reads.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Rule {
-    /// The beginnings and the commits of transactions. This is for levels at which a transaction reads from a snapshot, and may
-    /// replace only versions that it could see.
+    /// The beginnings and the commits of transactions. This rule is for isolation levels at which a transaction reads from a
+    /// snapshot, and must not replace a version that it could not see.
     Snapshots,
     /// Whole transactions, which run one after the other.
     Serial,
 }
 
-/// The rules that say which writes a transaction should see. They are sorted by isolation level, from the weakest to the
-/// strongest.
+/// The rules that say which writes a transaction should see. The rules are sorted by isolation level, from the weakest to
+/// the strongest.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum View {
     /// Once a transaction has seen a write of another transaction T, its later reads see all writes of T.
@@ -98,7 +98,7 @@ impl View {
 pub enum CycleKind {
     /// All dependencies are between two writes of a key.
     G0,
-    /// All dependencies are between two writes of a key, or lead from a write to a read of its value.
+    /// Each dependency either is between two writes of a key, or leads from a write to a read of the written value.
     G1c,
     /// The cycle has one anti-dependency, which leads from a read to the write that replaced the value.
     GSingle,

@@ -1,15 +1,15 @@
 //! Finds cycles in the graph of transactions: in each strongly connected component, the shortest cycle of each class.
 //!
 //! An edge of the graph says that one transaction comes before another. A cycle is therefore a contradiction: each of its
-//! transactions would have to come before itself. The class of a cycle depends on its anti-dependencies (rw edges), which lead
-//! from a read to the write that replaced the value:
+//! transactions would have to come before itself. An anti-dependency (rw edge) leads from a transaction that read a value to the
+//! transaction that overwrote that value. The class of a cycle depends on how many anti-dependencies the cycle has:
 //! - none: G0 or G1c;
 //! - one: G-single;
 //! - several, but no two in a row: G-nonadjacent, which snapshot isolation excludes (Cerone & Gotsman 2018);
 //! - two in a row: G2.
 //!
-//! For each class, the search first uses only the edges that follow from reads and writes. Then it adds the order of sessions,
-//! and then real time.
+//! For each class, the search first uses only the edges that follow from reads and writes. Then it adds the edges for the order
+//! within each session, and then the edges for the order in real time.
 //!
 //! It takes linear time to decide whether there is a cycle at all. Finding the shortest cycle of a class (a [`Hunt`]) may
 //! take much longer, so each of these searches has a budget of steps.

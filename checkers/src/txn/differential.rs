@@ -1,5 +1,5 @@
-//! Tests the checker `isolation` on small random histories, by comparing it with a brute-force search through all serial orders
-//! of the transactions.
+//! Tests the checker `isolation` on small random histories. The checker's results are compared with those of a brute-force search
+//! through all serial orders of the transactions.
 
 use history::{Codec, History, Key, Outcome, Seen, Txn, TxnOp};
 use rand::SeedableRng;

@@ -35,8 +35,8 @@ pub(super) struct Teller<'a> {
 }
 
 impl Teller<'_> {
-    /// Returns the finding for a witness, which is a set of transactions that proves an anomaly. The transactions that took part
-    /// in the anomaly are numbered first, and the others after them.
+    /// Returns the finding for a witness, which is a set of transactions that proves an anomaly. The finding names them T1, T2 and
+    /// so on. The transactions that took part in the anomaly come first, and the rest of the witness follows.
     pub(super) fn tell(&self, witness: &Witness, minimal: bool, more: u64) -> Finding {
         let mut txns: Vec<u32> = match &witness.shows {
             Shows::Incident(incident) => incident.txns.to_vec(),
@@ -244,11 +244,13 @@ impl Teller<'_> {
             Label::Ww => self.ww(from, to, a, b, who),
             Label::Wr => self.wr(from, to, a, b),
             Label::Rw => self.rw(from, to, a, b),
-            Label::RwSession => self
-                .later(from, to, a, b)
-                .map(|told| format!("{told}, and {b}'s process had written or read that before")),
+            Label::RwSession => self.later(from, to, a, b).map(|told| {
+                format!("{told}, and {b}'s process had already written or read the older value")
+            }),
             Label::RwRealtime => self.later(from, to, a, b).map(|told| {
-                format!("{told}, and began only after that had been acknowledged or read")
+                format!(
+                    "{told}, and began only after the older value had been acknowledged or read"
+                )
             }),
             Label::WwNext | Label::WwSession | Label::WwRealtime | Label::RwNext => {
                 self.next(from, to, label, a, b)
@@ -272,7 +274,7 @@ impl Teller<'_> {
         .unwrap_or_else(|| "this follows from the order of versions".to_owned())
     }
 
-    /// Returns the writes of a transaction with their keys, versions and values.
+    /// Returns the writes of a transaction, each as its key, its version, its value and the index of its step.
     fn writes(&self, txn: u32) -> impl Iterator<Item = (u32, u32, i64, u32)> {
         self.table
             .steps(txn)
@@ -282,7 +284,7 @@ impl Teller<'_> {
             })
     }
 
-    /// Returns the reads of a transaction.
+    /// Returns the reads of a transaction, each as the index of its step, its key and its result.
     pub(super) fn reads(&self, txn: u32) -> impl Iterator<Item = (u32, u32, Seen<'_>)> {
         self.table
             .steps(txn)

@@ -12,7 +12,7 @@ use super::{
     table::{Fate, Kind, Step, Table, What},
 };
 
-/// The version that each step read or wrote. For a read, it also records which transaction wrote that version.
+/// The version that each step read or wrote, and for each read, the transaction that wrote the version.
 pub(super) struct Versions {
     versions: Vec<u32>,
     sources: Vec<u32>,
@@ -53,7 +53,8 @@ impl Versions {
         match table.kinds[key as usize] {
             Kind::List => old < new,
             _ if old == 0 => true,
-            // For a register, `old` is certainly older than `new` only if the writer read `old` before writing `new`.
+            // Version 0 of a register is its initial value, which is older than every write. Any other version `old` is certainly
+            // older than `new` only if the writer read `old` before writing `new`.
             _ => table.steps(writer).any(|(at, step)| {
                 step.key == key
                     && matches!(step.what, What::Read(_))
@@ -77,7 +78,7 @@ pub(super) fn find(table: &Table<'_>, versions: &Versions) -> Incidents {
     all
 }
 
-/// Finds the non-monotonic views and fractured reads of some transactions.
+/// Finds the non-monotonic views and fractured reads in which the reader is one of `txns`.
 fn among(table: &Table<'_>, versions: &Versions, txns: &[u32]) -> Incidents {
     let mut incidents = Incidents::default();
     // Both lists describe the current transaction. `reads` has the key and position of each read, sorted by key. `sources` has

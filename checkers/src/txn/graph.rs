@@ -1,5 +1,5 @@
 //! The graph of transactions. An edge says that one transaction comes before another, and its label gives the reason. The edges
-//! are stored in compressed sparse row format, with four bytes and a label for each edge.
+//! are stored in compressed sparse row format, in which each edge takes four bytes for its target, plus its label.
 //!
 //! The nodes with the lowest numbers are the transactions. The other nodes are auxiliary nodes, called hubs. A path through hubs
 //! counts as one edge, and has the label of its first edge. This lets a few edges stand for many (see `incident` and `order`).
@@ -30,10 +30,10 @@ pub enum Label {
     Process,
     /// The first transaction ended before the second began.
     Realtime,
-    /// Like [`Ww`](Self::Ww), but only certain if every transaction has seen the version that it replaces. Snapshot isolation
-    /// and all stronger levels guarantee this.
+    /// Like [`Ww`](Self::Ww), but the edge rests on an assumption: a transaction that replaces a version has seen that version.
+    /// Snapshot isolation and all stronger levels guarantee this.
     WwNext,
-    /// Like [`Rw`](Self::Rw), but only certain if every transaction has seen the version that it replaces.
+    /// Like [`Rw`](Self::Rw), but the edge rests on the same assumption as `WwNext`.
     RwNext,
     /// Like [`WwNext`](Self::WwNext), but the order of the versions follows from the order of a session.
     WwSession,

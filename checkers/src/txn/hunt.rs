@@ -27,7 +27,7 @@ const RW: [u16; 3] = [
     Label::Rw.bit() | Label::RwNext.bit() | Label::RwSession.bit(),
     Label::Rw.bit() | Label::RwNext.bit() | Label::RwSession.bit() | Label::RwRealtime.bit(),
 ];
-/// The labels of the write-write edges that rely on a guarantee: a transaction only replaces versions that it has seen. The search
+/// The labels of the write-write edges that rely on a guarantee: a transaction has seen every version that it replaces. The search
 /// for dirty writes (G0) and circular information flow (G1c) does not use these edges. The reason is that G0 and G1c are forbidden
 /// even at weak isolation levels, where the guarantee may not hold.
 const NEXT: [u16; 3] = [
@@ -38,7 +38,7 @@ const NEXT: [u16; 3] = [
 const WW: u16 = Label::Ww.bit();
 const WR: u16 = Label::Wr.bit();
 
-/// Returns the labels of all edges that are certain, provided that a transaction only replaces versions that it has seen.
+/// Returns the labels of all edges that are certain, provided that a transaction has seen every version that it replaces.
 pub(super) fn labels(tier: Tier) -> u16 {
     let tier = tier as usize;
     WW | WR | ORDERS[tier] | RW[tier] | NEXT[tier]
@@ -122,7 +122,8 @@ pub(super) struct Hunt<'g> {
     /// The labels that the other edges may have. Anti-dependencies are in `rw` instead.
     path: u16,
     rw: u16,
-    /// For each state, the number of the last search that visited it. A state is a node plus the flags `CAME_BY_RW` and `ENOUGH`.
+    /// For each state, the number of the last breadth-first search that visited it. A state is a node plus the flags `CAME_BY_RW`
+    /// and `ENOUGH`.
     stamps: Vec<u32>,
     /// For each visited state, the previous state and the label of the edge between the two.
     parents: Vec<(u32, Label)>,
@@ -205,7 +206,7 @@ impl<'g> Hunt<'g> {
         self.parents = vec![(0, Label::Ww); size];
         // After the first edge, a G-single cycle has no anti-dependencies. So ignore all anti-dependencies, and let `rank`
         // number the components of the remaining graph in reverse topological order. The rank never grows along a path, so a node
-        // with a lower rank than the start cannot lead back to the start.
+        // with a lower rank than the first node of the cycle cannot lead back to that first node.
         let rank = match self.kind {
             CycleKind::GSingle => components(self.graph.with(self.path)).0,
             _ => Vec::new(),
@@ -248,7 +249,8 @@ impl<'g> Hunt<'g> {
         }
     }
 
-    /// Returns the shortest path from the end of an edge back to its start.
+    /// Finds the shortest path from the end of an edge back to the start of that edge. Returns the cycle that the edge and the path
+    /// form.
     fn back(
         &mut self,
         (home, first, label): (u32, u32, Label),

@@ -1,5 +1,5 @@
-//! The results of analyzing how transactions accessed a single key. They consist of edges for the dependency graph, the version that
-//! each step read or wrote, and *incidents*. An incident is an anomaly that can be proved without finding a cycle in the graph.
+//! The results of analyzing how transactions accessed a single key. The results are edges for the dependency graph, the version
+//! that each step read or wrote, and *incidents*. An incident is an anomaly that can be proved without finding a cycle in the graph.
 
 use smallvec::SmallVec;
 
@@ -23,13 +23,14 @@ pub(super) const HUB: u32 = 1 << 31;
 pub(super) struct Incident {
     pub(super) anomaly: Anomaly,
     pub(super) key: u32,
-    /// The value concerned, if there is one.
+    /// The value concerned. It has no meaning if the anomaly is not about a particular value.
     pub(super) value: i64,
     /// The transactions that took part, in the order in which the explanation names them.
     pub(super) txns: SmallVec<[u32; 3]>,
 }
 
-/// The first incident of each kind of anomaly, with the number of further incidents of that kind.
+/// The first incident of each kind of anomaly, with the number of further incidents of that kind. Incidents are ordered by the
+/// highest number among their transactions, and then by key.
 #[derive(Debug, Default)]
 pub(super) struct Incidents(pub(super) Vec<(Incident, u64)>);
 

@@ -1,5 +1,5 @@
 //! The checker `isolation`: decides whether a history of transactions satisfies the expected isolation level. Also reports the
-//! anomalies that the history shows, and all levels that it violates.
+//! anomalies in the history, and all levels that the history violates.
 
 use history::{History, Txn, foreign::Start};
 use rayon::prelude::*;
@@ -21,8 +21,8 @@ use super::{
 };
 use crate::{Budget, Cause, Checker, Evidence, Finding, Verdict};
 
-/// The divisor of the budget: a single search may use 1/`SHARE` of the whole budget. For example, one search looks for one class
-/// of cycles in one component of the dependency graph.
+/// The divisor of the budget. The checker runs many searches, and each may use 1/`SHARE` of the whole budget. A typical search
+/// looks for one class of cycles in one component of the dependency graph.
 const SHARE: u64 = 50;
 /// The size of the largest history that is always judged at every level, counted in steps (reads and writes of transactions).
 /// Some levels need a search for an order of transactions. For a larger history, this search runs only if the expected level
@@ -98,8 +98,8 @@ impl Isolation {
         self
     }
 
-    /// Assumes at every level that each single register is linearizable. By default, this is assumed only for levels that
-    /// depend on real time.
+    /// Assumes at every level that each register, taken on its own, is linearizable. By default, this is assumed only for levels
+    /// that depend on real time.
     #[deprecated(note = "choose a level that implies the assumption")]
     pub fn assume_linearizable_keys(mut self) -> Self {
         self.assumed.linearizable_keys = true;

@@ -1,6 +1,6 @@
-//! The isolation levels, and the implications between them. Levels named `strong-session-…` require that the transactions of each
-//! process keep their order. The other `strong-…` and `strict-…` levels also respect real time: if a transaction ended before
-//! another began, it must be ordered first.
+//! The isolation levels, and the implications between them. A session is the sequence of transactions of one process. Levels named
+//! `strong-session-…` require that the transactions of each session keep their order. The other `strong-…` levels and the `strict-…`
+//! level also respect real time: if transaction A ended before transaction B began, A must be ordered first.
 //!
 //! Sources: Adya 1999 (PL-1, PL-2, PL-2.99, PL-3), Bailis et al. 2013 and 2014 (monotonic atomic view, read atomic),
 //! Biswas & Enea 2019 (read committed and read atomic with sessions, causal, prefix), Cerone & Gotsman 2018 (parallel and
@@ -13,7 +13,7 @@ use std::{fmt, str::FromStr};
 pub enum Level {
     /// PL-1: the writes of transactions are not interleaved.
     ReadUncommitted,
-    /// PL-2: reads only see committed and final values.
+    /// PL-2: a read sees a value only if its writer committed, and only if it was the writer's last write to that key.
     ReadCommitted,
     /// Once a transaction has seen one write of another transaction, it sees all writes of that transaction.
     MonotonicAtomicView,
@@ -31,9 +31,10 @@ pub enum Level {
     /// A transaction sees everything that happened before it, and the order of commits is the same for all sessions. This is
     /// also called transactional causal consistency, or causal convergence.
     Causal,
-    /// Every transaction sees a prefix of one order of commits, and the earlier transactions of its own session.
+    /// There is one order of commits, and every transaction sees a prefix of this order. The prefix includes the earlier
+    /// transactions of the same session.
     PrefixConsistency,
-    /// Snapshot isolation, but sites may see independent transactions in different orders.
+    /// Snapshot isolation, but different replicas may see independent transactions in different orders.
     ParallelSnapshotIsolation,
     /// PL-2.99: there is no cycle of dependencies between reads and writes of single items. This is Adya's definition. It is
     /// stronger than what most databases call repeatable read.

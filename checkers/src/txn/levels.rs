@@ -1,12 +1,12 @@
 //! Tests the checker `isolation` on small random histories, in which some calls fail and some answers are lost. For each
-//! isolation level, a separate search decides whether the level allows the history, and the checker must agree. The searches do
-//! not use a graph of transactions. If the outcome of a transaction is unknown, they try both cases: it took effect, or it did
-//! not. Depending on the level, the search looks for:
+//! isolation level, a search that is independent of the checker decides whether the level allows the history. The checker must
+//! agree with the search. Unlike the checker, the searches do not use a graph of transactions. If the outcome of a transaction is
+//! unknown, they try both cases: it took effect, or it did not. This is what the search for each level looks for:
 //!
 //! - *serializable*, *repeatable read*, *strong session* and *strict serializable*: a serial order that explains every read; see
 //!   `differential`. Repeatable read equals serializable here, because the transactions read individual keys, never predicates.
-//! - *snapshot isolation* and its strong variants: an order of starts and commits. A transaction reads the versions that were
-//!   committed before it started. It must not overwrite a version that another transaction committed after that start.
+//! - *snapshot isolation* and its strong variants: an order of starts and commits. A transaction T reads the versions that were
+//!   committed before T started. T must not overwrite a version that another transaction committed after T started.
 //! - *read committed*: for each key, an order of blocks. A block is what one committed transaction appended to the key. Every
 //!   list that was read must end at a block boundary, and the write-write and write-read dependencies must have no cycle.
 //! - *read uncommitted*: one order of transactions, which determines the list of each key. Every read must return a prefix of

@@ -3,8 +3,8 @@
 //! The method is that of Elle (Kingsbury & Alvaro, VLDB 2020), with the theory of Adya (1999) and Cerone & Gotsman (2018). A
 //! [`History`](history::History)`<Txn>` passes through these modules:
 //! - `table` stores the history in flat arrays, and replaces keys by numbers.
-//! - `append` and `register` judge each key. They find the order of its versions, the edges between transactions, and violations
-//!   that need no cycle.
+//! - `append` and `register` judge each key. They find the order of the key's versions, the edges between transactions, and the
+//!   violations that can be proved without a cycle.
 //! - `graph` collects the edges, and `scc` finds the strongly connected components.
 //! - `cycles` and `hunt` find the shortest cycle of each class.
 //! - `views` and `orders` judge the isolation levels that cannot be decided from these cycles alone.
@@ -21,10 +21,10 @@
 //! has no cycle and there is no other anomaly, a topological order of the graph is a serial order that explains every read.
 //! The check of read committed is also sound and complete.
 //!
-//! Two orders are not known: the order of a register's versions, and the order of appends that no read saw. In these two cases,
-//! `orders` searches for an order of transactions. The search decides snapshot isolation, serializability and their variants,
-//! unless it exceeds its budget. Parallel snapshot isolation and prefix consistency are judged without this search, from the known
-//! dependencies alone, so some of their violations are missed.
+//! A history does not reveal the order of a register's versions, or the order of appends that no read saw. In these two cases, the
+//! module `orders` searches for an order of the transactions. The search decides snapshot isolation, serializability and their
+//! variants, unless it exceeds its budget. Parallel snapshot isolation and prefix consistency are judged without this search, from
+//! the known dependencies alone, so some of their violations are missed.
 //!
 //! If there is no violation, the check takes O(n log n) time for n reads and writes. The search for the shortest cycles takes
 //! longer, and the budget limits it.

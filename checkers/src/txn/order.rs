@@ -16,7 +16,7 @@ use super::{
     table::{Fate, Table},
 };
 
-/// Returns edges from each transaction to the next one of its process. O(n).
+/// Returns an edge from each committed transaction to the next committed transaction of the same process. O(n).
 pub(super) fn processes(table: &Table<'_>, committed: &[bool]) -> Vec<Edge> {
     let mut edges = Vec::new();
     let mut last: HashMap<u32, u32, FixedState> = HashMap::default();

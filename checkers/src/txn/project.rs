@@ -3,7 +3,7 @@
 //! If a transaction is removed but its writes remain in the results of other transactions, these results look like violations. So
 //! the writes are removed, too:
 //! - The elements that a removed transaction appended to a list are deleted from every read of that list.
-//! - If a read of a register saw a value of a removed transaction, the whole read is removed.
+//! - If a read of a register saw a value that a removed transaction wrote, the whole read is removed.
 //! - A value that was written more than once is removed from all reads and writes. Otherwise, a read that saw the removed writer
 //!   would be attributed to the remaining writer, which could look like a violation.
 //! - If a read returned a value that nobody wrote, the value stays.
@@ -22,10 +22,10 @@
 //! So any set of transactions may be removed. If the reduced history is illegal, it proves on its own that the whole history is
 //! illegal. The reduction takes O(steps on the keys that the remaining transactions use).
 //!
-//! The exceptions: *monotonic atomic view* and *read atomic* check a list read only against the transaction T that appended the
-//! last element. If T is removed, the list ends with an element of some other transaction U. If the reader missed another write
-//! of U, the reduced history violates these levels. The reader missed that write in the whole history, too, but there the levels
-//! did not consider U.
+//! The exceptions: *monotonic atomic view* and *read atomic* check a read of a list against just one transaction: the
+//! transaction T that appended the last element. If T is removed, the list ends with an element of some other transaction U. If
+//! the reader missed another write of U, the reduced history violates these levels. The reader missed that write in the whole
+//! history, too, but there the levels did not consider U.
 
 use std::collections::{BTreeMap, BTreeSet};
 

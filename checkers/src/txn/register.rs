@@ -9,15 +9,15 @@
 //! - The versions that a process wrote or saw come before the versions that it writes later.
 //! - If a version was acknowledged or read before a write began, it comes before the version of that write.
 //!
-//! A value that was read but never written may be the initial value, if the caller allows this ([`Start::Unknown`]). A second
-//! value of this kind is a garbage read.
+//! A value that was read but never written may be the initial value, if the caller allows this ([`Start::Unknown`]). There is only
+//! one initial value, so a read of a different value that was never written is a garbage read.
 //!
 //! In the graph of transactions, the four facts above become rw edges, which lead from a reader to a later writer. Edges between
 //! writers (ww) would be redundant: at a level where a fact holds, the graph already has a path from the writer of the older version
 //! to the writer of the newer one. This path consists of edges for reads, for session order, or for real time.
 //!
-//! At snapshot isolation and stronger levels, more is known; see `chains`. The check takes O(n log n) time, plus one step for each
-//! pair of a read and a writer that overlap in time.
+//! At snapshot isolation and stronger levels, more is known about the order of versions; see the module `chains`. The check takes
+//! O(n log n) time, plus one step for each pair of a read and a writer that overlap in time.
 
 mod chains;
 
@@ -63,8 +63,9 @@ const FIRST: u32 = 0;
 #[derive(Default)]
 pub(super) struct Registers {
     writers: HashMap<i64, Writer, foldhash::fast::FixedState>,
-    /// For each version, the transactions that read it. `updaters` has those that read it and then wrote another version.
+    /// For each version, the transactions that read it.
     readers: Vec<Vec<u32>>,
+    /// For each version, the transactions that read it and then wrote another version.
     updaters: Vec<Vec<u32>>,
     /// For each version, the transaction that wrote it.
     owners: Vec<u32>,

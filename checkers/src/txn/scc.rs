@@ -12,7 +12,7 @@ where
 {
     const FRESH: u32 = u32::MAX;
     let n = graph.node_bound();
-    // The low link of each visited node: the earliest visit time of any open node that the search has reached from that node. A
+    // The low link of each visited node v: the earliest visit time of any open node that the search has reached from v. A
     // node is open from its visit until it is assigned to a component.
     let mut low = vec![FRESH; n];
     let mut component = vec![FRESH; n];

@@ -3,8 +3,8 @@
 //! The initial witness has two parts. The *core* consists of the transactions of the anomaly. The *supporting* transactions prove
 //! the order of the versions that the core read and wrote.
 //!
-//! The checker then tries to remove each transaction in turn. It judges a history that consists of only the other transactions
-//! (see [`project`](super::project)), and drops the transaction if the anomaly is still there. In the end, the remaining
+//! The checker then tries to remove each transaction in turn. It builds a history from the rest of the witness (see
+//! [`project`](super::project)), and drops the transaction if that history still shows the anomaly. In the end, the remaining
 //! transactions prove the anomaly on their own, and each of them is needed for the proof.
 //!
 //! Even the initial witness has at most [`MOST`] transactions. So the cost does not depend on the size of the history, but only on
@@ -105,7 +105,7 @@ pub(super) fn shrink(
         let shown = (txns.len() <= MOST).then(|| shows(isolation, table, anomaly, &txns));
         Some((txns, shown??))
     })?;
-    // Remove the supporting transactions first.
+    // Try to remove the supporting transactions before those of the core.
     let mut order: Vec<u32> = kept.clone();
     order.sort_by_key(|txn| (core.contains(txn), *txn));
     loop {
@@ -160,14 +160,15 @@ fn lists(
         What::Read(Seen::List(list)) => Some((a, list)),
         _ => None,
     });
-    // The version of a read is the length of the list without the reader's own appends.
+    // Find the longest read by its version, which is the length of the list without the reader's own appends.
     let most = reads.clone().max_by_key(|(a, _)| versions.version(a.step));
     all.extend(most.map(|(a, _)| a.txn));
     let mut differ: BTreeSet<i64> = BTreeSet::new();
     let of_core: Vec<&[i64]> = reads
         .filter(|(a, _)| core.contains(&a.txn))
         .map(|(a, list)| {
-            // Take the elements at the end of the list, where the reader's own appends should be, and the element before them.
+            // The reader's own appends should be at the end of the list. Note the elements in those positions, and one element
+            // before them. The writers of all elements in `differ` are added below.
             let wrote = table.steps(a.txn).filter(|(_, step)| step.key == key);
             let own = wrote.filter(|(_, s)| matches!(s.what, What::Write(_)));
             differ.extend(list.iter().rev().take(own.count() + 1));
@@ -231,8 +232,8 @@ fn registers(
     chains(table, versions, accesses, all);
 }
 
-/// Adds transactions that read one version of a register and then wrote another, and so show which of the two came first. A
-/// transaction is added if it shares one of its two versions with a transaction that is already in `all`.
+/// Adds transactions that read one version of a register and then wrote another. Such a transaction shows which of the two versions
+/// came first. It is added if it shares one of its two versions with a transaction that is already in `all`.
 fn chains(table: &Table<'_>, versions: &Versions, accesses: &[Access], all: &mut BTreeSet<u32>) {
     let of = |group: &[Access], write: bool| {
         let mut known = group.iter().filter_map(|a| {

@@ -26,7 +26,7 @@ pub(super) enum What<'h> {
     Write(i64),
     /// A read whose result is known.
     Read(Seen<'h>),
-    /// A read without a result, because its transaction failed or its outcome is unknown.
+    /// A read that has no result, because the transaction failed or has an unknown outcome.
     Unread,
 }
 
@@ -48,7 +48,7 @@ pub(super) enum Kind {
     Mixed,
 }
 
-/// A step on a key: its position and its transaction.
+/// An entry in a key's list of steps: the step's position in the array of all steps, and the number of the step's transaction.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Access {
     pub(super) step: u32,

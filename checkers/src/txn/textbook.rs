@@ -57,8 +57,8 @@ fn a_serial_history_passes_with_its_evidence() {
 
 #[test]
 fn a_dirty_write_is_not_reported_if_one_writer_may_have_aborted() {
-    // If T1 did not commit, T2 saw an aborted value, which read uncommitted allows. If T1 committed, the writes of T1 and T3 are
-    // interleaved: T2's read shows that T1 wrote y before T3 did, but T4's read shows that T3 wrote x before T1 did.
+    // If T1 did not commit, T2 saw an aborted value. The level "read uncommitted" allows that. If T1 committed, the writes of T1
+    // and T3 are interleaved: T2's read shows that T1 wrote y before T3 did, but T4's read shows that T3 wrote x before T1 did.
     // The outcome of T1 is unknown, so this dirty write is not proven.
     expect(
         r#"p0: |-txn [["append","x",1],["append","y",1]] info-|
@@ -190,8 +190,8 @@ fn lost_update() {
     );
 }
 
-/// Tests histories in which transactions read a key and then write it. Such a transaction writes the version that comes directly
-/// after the one that it read.
+/// Tests histories in which transactions read a key and then write it. The version that such a transaction writes directly
+/// follows the version that the transaction read.
 #[test]
 fn what_was_read_before_a_write_gives_the_order_of_versions() {
     let violated = |drawing: &str, level| {
@@ -200,14 +200,14 @@ fn what_was_read_before_a_write_gives_the_order_of_versions() {
         assert_eq!(judgement.verdict(level).word(), "fail", "{judgement:#?}");
         judgement
     };
-    // The order of the appends to b is only known because one transaction read b after its own append.
+    // T2 read b after its own append. Without that read, the order of the appends to b would be unknown.
     violated(
         r#"p0: |-txn [["append","a",1]]-|
            p1: |-txn [["r","a"],["append","b",1],["r","b"]] -> [["r","a",[1]],["append","b",1],["r","b",[1]]]-|
            p2: |-txn [["r","a"],["append","b",2]] -> [["r","a",[]],["append","b",2]]-|"#,
         Level::SnapshotIsolation,
     );
-    // T1 found no value in x before it wrote x, so T2 wrote x later. T3 saw T2's y, but not T2's x.
+    // T1 read x, found no value, and then wrote x. So T2 wrote x later than T1. T3 saw T2's y, but not T2's x.
     violated(
         r#"p0: |-txn [["r","x"],["w","x",1]] -> [["r","x",null],["w","x",1]]-|
            p1: |-txn [["w","x",2],["w","y",1]]-|

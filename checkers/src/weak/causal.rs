@@ -1,5 +1,5 @@
-//! Checks causal memory: each session must see all writes in some order that respects the happened-before relation and explains
-//! the session's own reads. Different sessions may see different orders.
+//! Checks causal memory. For each session, there must be an order of all writes that respects the happened-before relation. This
+//! order must also explain the values that the session read. Different sessions may have different orders.
 //!
 //! Operation A happened before operation B if A came earlier in the same session, or if B read the value that A wrote. The
 //! relation is transitive (Ahamad et al., "Causal memory: definitions, implementation, and programming", 1995). Causal memory is

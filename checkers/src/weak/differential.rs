@@ -156,7 +156,7 @@ fn allows(ops: &Ops<'_>, guarantee: Guarantee) -> bool {
                 MonotonicReads => by_key(&reads),
                 MonotonicWrites => by_key(&|i, j| reads(i, j) || writes(i, j)),
                 WritesFollowReads => {
-                    // No session may read a value that it only writes later.
+                    // A session must not read a value before its own write of that value.
                     let own = (0..n).any(|i| follows(i, i));
                     !own && by_key(&|i, j| {
                         let same = ops.all[i].key == ops.all[j].key;

@@ -6,7 +6,7 @@
 //! of unknown outcome. Real time is ignored: a session that receives no updates may read old values forever.
 //!
 //! The checker must know which write each read saw. It therefore checks only reads that returned the initial value, or a value
-//! that was written to the key exactly once. All other reads are only counted.
+//! that was written to the key exactly once. All other reads are counted, but not checked.
 //!
 //! PRAM implies *read your writes*, *monotonic reads* and *monotonic writes*. Causal consistency implies these three guarantees and
 //! *writes follow reads*. Sequential consistency of each key also implies all four, but only among the calls on a single key.

@@ -2,15 +2,15 @@
 //!
 //! A session violates the guarantee if it reads one version, then another, and then the first again. It is also a
 //! violation to read the initial value after another version. The definition is in Terry et al., "Session guarantees for weakly
-//! consistent replicated data", 1994, section 3.2. The check is sound. It is complete for violations that show within one
-//! session and one key. It takes O(n log n) time.
+//! consistent replicated data", 1994, section 3.2. Every violation that the check reports is real. The check finds all violations
+//! that are visible in one session's reads of one key. It takes O(n log n) time.
 
 use std::collections::BTreeMap;
 
 use super::ops::{FIRST, Known};
 
-/// Returns the ops that contradict the guarantee: reads of one version, of another, and of the first again, with the writes of
-/// these versions.
+/// Returns a list of ops for each violation. The list contains the reads that contradict the guarantee, and the writes whose
+/// values they returned.
 pub(super) fn find(known: &Known<'_>) -> Vec<Vec<u32>> {
     let mut found = Vec::new();
     for ops in &known.sessions {

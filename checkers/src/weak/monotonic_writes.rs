@@ -16,7 +16,7 @@ use super::ops::{FIRST, Known};
 pub(super) fn find(known: &Known<'_>) -> Vec<Vec<u32>> {
     let mut found = Vec::new();
     for ops in &known.sessions {
-        // For each key and each writing session: the read that has seen the writer's latest write so far.
+        // For each key and each writing session: among this session's reads so far, the one that saw the writer's newest write.
         let mut latest: BTreeMap<(u32, u32), u32> = BTreeMap::new();
         for op in ops {
             let Some(source) = known.read(*op).filter(|source| *source != FIRST) else {

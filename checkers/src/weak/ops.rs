@@ -1,12 +1,12 @@
-//! Turns the calls on registers into ops, grouped by session, for checking session guarantees. An op is a write, or a read whose
-//! writer is known.
+//! Turns the calls on registers into ops, grouped by session, for checking session guarantees. An op is either a write or a read.
+//! A read becomes an op only if its *writer* is known, that is, the write whose value it saw.
 //!
 //! Each process of the history is one session. A session ends with its first call of unknown outcome. The client then continues
 //! under a new process number, which begins a new session. The guarantees do not apply across sessions.
 //!
-//! Failed calls are skipped, because they had no effect. A write of unknown outcome counts only if its value was read, and is
-//! then the last op of its session. A compare-and-set is a read followed by a write. A read is ignored if its writer cannot be
-//! identified: either the value was written to the key more than once, or no call can have written it.
+//! Failed calls are skipped, because they had no effect. A write of unknown outcome counts only if some call read its value.
+//! Such a write is the last op of its session. A compare-and-set is a read followed by a write. A read's writer is unknown in two
+//! cases: the value that it saw was written to the key more than once, or no call can have written that value.
 
 use std::collections::BTreeMap;
 
@@ -82,8 +82,8 @@ impl<'h> Ops<'h> {
             keys,
             left_out: 0,
         };
-        // Collect the values that were read. A compare-and-set that took effect read its expected value, so the write of that
-        // value took effect, too. That write may itself be a compare-and-set, so repeat until nothing is added.
+        // Collect the values that were read. If a compare-and-set took effect, it must have read its expected value. So the
+        // write of that value took effect, too. That write may itself be a compare-and-set, so repeat until nothing is added.
         let mut seen: HashSet<(u32, i64), Fast> = HashSet::default();
         loop {
             let before = seen.len();
@@ -127,7 +127,8 @@ impl<'h> Ops<'h> {
 /// the list. Such a read is ignored.
 pub(super) struct Known<'o> {
     pub(super) ops: &'o [Op],
-    /// The writer of each read, or [`FIRST`]. A write points to itself, and so does a read whose writer is missing.
+    /// One position in `ops` for each op. The entry of a read is the position of its writer, or [`FIRST`] if it saw the initial
+    /// value. The entry of a write is its own position, and so is the entry of a read whose writer is missing.
     pub(super) source: Vec<u32>,
     /// The ops of each session, in order.
     pub(super) sessions: Vec<Vec<u32>>,

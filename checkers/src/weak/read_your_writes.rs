@@ -2,7 +2,7 @@
 //!
 //! After a session has written to a key, the session must read neither the initial value nor one of its own older values. Any
 //! value from another session counts as newer. The definition is in Terry et al., "Session guarantees for weakly consistent
-//! replicated data" (PDIS 1994), section 3.1. The check is sound. It is also complete if each key is considered separately. It
+//! replicated data" (PDIS 1994), section 3.1. The check is sound. It is complete for violations that involve a single key. It
 //! takes O(n log n) time.
 
 use std::collections::BTreeMap;

@@ -1,9 +1,9 @@
 //! Searches, for each session, for an order of operations (ops) that explains the session's reads. The order contains all writes
-//! and the session's own reads, and each read must see the last write to its key before it. The checks of PRAM and of causal
-//! consistency both use this search, with different constraints on the order.
+//! and the session's own reads. In this order, each read must see the latest preceding write to the same key. The checks of PRAM
+//! and of causal consistency both use this search, with different constraints on the order.
 //!
 //! The search adds constraints in rounds, until there are no new ones. Suppose that the session's read R saw the write W. If
-//! another write to the same key must come before R, then it must also come before W. No order exists if the constraints have a
+//! a write V to the same key (V ≠ W) must come before R, then V must also come before W. No order exists if the constraints have a
 //! cycle, or if a write must come before a read of the initial value. Otherwise an order exists (Bouajjani et al., "On verifying
 //! causal consistency", POPL 2017, theorem 5, for causal memory). The order is stored as one vector clock per op, which holds
 //! only the latest preceding op of each session. With n ops and k sessions, the search takes O(rounds · n · k) per session.
@@ -14,7 +14,7 @@ use rayon::prelude::*;
 
 use super::ops::{FIRST, Known};
 
-/// The constraints on an order, in addition to the order of each session.
+/// The constraints that an order must meet, in addition to keeping the ops of each session in their original sequence.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Keeps {
     /// A write comes before the reads that saw it, but only for reads of the session that is being checked.
@@ -54,7 +54,7 @@ pub(super) fn find(known: &Known<'_>, keeps: Keeps) -> Vec<Vec<u32>> {
     found.collect()
 }
 
-/// A constraint that was added: the write `from` must come before another write.
+/// A constraint that the search added: the write `from` must come before the write that `reader` saw.
 #[derive(Debug, Clone, Copy)]
 struct Added {
     from: u32,
@@ -64,7 +64,7 @@ struct Added {
     round: u32,
 }
 
-/// The constraints on the order of one session.
+/// The constraints on the order that must explain the reads of one session.
 struct Order<'a> {
     known: &'a Known<'a>,
     writes: &'a Writes,
@@ -173,8 +173,8 @@ impl Order<'_> {
         seen
     }
 
-    /// Returns the new constraints, each with the write that it applies to. If a write must come before a read that saw the
-    /// initial value, returns this write and this read as an error.
+    /// Returns the new constraints. Each one orders two writes, and is paired with the later of the two. If a write must come
+    /// before a read that saw the initial value, returns this write and this read as an error.
     fn grow(&self, seen: &[u32]) -> Result<Vec<(u32, Added)>, (u32, u32)> {
         let known = self.known;
         let width = known.sessions.len();

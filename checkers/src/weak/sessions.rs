@@ -1,4 +1,5 @@
-//! The checker `sessions`: decides whether a system gives each session the promised guarantees, such as monotonic reads.
+//! The checker `sessions`: decides whether a system gives each session the promised guarantees, such as monotonic reads. A
+//! session is the sequence of calls of one process, up to its first call of unknown outcome.
 
 use std::{fmt, str::FromStr};
 
@@ -116,7 +117,7 @@ impl Guarantee {
             MonotonicWrites => (
                 "writes-out-of-order",
                 "writes seen out of order",
-                "What one session wrote first must not be read after what it wrote later.",
+                "A session's earlier write must not be read after its later write.",
             ),
             WritesFollowReads => (
                 "write-before-its-cause",
@@ -171,6 +172,7 @@ pub struct Sessions {
 }
 
 /// The largest number of witnesses to shrink for each guarantee. A witness is a set of calls that proves a violation.
+/// Shrinking removes the calls that the proof does not need.
 const SHRUNK: usize = 8;
 
 impl Sessions {
@@ -251,7 +253,7 @@ impl Checker<Register> for Sessions {
             return unknown(
                 "sessions/nothing-read",
                 "no read returned a value that identifies its write".to_owned(),
-                "make the workload read, and write each value only once",
+                "add reads to the workload, and write each value only once",
             );
         }
         let counts = [
@@ -260,11 +262,13 @@ impl Checker<Register> for Sessions {
             ("ops", known.ops.len() as u64),
             ("keys", ops.keys.len() as u64),
         ];
-        let mut notes =
-            vec!["a session is a process until its first call of unknown outcome".to_owned()];
+        let mut notes = vec![
+            "a session is the calls of one process, up to its first call of unknown outcome"
+                .to_owned(),
+        ];
         if ops.left_out > 0 {
             notes.push(format!(
-                "{} reads left out: their values were written more than once, or by no call that may have happened",
+                "{} reads left out: their values were written more than once, or never by a call that may have taken effect",
                 ops.left_out
             ));
         }

@@ -1,6 +1,7 @@
 //! Reduces a witness as far as possible. A witness is a set of calls that contradicts a session guarantee, such as monotonic
-//! reads. Removing a call never creates a false violation: fewer calls mean fewer constraints, and a read whose write was removed
-//! is ignored. After each removal, the remaining calls are judged again, and the call is put back if the violation is gone.
+//! reads. Removing a call never creates a false violation: fewer calls mean fewer constraints, and if a write is removed, the
+//! reads that saw its value are ignored. After each removal, the remaining calls are judged again. If the violation is gone, the
+//! removed call is put back.
 
 use std::collections::BTreeMap;
 
@@ -9,8 +10,9 @@ use super::ops::{Known, Op};
 /// The size limit for reducing a witness, in ops (reads and writes). A larger witness is left as it is.
 const MOST: usize = 256;
 
-/// Returns the ops of a minimal set of calls that still contradicts a guarantee. The flag is `false` if the witness was left
-/// unreduced, because it is too large or does not contradict the guarantee by itself.
+/// Returns the ops of a minimal set of calls that still contradicts a guarantee. `find` searches for violations of that guarantee.
+/// The returned flag is `false` if the witness was left unreduced. This happens if the witness is too large, or does not contradict
+/// the guarantee by itself.
 pub(super) fn shrink(
     known: &Known<'_>,
     witness: &[u32],

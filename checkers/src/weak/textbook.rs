@@ -7,7 +7,7 @@ use super::{Guarantee, Guarantee::*, Sessions};
 use crate::{Budget, Checker, Finding, Verdict};
 
 fn findings(drawing: &str, guarantee: Guarantee) -> Vec<Finding> {
-    let history = parse::<Register>(drawing).expect("a good drawing");
+    let history = parse::<Register>(drawing).expect("the drawing can be parsed");
     match Sessions::expecting(guarantee).check(&history, Budget::default()) {
         Verdict::Fail(findings) => findings,
         Verdict::Pass(_) => Vec::new(),
@@ -121,7 +121,7 @@ fn a_session_ends_with_the_first_call_of_unknown_outcome() {
 #[test]
 fn the_verdict_is_unknown_if_no_read_identifies_its_write() {
     let history = parse::<Register>("p0: |--write x 1--| |--write x 1--| |--read x -> 1--|");
-    let history = history.expect("a good drawing");
+    let history = history.expect("the drawing can be parsed");
     let verdict = Sessions::all().check(&history, Budget::default());
     let Verdict::Unknown(cause) = verdict else {
         panic!("{verdict:?}");

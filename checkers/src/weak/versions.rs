@@ -69,7 +69,7 @@ pub(super) fn acyclic(edges: &[Edge]) -> bool {
 /// The largest number of cycles that are compared in the search for a short one.
 const STARTS: usize = 64;
 
-/// Returns the ops of a short cycle: its versions, and the ops that determine their order.
+/// Finds a short cycle. Returns the ops that wrote the versions in the cycle, and the ops that imply the cycle's edges.
 pub(super) fn cycle(edges: &[Edge]) -> Option<Vec<u32>> {
     let rows = rows(edges);
     let mut best: Option<Vec<&Edge>> = None;

@@ -5,9 +5,11 @@
 //! is a cycle in this order, or a session whose reads contradict this order. The definition is in Terry et al., "Session
 //! guarantees for weakly consistent replicated data", 1994, section 3.3.
 //!
-//! The check assumes that each session reads the versions from older to newer, so it also judges monotonic reads. Causal
-//! consistency implies both guarantees. The check is sound. It is complete for violations that involve one key and one reading
-//! session. It takes O(n·k) for n ops in k sessions.
+//! The check assumes that each session reads the versions from older to newer. This is the guarantee *monotonic reads*, so a
+//! violation of that guarantee can fail the check, too. Causal consistency implies both guarantees.
+//!
+//! The check is sound. It is complete for violations that involve one key and one reading session. It takes O(n·k) for n ops in
+//! k sessions.
 
 use super::{
     ops::{FIRST, Known},

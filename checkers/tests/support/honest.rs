@@ -12,7 +12,7 @@ use history::{
 use rand::{RngExt, SeedableRng};
 use rand_pcg::Pcg64Mcg;
 
-/// The properties of a history.
+/// The parameters for generating a history.
 #[derive(Debug, Clone, Copy)]
 pub struct Case {
     pub ops: usize,
@@ -20,13 +20,13 @@ pub struct Case {
     pub keys: i64,
     /// The number of values that a key can have; `None` if all values are distinct.
     pub values: Option<i64>,
-    /// The share of writes and compare-and-sets that have an unknown outcome, in thousandths.
+    /// The probability, in thousandths, that a write or a compare-and-set ends with an unknown outcome.
     pub info: u32,
     /// Whether one read near the end is stale.
     pub stale: bool,
 }
 
-/// A stage in the life of a worker's call.
+/// A stage in the life of a call. Each worker (a simulated client) makes one call at a time.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 enum Step {
     Invoke,

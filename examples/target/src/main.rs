@@ -1,6 +1,6 @@
 //! An example program that extends schism with a database (`dispenser`) and a workload (`tickets`).
 //!
-//! To try them: `tickets run dispenser --lab 1 --workload tickets`.
+//! The program is also named `tickets`. To try it, run `tickets run dispenser --lab 1 --workload tickets`.
 
 mod redis;
 mod tickets;

@@ -43,7 +43,7 @@ impl kit::Product for Product {
         &[("durable", "answers only once the change is on disk")];
 
     fn service(options: Options, nodes: Vec<Node>) -> Result<Service, String> {
-        // Every client connects to the first node, even a client that belongs to another node.
+        // schism assigns a node to each client. This example ignores that node, and connects every client to the first node.
         let first = nodes
             .first()
             .map_or_else(String::new, |node| node.address.clone());
@@ -144,7 +144,8 @@ impl Counter for Client {
     }
 }
 
-/// Lets the client run the workload `tickets`. The body is empty, because that workload only uses a counter and needs no setup.
+/// Lets the client run the workload `tickets`. The body is empty, because that workload needs no setup, and no calls
+/// other than those of a counter.
 impl Speaks<Tickets> for Via<Client> {}
 
 /// The Redis servers, one on each node. Clients only use the first one.

@@ -15,8 +15,8 @@ use schism::{
 pub struct Tickets;
 
 impl Workload for Tickets {
-    // A client draws a number by adding 1 to a counter, which returns the sum. If no operation in `schism::history::ops` fits
-    // your workload, define an `Operation` and a `Codec` of your own.
+    // A client draws a number by adding 1 to a counter. The call returns the counter's new value. If no operation in
+    // `schism::history::ops` fits your workload, define an `Operation` and a `Codec` of your own.
     type Op = Counter;
     type Settings = ();
 
@@ -53,7 +53,7 @@ impl Workload for Tickets {
     }
 }
 
-/// A checker for the order of the numbers. A call must return a larger number than every call that ended before it began.
+/// A checker for the order of the numbers. If call A ended before call B began, B must return a larger number than A.
 struct InOrder;
 
 impl Checker<Counter> for InOrder {

@@ -1,5 +1,5 @@
-//! Tests the helper that makes a node short of memory, processor time or open files. The effect is measured in `/proc`, and each
-//! test uses its own directory and processes.
+//! Tests `schism node pressure`, the helper that uses up a node's memory, processor time or file descriptors. The tests measure
+//! the effect through `/proc`. Each test uses its own directory and processes.
 #![expect(
     clippy::unwrap_used,
     reason = "a panic is the right way to fail a test"
@@ -249,11 +249,12 @@ fn neither_a_limited_process_nor_its_successor_can_open_files() {
     assert!(other.opens(), "other processes must not be affected");
     assert_eq!(place.state("f1"), 1);
 
+    // Simulate a restart of the limited process: a new process, its successor, takes over the pid file.
     let mut successor = Opener::new();
     fs::write(&pid_file, format!("{}\n", successor.child.id())).unwrap();
     eventually("the successor cannot open files", || !successor.opens());
 
-    // Kill the daemon that keeps the limit low: `stop` must also work without it.
+    // Kill the daemon that keeps the limit on open files low. `stop` must restore the limits even if this daemon is dead.
     let keeper = place.pid("f1");
     assert!(
         Command::new("kill")

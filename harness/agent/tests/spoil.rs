@@ -1,7 +1,7 @@
 //! Tests `schism node spoil`, the helper that damages files and restores them. The tests compare every byte.
 //!
-//! The helper divides a file into chunks. A node may only damage the chunks of its own *stripe*: with `"index": 1, "of": 3`, these
-//! are the chunks 1, 4, 7, and so on.
+//! The helper divides a file into chunks. Each node has its own *stripe* of chunks, and must not damage any other chunk. With
+//! `"index": 1, "of": 3`, the stripe consists of the chunks 1, 4, 7, and so on.
 #![expect(
     clippy::unwrap_used,
     reason = "a panic is the right way to fail a test"

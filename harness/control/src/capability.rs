@@ -124,7 +124,7 @@ pub trait System: Send + Sync {
     fn clocks(&self) -> Option<&dyn Clocks> {
         None
     }
-    /// Returns the capability to tell where the data of the system is, if faults may damage the data.
+    /// Returns the capability to tell where the data of the system is. Returns `None` if faults are not allowed to damage the data.
     fn data_files(&self) -> Option<&dyn DataFiles> {
         None
     }
@@ -253,7 +253,7 @@ pub struct Chore {
     pub name: String,
     /// The command that does the task.
     pub run: Command,
-    /// A command that shows whether the task was done: it prints one line, which changes when the task is done.
+    /// A command that shows whether the task was done. It prints one line, and this line differs before and after the task.
     pub look: Command,
 }
 
@@ -371,9 +371,9 @@ pub trait Net: Send + Sync {
     fn reaches_port(&self, _node: &Node, _to: &Node, _port: u16) -> Option<Command> {
         None
     }
-    /// Returns a command that checks whether `node` reaches `to` at this port, or at the port that [`reaches`](Self::reaches)
-    /// uses. A cut must stop the traffic to both ports, so an answer from either port shows that the link is not cut. In other
-    /// respects, the command works like `reaches`. Returns `None` if the links have no ports.
+    /// Returns a command that checks whether `node` reaches `to` at either of two ports: the given port, and the port that
+    /// [`reaches`](Self::reaches) uses. A cut must stop the traffic to both ports, so an answer from either port shows that the link
+    /// is not cut. In other respects, the command works like `reaches`. Returns `None` if the links have no ports.
     fn crosses(&self, _node: &Node, _to: &Node, _port: u16) -> Option<Command> {
         None
     }

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
-/// A command for a node: its words, and what it needs to run.
+/// A command for a node: its words, its input, and the settings for running it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Command {
     /// The program and its arguments.
@@ -66,8 +66,8 @@ impl Command {
         self.deadline = deadline;
         self
     }
-    /// Returns the words that run the command under a timer on the node. The timer kills the command shortly after its
-    /// deadline, even if schism or the connection is gone by then.
+    /// Returns the words that run the command under a timer on the node. The timer kills the command shortly after
+    /// `self.deadline`, even if schism or the connection is gone by then.
     pub(crate) fn under_timer(&self) -> Vec<String> {
         let moment = Duration::from_secs(2);
         let seconds = (self.deadline + moment).as_secs_f64().ceil();

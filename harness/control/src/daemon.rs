@@ -1,6 +1,6 @@
 //! Runs a server in the background on a node, as a daemon, without an init system. A pid file identifies the process.
 //!
-//! The kernel may give the ID of a dead process to a new process. A pid file with only this ID could then name the wrong process.
+//! The kernel may give the ID of a dead process to a new process. A pid file with just the ID could then name the wrong process.
 //! So our pid files contain two numbers: the process ID, and the start time of the process in clock ticks since boot (field 22 of
 //! `/proc/PID/stat`, proc_pid_stat(5)). Together, they identify one process until the machine restarts.
 //!

@@ -28,7 +28,7 @@ pub struct Local {
 }
 
 impl Local {
-    /// Returns this machine as the given node.
+    /// Returns a handle that runs the commands for `node` on this machine.
     pub fn new(node: Node) -> Self {
         Self { node }
     }
@@ -109,7 +109,7 @@ impl Remote for Local {
             |from: mpsc::Receiver<std::io::Result<Vec<u8>>>| match from.recv_timeout(AFTERMATH) {
                 Ok(bytes) => bytes.map_err(reading()),
                 Err(_) => Err(reading()(std::io::Error::other(
-                    "it ended, but something that it started keeps its output open",
+                    "the command ended, but a process that it started keeps the output open",
                 ))),
             };
         let mut output = Output {

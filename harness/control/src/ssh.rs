@@ -21,7 +21,7 @@
 //!
 //! # Retries
 //!
-//! A broken session is thrown away. Its command is retried once on a new session in two cases:
+//! A broken session is thrown away. Its command is retried once on a new session if either of these conditions holds:
 //!
 //! - The command is marked as idempotent.
 //! - The session came from the pool, and broke before the command was sent.

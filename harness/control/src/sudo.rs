@@ -1,14 +1,14 @@
 //! Runs commands as root through sudo.
 //!
-//! Schism has to know whether sudo refused to run a command. The messages of sudo do not show it, because they differ by version
-//! and language. The exit status does not show it either, because it may be the status of the command. So sudo first runs a
-//! one-line shell script, which writes a *mark* to standard error. If the mark is missing, sudo refused, and standard error
-//! contains only the message of sudo.
+//! Schism has to know whether sudo refused to run a command. It cannot rely on sudo's messages, which differ by version and
+//! language. Nor can it rely on the exit status, which may come from either sudo or the command. So sudo runs a one-line shell
+//! script, which writes a *mark* to standard error and then starts the command. If the mark is missing, sudo refused, and standard
+//! error contains only sudo's message.
 //!
 //! A password is sent over standard input, and never as an argument. sudo does not always ask for the password (`NOPASSWD`, or a
 //! cached ticket), and an unread password must not reach the command as input. So schism also sends the mark on standard input,
-//! after the password, and the shell script discards everything up to the mark. Both sudo and read(1) stop reading from a pipe at
-//! the end of a line, so the command gets its whole input.
+//! after the password, and the shell script discards everything up to the mark. The command's own input follows the mark. None of
+//! this input is lost, because neither sudo nor the script's read(1) reads from a pipe beyond the end of the current line.
 
 use crate::Error;
 

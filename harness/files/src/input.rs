@@ -43,7 +43,8 @@ pub fn is_there(path: &Path) -> bool {
     path == Path::new(STANDARD) || fs::metadata(path).is_ok_and(|there| !there.is_dir())
 }
 
-/// Opens a file. Returns `None` if it is empty. A pipe can be opened repeatedly, because its content is kept.
+/// Opens a file. Returns `None` if it is empty. This function can be called repeatedly even for a pipe, because the first call
+/// saves a copy of the pipe's content.
 pub fn open(path: &Path) -> io::Result<Option<Source>> {
     let file = BufReader::with_capacity(BUFFER, plain(path)?);
     let unpacked = unpacked(Box::new(file))?;

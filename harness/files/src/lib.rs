@@ -1,5 +1,5 @@
-//! Reads and writes the files that users name. Input may be plain, compressed or in UTF-16. Output replaces an existing file
-//! atomically where possible.
+//! Reads and writes files at paths that the user has given. An input file may be plain text, compressed, or encoded in UTF-16.
+//! If an output file already exists, it is replaced atomically where possible.
 
 mod input;
 mod output;

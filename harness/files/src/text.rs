@@ -11,10 +11,10 @@ use serde_yaml::{Error, Value};
 
 use crate::input;
 
-/// The greatest depth of nested brackets. The YAML library also refuses deeper nesting, but takes a long time to detect it.
+/// The limit on the nesting depth of brackets. The YAML library also refuses very deep nesting, but takes a long time to detect it.
 const DEEPEST: usize = 100;
 
-/// Reads a whole file. Decompresses it and converts it from UTF-16 if necessary. The result must be valid UTF-8.
+/// Reads a whole file. A compressed file is decompressed, and UTF-16 is converted to UTF-8. Fails if the result is not valid UTF-8.
 pub fn read(path: &Path) -> io::Result<String> {
     let mut bytes = Vec::new();
     if let Some(mut source) = input::open(path)? {
@@ -33,7 +33,7 @@ pub fn read_yaml(path: &Path) -> io::Result<String> {
     match too_deep(&text) {
         None => Ok(text),
         Some(line) => Err(wrong(format!(
-            "line {line}: more than {DEEPEST} brackets are nested"
+            "line {line}: brackets are nested more than {DEEPEST} deep"
         ))),
     }
 }
@@ -63,8 +63,8 @@ fn too_deep(text: &str) -> Option<usize> {
                 (Some(end), _) if byte == end && before != b'\\' => quote = None,
                 (Some(_), _) => {}
                 (None, b'#') if before.is_ascii_whitespace() => break,
-                // Within brackets, a quotation mark begins a string only after one of these characters. Elsewhere it is part of
-                // a word, as in `it's`.
+                // Within brackets, a quotation mark begins a string if it follows a space, `[`, `{`, `,` or `:`. Any other
+                // quotation mark counts as part of a word, as in `it's`.
                 (None, b'"' | b'\'') if open > 0 && b" [{,:".contains(&before) => {
                     quote = Some(byte);
                 }

@@ -1,4 +1,5 @@
 //! Decompresses a zstd file. The file may consist of several frames, but the decoder of the `ruzstd` library reads only one frame.
+//! So this module starts the decoder again for each frame.
 
 use std::io::{self, BufRead, Read};
 

@@ -42,8 +42,8 @@ impl Context {
 /// The answer of a generator: what the scheduler does next.
 #[derive(Debug, Clone, PartialEq)]
 pub enum Next<C> {
-    /// Make this call now, on any of these workers. At least one of them should be free, and the scheduler chooses among them.
-    /// Whoever called [`Generator::next`] must make the call, or return it to its own caller.
+    /// Make this call now, on one of these workers. The scheduler chooses the worker, so at least one of them should be free.
+    /// The code that gets this answer from [`Generator::next`] must not drop it: it must start the call or pass the answer on.
     Call(C, Workers),
     /// Make no call before this time. However, the generator is asked again after every event, and may then return a call earlier.
     NotBefore(Nanos),

@@ -6,7 +6,7 @@
 //! A [`Generator`] is asked for the next call and answers with a [`Next`]. It is a state machine without a clock, a thread, or
 //! a source of randomness. The time and the idle workers are in the [`Context`]. Random choices come from a [`Seed`] that the
 //! generator gets when it is created. The same seed and the same answers of the system under test give the same calls. So a
-//! test can run a generator in virtual time and compare the list of events ([`simulate`]).
+//! test can run a generator in virtual time ([`simulate`]), and compare the resulting events with the expected ones.
 //!
 //! - **An answer is final.** A returned call starts *now*, and the caller of [`Generator::next`] must use it. Many generators
 //!   are combinators: they wrap other generators, called their children. A combinator asks a child for a call only if the call

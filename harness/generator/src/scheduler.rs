@@ -112,8 +112,8 @@ impl<O: Operation, G: Generator<O>> Scheduler<O, G> {
         }
     }
 
-    /// Records the end of a call, and returns the event that was passed to the generator. After the outcome `info` (unknown), the
-    /// worker continues as a new process.
+    /// Records the end of a call as an event. Passes this event to the generator, and also returns it. After the outcome `info`
+    /// (unknown), the worker continues as a new process.
     ///
     /// # Panics
     /// If the worker has no open call. The driver's records would then be wrong, and so would the history.

@@ -10,8 +10,8 @@ use history::{Event, Index, Moment, Nanos, Operation, Outcome, Reason};
 
 use crate::{Generator, Scheduler, Step, Worker};
 
-/// How many times in a row a generator may wait while no call is open. Without open calls, only the time changes. So if the
-/// generator reaches this limit, the simulation assumes that the generator would wait forever.
+/// The limit on how many times in a row a generator may wait while no call is open (begun, but not yet completed). During such a
+/// wait, nothing changes except the time. So if the generator reaches this limit, the simulation assumes an endless wait.
 const STUCK: usize = 100_000;
 
 /// A simulated system: it determines how long a call takes and how it ends.

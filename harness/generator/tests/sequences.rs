@@ -40,7 +40,7 @@ fn show(events: Vec<Event<Register>>) -> String {
 fn on(workers: usize, generator: impl Generator<Register>) -> String {
     show(simulate(workers, generator, perfect(done)))
 }
-/// Returns only the calls, as `time:value`.
+/// Simulates a generator, and returns the start of each call as `time:value`. The ends of the calls are left out.
 fn calls_on(workers: usize, generator: impl Generator<Register>) -> String {
     let all = on(workers, generator);
     let calls = all.split(", ").filter_map(|e| {

@@ -1,5 +1,5 @@
 //! Measures how fast schism reads histories that other programs wrote. Run it with `cargo bench -p schism-history --bench
-//! foreign`. By default, it reads a generated history of about 20 MB. `SCHISM_BENCH_EDN=FILE` makes it read another file.
+//! foreign`. By default, it reads a generated history of about 20 MB. With `SCHISM_BENCH_EDN=FILE`, it reads FILE instead.
 #![allow(
     missing_docs,
     reason = "criterion's macros make undocumented functions"

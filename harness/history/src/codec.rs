@@ -63,8 +63,8 @@ pub trait Codec: Operation {
     fn takes_key(_f: &str) -> bool {
         true
     }
-    /// Returns the object that a call is about, if the objects of the operation are independent. Then linearizability can be
-    /// checked for each object separately (Herlihy & Wing 1990, locality).
+    /// Returns the object that a call is about, if the objects of the operation are independent of each other. With independent
+    /// objects, linearizability can be checked for each object separately (Herlihy & Wing 1990, locality).
     fn key(call: &Self::Call) -> Option<&Key>;
     /// Returns the name of a call's function, as in Jepsen's `:f`. This method runs millions of times, so override it if
     /// encoding a whole call is slow.

@@ -1,9 +1,9 @@
 //! Values from histories that other programs wrote.
 //!
-//! The values have the types of EDN, the data notation of Clojure. Jepsen writes its histories in EDN. The same types serve for
-//! the other formats that schism reads, since those formats have fewer types. A [`Datum`] is only an intermediate form: a parser
-//! produces it, and it is later converted to a call or a result. A datum takes four machine words. Equal names share one
-//! allocation, because a history can repeat a keyword such as `:append` a million times.
+//! The values have the types of EDN, the data notation of Clojure. Jepsen writes its histories in EDN. The other formats that
+//! schism reads need only a subset of these types. A [`Datum`] is only an intermediate form: a parser produces it, and it is later
+//! converted to a call or a result. A datum occupies four machine words. Equal names share one allocation, because a history can
+//! repeat a keyword such as `:append` a million times.
 
 use std::{fmt, sync::Arc};
 
@@ -39,9 +39,9 @@ pub enum Datum {
     List(Vec<Datum>),
     /// A vector: `[1 2]`, or a JSON array.
     Vector(Vec<Datum>),
-    /// A set: `#{1 2}`, in the order of the text.
+    /// A set: `#{1 2}`. The items keep the order that they had in the input.
     Set(Vec<Datum>),
-    /// A map: `{:a 1}`, or a JSON object, in the order of the text.
+    /// A map: `{:a 1}`, or a JSON object. The entries keep the order that they had in the input.
     Map(Vec<(Datum, Datum)>),
     /// A tagged value such as `#inst "2026-01-01"`: the tag without its `#`, and the value.
     Tagged(Box<(Arc<str>, Datum)>),

@@ -7,8 +7,8 @@
 //! ```
 //!
 //! - `pN:` is the process. Write `pN@node:` if the node matters. A process may have several lines.
-//! - One `|` begins a call and the next `|` ends it. Their columns are the times. If one call begins in the column where another
-//!   call ends, the two calls are concurrent.
+//! - One `|` begins a call and the next `|` ends it. The column of each `|` is its time. If one call begins in the column where
+//!   another call ends, the two calls are concurrent.
 //! - Between the two `|` are the function, the key (`_` if there is none) and the value as JSON. If the second word begins with
 //!   `[`, `{` or `"`, it is the value of a call without a key. Dashes and spaces around the text have no meaning.
 //! - After the value comes the outcome. For success, write `ok`, `-> RETURN` or nothing. `RETURN` is JSON or `nil`. The other
@@ -60,7 +60,7 @@ pub fn parse<O: Codec>(drawing: &str) -> Result<History<O>, DrawingError> {
             reason: brief(reason),
         })?;
     }
-    // Sort the beginnings of calls before the ends in the same column: calls that touch are concurrent.
+    // Sort by column. Within a column, the beginnings of calls come before the ends, so calls that touch are concurrent.
     events.sort_by_key(|(column, ends, _)| (*column, *ends));
     let events = events
         .into_iter()
@@ -149,7 +149,7 @@ fn op<O: Codec>(body: &str, closed: bool) -> Result<Op<O>, String> {
     };
     match (closed, ends) {
         (true, false) => return Err("an op that ends in ... must not have a second |".to_owned()),
-        (false, true) => return Err(format!("the op {body:?} needs a second |, or ...")),
+        (false, true) => return Err(format!("the op {body:?} must end in a second | or in ...")),
         _ => {}
     }
     let (asked, returned) = match body.split_once("->").or_else(|| body.split_once('→')) {
@@ -273,7 +273,7 @@ mod tests {
             ),
             (
                 "p0: |-read x",
-                "line 1: the op \"read x\" needs a second |, or ...",
+                "line 1: the op \"read x\" must end in a second | or in ...",
             ),
             (
                 "p0: |-read x ...-|",

@@ -135,8 +135,8 @@ impl FaultSpan {
                 FaultStep::Plan => {}
                 FaultStep::Inject => {
                     span.began = e.time;
-                    // The injection may know more than the plan. For example, a fault aimed at "the leader" is assigned to a node
-                    // only when it is injected.
+                    // The `Inject` event may be more specific than the `Plan` event. For example, if a fault is aimed at "the
+                    // leader", the node is not chosen until the injection.
                     span.what.clone_from(&e.what);
                     span.nodes.clone_from(&e.nodes);
                     span.sides.clone_from(&e.sides);

@@ -1,8 +1,8 @@
 //! The history of a run: all calls, each paired with its completion. A history is built from a record, which is the sequence of
 //! invocations and completions in the run.
 //!
-//! [`History::new`] is the only function that checks whether a record is valid. Code that has a [`History`] can assume that the
-//! history is valid.
+//! A record is validated in one place only: in `Pairing`, which [`History::new`] and the readers of history files use. Code that
+//! has a [`History`] can assume that the history is valid.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -171,7 +171,7 @@ pub(crate) struct Pairing<O: Operation> {
     dense: Vec<State>,
     sparse: BTreeMap<u32, State>,
     last: Option<(Index, Nanos)>,
-    /// The shared reason of all calls whose end was not seen.
+    /// The reason in the `Info` outcome of a call whose end was not seen. All such calls share this value.
     unseen: Reason,
 }
 

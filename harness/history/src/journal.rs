@@ -42,7 +42,7 @@ impl<O: Codec, W: Write> Writer<O, W> {
         Self(Lines::new(out, nodes))
     }
 
-    /// Writes one event. If it completes a call that was never written, returns an error of the kind `InvalidInput`.
+    /// Writes one event. Fails with `InvalidInput` if the event is the end of a call whose beginning was never written.
     pub fn write(&mut self, event: &Event<O>) -> io::Result<()> {
         self.0.write(event, render)
     }
@@ -188,7 +188,7 @@ struct Line<'a> {
     node: Option<Text<'a>>,
 }
 
-/// A string that is borrowed if it has no escapes. Without this type, serde would copy a `Cow` inside an `Option`.
+/// A string that is borrowed if it has no escapes. Without this wrapper, serde would always copy an `Option<Cow<str>>`.
 #[derive(Deserialize)]
 struct Text<'a>(#[serde(borrow)] Cow<'a, str>);
 

@@ -26,9 +26,9 @@ impl<O: Codec, W: Write> Lines<O, W> {
         }
     }
 
-    /// Writes one event. `render` formats the line. It gets the call as well as the event, because some formats repeat the call
-    /// in the line for the call's end. The whole line is written in one step. If the event ends a call that was never written,
-    /// returns an error of the kind `InvalidInput`.
+    /// Writes one event. `render` formats the line. `render` gets the call as well as the event, because some formats repeat the
+    /// call in the line for the call's end. The whole line is written in one step. If the event ends a call whose beginning was
+    /// never written, returns an error of the kind `InvalidInput`.
     pub(crate) fn write(
         &mut self,
         event: &Event<O>,

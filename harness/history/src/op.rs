@@ -10,8 +10,8 @@ use std::{fmt, fmt::Debug, sync::Arc};
 use serde::{Deserialize, Serialize};
 
 /// A family of calls that a client can make, with their results. An example is [`Register`](crate::Register), with `read`,
-/// `write` and `cas`. Most of schism works with any operation, and treats calls as typed values. Only the
-/// [`Codec`](crate::Codec) of an operation converts calls to strings.
+/// `write` and `cas`. Most of schism works with any operation, and treats calls as typed values. Calls are converted
+/// to strings in one place only: the operation's [`Codec`](crate::Codec).
 pub trait Operation: Debug + Clone + PartialEq + Send + Sync + 'static {
     /// A call.
     type Call: Debug + Clone + PartialEq + Send + Sync;

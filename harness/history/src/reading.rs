@@ -8,7 +8,7 @@ use crate::{
     fault::{FaultEvent, FaultStep},
 };
 
-/// The kind of fault whose probes measure clocks.
+/// The name of the clock fault. Its probe, the check that the fault took effect or was healed, measures the nodes' clocks.
 const CLOCK: &str = "clock";
 
 /// One comparison of a node's wall clock with the true time.

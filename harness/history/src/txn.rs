@@ -50,7 +50,7 @@ pub enum TxnOp {
 /// a value in a register. The elements or the value follow the tag.
 #[derive(Clone, Default)]
 pub struct TxnReturn {
-    /// The shared array; `None` if the transaction read nothing.
+    /// The shared array; `None` if the transaction has no reads.
     shared: Option<Arc<Vec<i64>>>,
     start: u32,
     size: u32,
@@ -89,7 +89,7 @@ impl Returned {
         }
     }
 
-    /// Adds a list as the result of the next read. Returns `false` if one of its elements is missing.
+    /// Adds a list as the result of the next read. Stops and returns `false` if `list` yields `None` for an element.
     pub(crate) fn push_list(&mut self, list: impl ExactSizeIterator<Item = Option<i64>>) -> bool {
         self.0.push(list.len() as i64);
         self.0.reserve(list.len());
@@ -311,7 +311,7 @@ fn describe(call: &TxnCall, ret: Option<&TxnReturn>) -> String {
     call.0.iter().map(step).collect::<Vec<_>>().join(", ")
 }
 
-/// Writes `nothing`, `7` or `[1 2 3]`. Shows only the length and the end of a long list.
+/// Writes `nothing`, `7` or `[1 2 3]`. For a long list, writes the number of omitted elements and then the last eight elements.
 impl fmt::Display for Seen<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         const SHOWN: usize = 8;
@@ -371,7 +371,7 @@ fn steps(value: Option<&RawValue>) -> Result<Vec<(TxnStep, Value)>, String> {
     Ok(steps.into_iter().map(|s| (s.0, s.1)).collect())
 }
 
-/// A step, and the value in its written form: what was written, or what a read found.
+/// A parsed step, and the third element of the step's JSON array: the value to append or write, or the result of a read.
 struct Step(TxnStep, Value);
 
 enum Value {
@@ -418,7 +418,7 @@ impl<'de> Deserialize<'de> for Step {
 #[derive(Deserialize)]
 struct Text<'a>(#[serde(borrow)] Cow<'a, str>);
 
-/// A key, with its own deserializer. An untagged enum would need a buffer for parsing, and this type needs none.
+/// A key with a custom deserializer. Deserializing a key as an untagged enum would buffer the input; this deserializer does not.
 struct KeyText(Key);
 
 impl<'de> Deserialize<'de> for KeyText {

@@ -223,7 +223,7 @@ fn formats_are_detected_from_their_first_lines() {
     }
 }
 
-/// Parses a history in the format of the isolation checker Plume or AWDIT. Returns each transaction as a string, such as
+/// Parses a history in the format of Plume or of AWDIT, two isolation checkers. Returns each transaction as a string, such as
 /// `Process(0) [[:w 1 2] [:r 3 4]]`.
 fn transactions(text: &str) -> Result<Vec<String>, String> {
     let ops = foreign::Reader::new(Format::Plume, text.as_bytes());

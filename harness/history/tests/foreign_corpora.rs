@@ -146,7 +146,8 @@ fn apply(text: &mut Vec<u8>, damage: Damage) {
     }
 }
 
-/// Reads and converts a text in all formats. Checks that every error has a position in the text.
+/// Parses the same text once as each format, and converts it to a register history. Checks that every error has a position in
+/// the text.
 fn survives(text: &[u8]) -> Result<(), TestCaseError> {
     let lines = text.split(|b| *b == b'\n').count() as u64;
     for format in [

@@ -65,8 +65,8 @@ fn as_edn<O: Codec>(history: &History<O>) -> String {
     String::from_utf8(writer.into_inner()).unwrap()
 }
 
-/// Returns a history as a journal. Histories are compared in this form because a journal has the names of nodes, not their ids.
-/// The ids may change in a round trip, because they depend on the order in which the nodes are first named.
+/// Returns a history as text in schism's journal format. The tests compare histories in this format, because it identifies nodes
+/// by name and not by id. The ids may change in a round trip, because they depend on the order in which the nodes first appear.
 fn as_journal<O: Codec>(history: &History<O>) -> String {
     let mut writer = journal::Writer::new(Vec::new(), history.nodes().clone());
     for event in history.events() {

@@ -54,7 +54,8 @@ pub struct LabConfig {
     pub name: String,
     /// The number of nodes, from 1 to [`MAX_NODES`].
     pub nodes: u8,
-    /// The run directory of the lab: state, keys, logs. `up` creates it, and `down` removes it.
+    /// The run directory of the lab, which holds its state, keys and logs. It is created when the lab is brought up (`up`), and
+    /// removed when the lab is taken down (`down`).
     pub dir: PathBuf,
     /// The storage for the data of nodes.
     pub storage: Storage,
@@ -178,7 +179,7 @@ pub(crate) fn address(number: u8) -> Ipv4Addr {
     Ipv4Addr::new(10, 77, 0, number)
 }
 
-/// The address from which a lab is controlled.
+/// The address of this machine in a lab's network. Schism connects to the nodes from this address.
 pub(crate) const CONTROL: Ipv4Addr = Ipv4Addr::new(10, 77, 0, 254);
 
 #[cfg(test)]

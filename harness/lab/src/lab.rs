@@ -28,8 +28,8 @@ use crate::{
 /// How long to wait for a lab to end after its supervisor (the process that runs the lab) was killed. All processes of the lab
 /// end with the supervisor.
 pub(crate) const GONE: Duration = Duration::from_secs(10);
-/// The timeout of a request to the supervisor. The slowest request boots a node, perhaps after waiting for a crash of the same
-/// node.
+/// The timeout of a request to the supervisor. The slowest request boots a node. It may first have to wait until an earlier
+/// request has finished crashing that node.
 const REQUEST: Duration = BOOT
     .saturating_add(CRASH)
     .saturating_add(Duration::from_secs(5));

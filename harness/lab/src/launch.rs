@@ -1,6 +1,6 @@
 //! Starts a process in new Linux namespaces, as their first process (PID 1).
 //!
-//! A process cannot enter a new PID namespace itself: only its children start there. So the new PID 1 must be started by
+//! A process that creates a PID namespace stays outside it: only its children start there. So the new PID 1 must be started by
 //! another process, the launcher. Both processes run this program in the same hidden mode, which is a subcommand that users
 //! never call. The launcher creates the new namespaces, starts the program again inside them, and exits. It does not just fork,
 //! because a fork without exec is not safe in Rust.
@@ -69,7 +69,7 @@ pub(crate) fn parse(args: &[OsString]) -> Option<(Step, PathBuf, &[OsString])> {
 }
 
 /// Creates new namespaces and moves the calling process into them. A new PID namespace is the exception: the caller stays outside,
-/// and its next child enters it. Only launchers call this function; they have a single thread.
+/// and its next child enters the namespace. Only launchers call this function, and a launcher has a single thread.
 pub(crate) fn leave(flags: UnshareFlags) -> io::Result<()> {
     assert!(
         !flags.contains(UnshareFlags::FILES),
@@ -80,8 +80,8 @@ pub(crate) fn leave(flags: UnshareFlags) -> io::Result<()> {
     unsafe { rustix::thread::unshare_unsafe(flags) }.map_err(io::Error::from)
 }
 
-/// Makes sure that processes started from here do not inherit the caller's open files, such as a lock or a pipe. These processes
-/// outlive the caller, and would keep the files open. Only launchers call this function; they have a single thread.
+/// Makes sure that the caller's children do not inherit its open files, such as a lock or a pipe. The children outlive the
+/// caller, and would keep the files open. Only launchers call this function, and a launcher has a single thread.
 pub(crate) fn close_inherited_on_exec() -> io::Result<()> {
     for entry in fs::read_dir("/proc/self/fd")?.flatten() {
         let number = entry

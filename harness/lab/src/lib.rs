@@ -17,8 +17,8 @@
 //! nothing is left to clean up, not even after `kill -9`.
 //!
 //! An *owned* lab lives only as long as its owner, the process that created it: the supervisor ends when a pipe from the owner
-//! closes. (The parent-death signal would not work. It is sent when the *thread* that forked ends, and thread pools end idle
-//! threads.)
+//! closes. (Linux's parent-death signal, `PR_SET_PDEATHSIG`, would not work. The kernel sends it as soon as the *thread* that
+//! started the supervisor ends, even if the owner lives on. Thread pools do end their idle threads.)
 //!
 //! The host's network namespace never gets a link, a route or a firewall rule. A process that wants to reach the nodes calls
 //! [`Lab::enter_network`] first.

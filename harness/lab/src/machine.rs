@@ -30,18 +30,19 @@ use crate::{
     sshd,
 };
 
-/// The longest time from the start of a node until its sshd answers.
+/// The time limit for booting a node. The boot is complete when the node's sshd answers.
 pub(crate) const BOOT: Duration = Duration::from_secs(20);
-/// The longest time until the processes of a killed node are gone.
+/// The longest time to wait until the processes of a killed node are gone.
 pub(crate) const CRASH: Duration = Duration::from_secs(10);
-/// The timeout for an sshd to send its banner. After that, the state of the node is [`NodeState::Mute`].
+/// The longest time to wait for the banner of a node's sshd. If no banner arrives, the state of the node is [`NodeState::Mute`].
 const GREETING: Duration = Duration::from_secs(1);
 
 /// A node, either running or down.
 pub(crate) struct Machine {
     dir: RunDir,
     number: u8,
-    /// The first process of the node; `None` if it is known to have ended. Locked while the node starts or stops.
+    /// The first process of the node, which is PID 1 in the node's PID namespace. `None` before the first boot, or if the process is
+    /// known to have ended. The mutex is locked while the node starts or stops.
     first: Mutex<Option<Pid>>,
     /// Whether the node has restarted itself: its first process has ended, and the supervisor must boot the node again.
     restarting: AtomicBool,

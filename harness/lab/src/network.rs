@@ -15,8 +15,8 @@ use crate::{
 };
 
 /// Returns the commands that create the bridge, in the supervisor's namespace. The bridge forwards packets immediately: it has no
-/// spanning tree and no listening phase. Its MAC address is fixed. Otherwise the bridge would take the lowest address of its
-/// ports, and that address changes when nodes start and stop.
+/// spanning tree and no listening phase. Its MAC address is fixed. Otherwise the bridge would use the lowest of its ports' MAC
+/// addresses, and the lowest address changes when nodes start and stop.
 pub(crate) fn bridge() -> String {
     format!(
         "link set lo up\n\
@@ -45,9 +45,9 @@ pub(crate) fn interface(number: u8) -> String {
 
 /// Returns the commands that connect the supervisor's end of a node's link to the bridge. They run in the supervisor's namespace.
 ///
-/// These commands also give the bridge the node's MAC address, just as the commands of [`interface`] give the node the bridge's
-/// address. Otherwise, each side would ask for the other's address by ARP. The request would be lost during the few milliseconds
-/// that a port needs to come up, and ARP retries only after a whole second.
+/// These commands also add the node's MAC address to the bridge's neighbour table. Likewise, the commands of [`interface`] add the
+/// bridge's MAC address to the node's table. Otherwise, each side would ask for the other's address by ARP. The request would be
+/// lost during the few milliseconds that a port needs to come up, and ARP retries only after a whole second.
 pub(crate) fn plug(number: u8) -> String {
     let address = address(number);
     format!(

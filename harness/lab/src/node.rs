@@ -1,4 +1,4 @@
-//! Starts and runs one node of a lab. A lab is a cluster on this machine whose nodes are isolated by Linux namespaces.
+//! Starts and runs one node of a lab. A lab is a cluster on this machine, in which Linux namespaces isolate the nodes.
 //!
 //! A launcher creates the node's namespaces and network interface, and starts the node's first process (PID 1). The first process
 //! creates the node's files, and drops the capabilities that could affect the host. After that, it keeps an sshd running and, like
@@ -35,7 +35,8 @@ use crate::{
 
 /// The name of a hidden subcommand of `schism node`. Users never call it.
 pub(crate) const MODE: &str = "lab-init";
-/// The shortest normal lifetime of an sshd. If an sshd exits sooner, its restart is delayed for the rest of this time.
+/// The shortest normal lifetime of an sshd. If an sshd exits sooner, the next one starts only once this much time has passed
+/// since the previous start.
 const SHORT_LIFE: Duration = Duration::from_millis(100);
 
 /// The messages that a node's launcher and its first process send to the supervisor, the process that manages the lab. The two
@@ -49,8 +50,8 @@ pub(crate) enum Said {
     Ready,
 }
 
-/// Runs the hidden subcommand `node lab-init`; `args` are the arguments after these words. Only the supervisor of a lab starts this
-/// subcommand.
+/// Runs the hidden subcommand `node lab-init`. `args` are the arguments that follow `lab-init` on the command line. Only the
+/// supervisor of a lab starts this subcommand.
 pub fn node_init_main(args: &[OsString]) -> ExitCode {
     let done = match launch::parse(args) {
         Some((step, dir, [number])) => number_of(number).and_then(|number| match step {
@@ -90,7 +91,7 @@ fn start(dir: &Path, number: u8) -> Result<(), LabError> {
         UnshareFlags::NEWNS | UnshareFlags::NEWNET | UnshareFlags::NEWUTS | UnshareFlags::NEWIPC;
     launch::leave(namespaces).map_err(LabError::io("creating namespaces for", &name))?;
     sethostname(name.as_bytes()).map_err(LabError::io("naming", &name))?;
-    // This must happen before the PID namespace is created, or `ip` would become its first process.
+    // Run `ip` before the PID namespace is created. Otherwise, `ip` would become the first process of that namespace.
     ip(&network::interface(number))?;
     let mut first = ourselves(Path::new(SELF), MODE, Step::Run, dir);
     first.arg(number.to_string());

@@ -34,7 +34,7 @@ pub fn preflight() -> Vec<Missing> {
         missing.push(Missing {
             what: "CAP_SYS_ADMIN or CAP_NET_ADMIN".into(),
             why: "to create namespaces and mounts",
-            fix: "run it outside of this container, or start the container with `docker run --privileged`".into(),
+            fix: "run schism outside of this container, or start the container with `docker run --privileged`".into(),
         });
     }
     let filesystems = fs::read_to_string("/proc/filesystems").unwrap_or_default();

@@ -32,7 +32,7 @@ pub(crate) fn raise_limits() -> io::Result<()> {
             .map(|current| current.max(maximum.map_or(OPEN_FILES, |most| most.min(OPEN_FILES))));
         setrlimit(Resource::Nofile, Rlimit { current, maximum })
     };
-    // Only CAP_SYS_RESOURCE can raise the hard limit, and many containers lack it.
+    // Raising the hard limit needs CAP_SYS_RESOURCE, which many containers lack. If that fails, raise only the soft limit.
     raise(now.maximum.map(|most| most.max(OPEN_FILES))).or_else(|_| raise(now.maximum))
 }
 

@@ -85,7 +85,8 @@ fn stat(pid: u32) -> io::Result<Option<(char, u64)>> {
     }
 }
 
-/// Parses fields 3 and 22 of proc_pid_stat(5). Field 2, the name, may contain anything, so counting starts after it.
+/// Parses fields 3 (the state) and 22 (the start time) of proc_pid_stat(5). Field 2 is the name in parentheses, and may contain
+/// any character. So the fields are counted from the last `)`.
 fn parse_stat(text: &str) -> Option<(char, u64)> {
     let (_, behind) = text.rsplit_once(')')?;
     let mut fields = behind.split_ascii_whitespace();

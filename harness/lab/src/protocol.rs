@@ -1,6 +1,6 @@
 //! The messages between the processes of a lab, which is a cluster of namespaces on this machine. Each message is one line of
-//! JSON. The lab's supervisor process reports its start on its standard output, and answers requests on a Unix socket in the
-//! lab's *run directory*, which holds the lab's state, keys and logs.
+//! JSON. While the lab starts, its supervisor process writes progress reports to standard output. The supervisor also answers
+//! requests on a Unix socket. The socket is in the lab's *run directory*, which holds the lab's state, keys and logs.
 
 use std::{
     io::{self, Read},
@@ -14,7 +14,7 @@ use rustix::{
 };
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
 
-/// A message that the supervisor sends during startup to the creator of the lab.
+/// A progress report during startup. The supervisor sends it to the process that creates the lab.
 #[derive(Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub(crate) enum Report {
@@ -77,7 +77,7 @@ pub(crate) fn parse<T: DeserializeOwned>(line: &[u8]) -> io::Result<T> {
     serde_json::from_slice(line).map_err(io::Error::other)
 }
 
-/// A reader of lines that never waits longer than a deadline.
+/// A line reader that never waits past a deadline.
 pub(crate) struct Lines<R> {
     source: R,
     buffer: Vec<u8>,

@@ -1,5 +1,5 @@
 //! Reserves the run directories of labs, and removes the remains of dead labs. A lab is a cluster of namespaces on this machine.
-//! Any process that finds a dead lab locks its directory and cleans it up. Only files that belong to a lab are removed.
+//! Any process that finds a dead lab locks the lab's directory and cleans it up. Only files that belong to a lab are removed.
 
 use std::{
     ffi::OsString,
@@ -22,7 +22,7 @@ use crate::{
     rundir::{CHARTER, MARKER, RunDir, make_private},
 };
 
-/// The longest wait for the lock of a lab. It is longer than a lab needs to start or to fail.
+/// The time limit for acquiring the lock of a lab. A lab that is starting either succeeds or fails in less time than this.
 const LOCK: Duration = Duration::from_secs(40);
 
 /// The result of claiming a run directory.
@@ -114,8 +114,8 @@ impl RunDir {
         }
     }
 
-    /// Removes the lab's data on disk, if there is any. This also works if the run directory was in memory and did not survive a
-    /// restart of the machine.
+    /// Removes `store`, the lab's data directory on disk, if its marker file names this run directory. No file in the run
+    /// directory is needed for this. So it also works if the run directory was in memory and was lost when the machine restarted.
     fn remove_store(&self, store: &Path) -> Result<(), LabError> {
         match fs::read(store.join(MARKER)) {
             Ok(owner) if owner == self.path().as_os_str().as_bytes() => {

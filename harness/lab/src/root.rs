@@ -41,7 +41,7 @@ const DEVICES: [&str; 8] = [
 ];
 /// The path of the schism executable on a node, where some faults run it. `nemesis/src/upload.rs` must use the same path.
 const PROGRAM: &str = "usr/lib/schism/schism";
-/// The files in `/proc` that would affect the host's kernel.
+/// The files in `/proc` that would give a node access to the host's kernel. On a node, `/dev/null` is mounted over each of them.
 const MASKED: [&str; 3] = ["sysrq-trigger", "kmsg", "kcore"];
 
 /// Creates the root of a node and moves this process there.
@@ -90,7 +90,8 @@ pub(crate) fn assemble(
     Ok(())
 }
 
-/// Mounts the overlay. Returns its path, and whether this is the first boot of the node. The node's changes survive in `upper`.
+/// Mounts the overlay. Returns its path, and whether this is the first boot of the node. The node's changes to files are
+/// stored in the directory `upper` under `disk`, where they survive a reboot.
 fn overlay(disk: &Path) -> Result<(PathBuf, bool), LabError> {
     let [upper, work, root] = ["upper", "work", "root"].map(|part| disk.join(part));
     let first_boot = !disk.exists();

@@ -48,11 +48,11 @@ impl RunDir {
     pub(crate) fn socket(&self) -> PathBuf {
         self.0.join("control.sock")
     }
-    /// Returns the key pair for all logins.
+    /// Returns the path of the SSH key for all logins.
     pub(crate) fn client_key(&self) -> PathBuf {
         self.0.join("client_key")
     }
-    /// Returns the key pair of every node's sshd.
+    /// Returns the path of the host key, which the sshd of every node uses.
     pub(crate) fn host_key(&self) -> PathBuf {
         self.0.join("host_key")
     }
@@ -127,7 +127,7 @@ impl RunDir {
         }
     }
 
-    /// Returns the last lines of a log, for an error.
+    /// Returns the last lines of a log, to be quoted in an error message.
     pub(crate) fn tail(&self, who: &str) -> String {
         let text = fs::read(self.log(who)).unwrap_or_default();
         tail(&String::from_utf8_lossy(&text))

@@ -1,5 +1,5 @@
-//! Configures sshd for the nodes of a lab. A lab is a cluster of namespaces on this machine. Every lab gets new keys. The
-//! configuration is the same on every node, and does not depend on the host's own sshd.
+//! Configures sshd for the nodes of a lab. A lab is a cluster of namespaces on this machine. Every lab gets a new host key
+//! and a new client key. The configuration is the same on every node, and does not depend on the configuration of the host's sshd.
 //!
 //! Logins must be quick, and sshd must accept many logins at once. For speed, the key exchange is plain curve25519, with which a
 //! login takes about 0.15 s. With OpenSSH's default key exchange it takes 0.4 s, and a lab does not need the post-quantum

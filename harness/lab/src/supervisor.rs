@@ -212,7 +212,7 @@ impl Supervisor {
             })
     }
 
-    /// Ends the lab, removes its data on disk, and does not return. The kernel removes the rest.
+    /// Ends the lab, removes its data on disk, and exits this process. The kernel then removes the lab's namespaces.
     fn end(&self) -> ! {
         kill_everyone();
         if self.config.storage == Storage::Tmpfs {

@@ -1,5 +1,5 @@
-//! Measures the cost of the harness itself: how many calls per second it can make and record in the journal on disk. The client
-//! does nothing.
+//! Measures the cost of the harness itself: how many calls per second it can make while it records each call in the journal on
+//! disk. The client does nothing.
 //!
 //! Run it with `cargo bench -p schism-runner [-- OPS]`. It prints the throughput, the processor time per call, and the peak of
 //! resident memory. It uses no benchmark framework, because it measures one long run and its memory, and not many short runs.

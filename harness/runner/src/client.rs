@@ -1,5 +1,6 @@
 //! The interface between the runner and the system under test, which is called the target. To add a target, implement the
-//! traits [`Client`] and [`Target`], usually through the crate `kit`. [`Clients`] is a target for clients of any type.
+//! traits [`Client`] and [`Target`], usually through the crate `kit`. [`Clients`] is a ready-made `Target` that opens clients of
+//! any type.
 
 use std::{fmt, future::Future, pin::Pin, sync::Arc};
 

@@ -8,7 +8,7 @@ use tokio::time::Instant;
 
 /// The clock of a run, which shows the time since the run began. Copies of the clock show the same time.
 ///
-/// The clock uses tokio's time, which is the operating system's monotonic clock, except in tests that pause it.
+/// The clock uses tokio's time. That is the operating system's monotonic clock, unless a test pauses tokio's time.
 #[derive(Debug, Clone, Copy)]
 pub struct RunClock {
     origin: Instant,

@@ -68,7 +68,7 @@ impl CutOff {
 pub(crate) struct Patience(watch::Receiver<Cut>);
 
 impl Patience {
-    /// Waits until the deadline of a call that begins now. Returns sooner if the node is cut off.
+    /// Waits until it is time to give up a call that begins now. The wait lasts for `deadline`, or less if the node is cut off.
     pub(crate) async fn end(&mut self, deadline: Duration) {
         let began = Instant::now();
         loop {

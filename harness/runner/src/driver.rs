@@ -2,7 +2,7 @@
 //! carries out these decisions in real time.
 //!
 //! The driver's task polls the [`Scheduler`], and sends the calls to the workers. It also decides when a phase of the run must
-//! stop. Each worker is a task of its own, which makes the calls and sends back their outcomes. The workers themselves record
+//! stop. Each worker runs in a separate task, makes the calls, and sends back their outcomes. The workers themselves record
 //! the start and end of each call in the log (`log.rs` explains why the order of the log can be trusted). So a busy driver
 //! never makes the recorded duration of a call longer.
 //!
@@ -119,11 +119,11 @@ impl<O: Operation, T: Target<O>> Driver<O, T> {
         Ok(driver)
     }
 
-    /// Runs a phase to its end. The phase ends when the generator is done, when `stop` is requested, or when `cap` has passed.
-    /// The method then waits until all open calls have ended and all recorded events have reached the sinks.
+    /// Runs a phase to its end. The phase ends when the generator is done, when `stop` is requested, or when the phase has lasted
+    /// for `cap`. The method then waits until all open calls have ended and all recorded events have reached the sinks.
     ///
-    /// Await this method in a spawned task, and not directly in `block_on`. Tokio runs the future in `block_on` outside its
-    /// worker threads, which makes every message between the driver and a worker slower.
+    /// Await this method in a spawned task, and not directly in `block_on`. A future that is passed to `block_on` does not run on
+    /// one of tokio's own threads. That would slow down every message between the driver and a worker.
     pub async fn run(
         &mut self,
         generator: Boxed<O>,
@@ -294,7 +294,7 @@ impl<O: Operation, T: Target<O>> Driver<O, T> {
             process,
             outcome,
         } = done;
-        // Ignore the late outcome of a worker that was given up.
+        // Ignore an outcome that arrives after the driver has given up the call.
         if self.desks[worker].busy.take_if(|p| *p == process).is_none() {
             return;
         }

@@ -10,7 +10,7 @@ pub struct Limits {
     /// The longest time to open a connection. After that, the call that needs the connection ends as `fail`, since it was not
     /// sent.
     pub connect_deadline: Duration,
-    /// The threshold for a stall. If calls are open but none of them ends for this long, the runner reports a stall.
+    /// The threshold for a stall. The runner reports a stall if this much time passes in which calls are open but none ends.
     pub stall: Duration,
 }
 

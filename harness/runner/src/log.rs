@@ -17,8 +17,8 @@
 //! One way to meet these conditions is to collect events with their times from many threads, and to sort them. Sorting needs a
 //! buffer for reordering, and a rule for events that have a time but have not arrived yet. Neither is needed if one step
 //! determines both the time and the position of an event. Here, an event therefore gets its time *inside* the critical section
-//! that appends it to the log. So the order of the positions is the order of the times, and the events that were taken from the
-//! log are always a prefix of what happened.
+//! that appends it to the log. So the order of the positions is the order of the times, and the events that the log has passed on
+//! so far are always a prefix of what happened.
 //!
 //! Condition 1 holds because a worker calls its client only after [`Log::invoke`] has returned. Condition 2 holds because
 //! the worker calls [`Log::complete`] only after its client has returned. Condition 3 follows from the first two, since the
@@ -43,7 +43,8 @@
 //!
 //! A thread called the recorder passes the events to the sinks. It takes the log's whole buffer every 20 ms, or earlier if the
 //! buffer is large. If the sinks are too slow, for example because of a slow disk, the buffer grows. While the buffer has more
-//! than [`FULL`] entries, the driver gives the workers no new calls. Open calls are never delayed, and no event is dropped.
+//! than [`FULL`] entries, the workers get no new calls from the driver (the part of the runner that hands out the calls). Open
+//! calls are never delayed, and no event is dropped.
 
 use std::{
     mem,

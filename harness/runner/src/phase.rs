@@ -27,7 +27,8 @@ pub struct PhaseSummary {
     pub ending: Ending,
     /// The number of calls for each outcome.
     pub outcomes: Outcomes,
-    /// The number of calls that the runner abandoned after the deadline because the client was blocking its thread.
+    /// The number of calls that the runner abandoned. A call is abandoned if its client is still blocking the thread after the
+    /// call's deadline.
     pub abandoned: usize,
 }
 

@@ -96,7 +96,7 @@ fn record<O: Operation>(log: &Log<O>, mut sinks: Vec<Box<dyn Sink<O>>>) -> Resul
         let now = log.clock().now();
         sinks.iter_mut().for_each(|s| note(s.tick(now)));
         for answer in waiting {
-            // An error only means that the caller no longer waits.
+            // Sending fails if the caller has stopped waiting for the answer. That is harmless.
             let _ = answer.send(());
         }
     }

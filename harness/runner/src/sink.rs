@@ -19,8 +19,8 @@ pub trait Sink<O: Operation>: Send + 'static {
     fn event(&mut self, event: &Event<O>);
     /// Receives a notice, such as the warning that no call has ended for a while.
     fn notice(&mut self, _at: Nanos, _notice: &Notice) {}
-    /// Receives the position that the system itself gives to an answer, such as a revision number. `completed` is the event
-    /// that ended the call.
+    /// Receives the position of a call's answer in the tested system's own order of changes, such as a revision number.
+    /// `completed` is the index of the event that ended the call.
     fn revision(&mut self, _completed: Index, _revision: i64) {}
     /// Does periodic work, such as writing to the disk. The sinks' thread calls this method after every batch of events, and about
     /// every 20 ms while no events arrive. An error stops the current phase of the run: a run must not continue unrecorded.
@@ -44,7 +44,7 @@ pub struct SinkError {
 }
 
 impl SinkError {
-    /// Returns an error of the file system.
+    /// Creates a `SinkError` whose cause is an I/O error.
     pub fn io(what: impl Into<String>, source: io::Error) -> Self {
         Self {
             what: what.into(),
@@ -81,7 +81,7 @@ pub enum Notice {
         /// The reason.
         reason: String,
     },
-    /// A call was abandoned because its client is blocking its thread, and did not return even after the deadline.
+    /// A call was abandoned because it did not return even after its deadline. The client is blocking the thread that it runs on.
     Abandoned {
         /// The node that the client talks to.
         node: NodeId,

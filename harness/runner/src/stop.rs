@@ -9,7 +9,7 @@
 //! 1. The driver starts no new calls. Calls that are waiting for a connection end immediately, since nothing was sent.
 //! 2. The driver waits for the calls that were sent, because their answers are evidence. It waits until shortly after each
 //!    call's deadline.
-//! 3. If a call has still not returned, the client must be blocking the worker's thread, and cannot be interrupted. The call is
+//! 3. If a call has still not returned, its client is blocking the worker's thread and cannot be interrupted. The call is
 //!    recorded as `info` (outcome unknown), and the worker is replaced.
 //! 4. All recorded events are delivered to the sinks. Only then does [`Driver::run`](crate::Driver::run) return.
 //!

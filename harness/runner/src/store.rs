@@ -133,7 +133,7 @@ impl Error {
     }
 }
 
-/// The directory for the records of suites. A suite is a number of runs that were made together.
+/// The directory for the records of suites. A suite is a set of runs that one command started.
 const SUITES: &str = "suites";
 
 /// A directory of runs.
@@ -287,8 +287,8 @@ impl Store {
         }
     }
 
-    /// Replaces the text of the index by the result of `make`, which gets the old text. If a run ends in the meantime, it waits
-    /// and adds its line afterwards.
+    /// Replaces the text of the index by the result of `make`, which gets the old text. A run that ends during the replacement
+    /// waits for the lock on the index, and then appends its line to the new text.
     pub fn replace_index(&self, make: impl FnOnce(String) -> String) -> Result<(), Error> {
         let _lock = lock_index(&self.root)?;
         let text = make(self.index()?);

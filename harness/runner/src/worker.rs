@@ -5,8 +5,9 @@
 //! A worker reports the outcome of every call. The outcome `fail` needs proof that the call did not happen: either the client
 //! says so, or no client could be opened to send the call. Every other problem after the call was sent (no answer before the
 //! deadline, a client that panics) is `info`: the call may have taken effect, or may still do so. After `info`, the worker drops
-//! the client, because a late answer must not be mistaken for the answer to a later call. The worker then continues as a new
-//! process. (A process is a logical caller, which makes one call after another. The worker acts for one process at a time.)
+//! the client, because a late answer must not be mistaken for the answer to a later call. The worker then continues under a new
+//! process number. (Here a *process* is a logical caller, which makes one call after another. The worker acts for one process at
+//! a time.)
 //!
 //! # Connections
 //!

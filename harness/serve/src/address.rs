@@ -25,7 +25,8 @@ pub struct Address {
 }
 
 impl Address {
-    /// Creates the address from the values of the options. An address that other machines can reach needs a token.
+    /// Creates the address from the values of `--host`, `--port` and `--token`. Fails if other machines can reach the address
+    /// and there is no token.
     pub fn new(host: &str, port: u16, token: Option<Token>) -> Result<Self, Error> {
         let bare = host.strip_prefix('[').and_then(|h| h.strip_suffix(']'));
         let ip = match bare.unwrap_or(host) {
@@ -75,7 +76,8 @@ impl fmt::Debug for Token {
 }
 
 impl Token {
-    /// Creates a token from the value of `--token`: `auto`, `file:PATH` or `env:NAME`, but never the secret itself.
+    /// Creates a token from the value of `--token`, which must be `auto`, `file:PATH` or `env:NAME`. Passing the secret itself as
+    /// the value is an error.
     pub fn from_option(option: &str) -> Result<Self, Error> {
         if option == "auto" {
             return Self::random();

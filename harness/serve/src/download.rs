@@ -2,9 +2,9 @@
 //!
 //! A thread reads the folder and packs it. The packed bytes go into a short queue. The thread waits while the queue is
 //! full, so a huge run needs no more memory than a small one. If the client disconnects, the queue closes and the thread
-//! ends. Only files and folders are packed, and symbolic links are never followed. If a link replaces a file or folder
-//! just before it is opened, `O_NOFOLLOW` makes the open fail. If a file grows while it is packed, the archive contains
-//! only the bytes that the file had at first.
+//! ends. Only files and folders are packed, and symbolic links are never followed. A file or folder may be replaced by a link
+//! just before the thread opens it. In that case, `O_NOFOLLOW` makes the open fail. If a file grows while it is packed, the
+//! archive contains only the bytes that the file had at first.
 
 use std::{
     fs::File,
@@ -64,7 +64,7 @@ pub(crate) async fn download(
             chunk: Vec::with_capacity(CHUNK),
         };
         let packed = pack(&run.path, &run.id, &mut queue).and_then(|()| queue.flush());
-        // The error ends the connection, so that an incomplete archive does not look complete.
+        // Put the error into the queue. The server then aborts the connection, so that an incomplete archive does not look complete.
         if let Err(error) = packed {
             let _ = queue.send.blocking_send(Err(error));
         }

@@ -2,9 +2,9 @@
 //! `text/plain`, whatever its name. A binary file is sent as a download, which browsers save and do not show.
 //!
 //! A report is sent with this program's own content security policy, not with the one in the file, because a forged
-//! report could contain a forged policy. The policy allows only the script of this version of schism. So if another
-//! version wrote the report, the report's interactive timeline does not work until `schism check RUN` writes the report
-//! again.
+//! report could contain a forged policy. The program's policy allows only one script: the one that this version of
+//! schism puts into reports. So if another version wrote the report, the report's interactive timeline does not work
+//! until `schism check RUN` writes the report again.
 
 use std::{
     fs::File,

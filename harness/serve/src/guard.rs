@@ -4,10 +4,11 @@
 //! against three attacks by such a page:
 //!
 //! - The page normally cannot read the answers, because this server allows no other origins. But the owner of the other site
-//!   could make a name of that site resolve to this machine (DNS rebinding). Browsers would then treat this server as part of the
+//!   could make one of its host names resolve to this machine (DNS rebinding). Browsers would then treat this server as part of the
 //!   other site. So when the server listens on a loopback address, the `Host` header of each request must name this machine.
-//! - The page could request hundreds of archives or streams. So the server refuses all requests from other sites, except when the
-//!   user follows a link to a page (`Sec-Fetch-Site`; W3C, "Fetch Metadata Request Headers").
+//! - The page could request hundreds of archives or streams. So the server refuses requests that other sites cause. The only
+//!   exception is a user who follows a link to one of this server's pages. The header `Sec-Fetch-Site` shows whether another site
+//!   caused a request (W3C, "Fetch Metadata Request Headers").
 //! - The page could show a page of this server in a frame, and trick the user into clicking there. So the server tells browsers
 //!   never to show its pages in a frame.
 //!
@@ -101,7 +102,7 @@ fn decide(address: &Address, method: &Method, uri: &Uri, headers: &HeaderMap) ->
     if comes_from_elsewhere(headers) && !is_link_to_page(uri, headers) {
         return Decision::Refuse(
             StatusCode::FORBIDDEN,
-            "Other sites may only link to pages on this server.",
+            "Other sites may link to pages on this server, but may not make other requests.",
         );
     }
     let Some(token) = &address.token else {
@@ -131,7 +132,7 @@ fn decide(address: &Address, method: &Method, uri: &Uri, headers: &HeaderMap) ->
     }
 }
 
-/// Returns true if the request names this machine.
+/// Returns true if the request is addressed to `localhost` or to a loopback address.
 fn is_for_this_machine(uri: &Uri, headers: &HeaderMap) -> bool {
     let mut hosts = headers.get_all(header::HOST).into_iter();
     let (Some(host), None) = (hosts.next(), hosts.next()) else {
@@ -154,7 +155,7 @@ fn is_local(authority: &str) -> bool {
         || port
             .strip_prefix(':')
             .is_some_and(|p| p.parse::<u16>().is_ok());
-    // Any port is accepted, because ssh may forward another port to the server.
+    // Any port is accepted, because the browser may reach the server through an ssh tunnel that listens on a different port.
     port && (name.eq_ignore_ascii_case("localhost")
         || name
             .parse::<IpAddr>()

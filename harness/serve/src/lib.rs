@@ -11,9 +11,9 @@
 //!
 //! The server defends against two attackers:
 //!
-//! - *A page of another site in the same browser* (`guard.rs`). No request changes anything, other sites may only link to
-//!   pages here, and no page can be shown in a frame. To prevent DNS rebinding, a server that listens on loopback also refuses
-//!   any request whose `Host` is not a name of this machine.
+//! - *A page of another site in the same browser* (`guard.rs`). No request changes anything, and no page can be shown in a frame.
+//!   Other sites may link to pages here, but may not make any other kind of request. To prevent DNS rebinding, a server that
+//!   listens on loopback also refuses any request whose `Host` is not a name of this machine.
 //! - *A hostile system under test*, whose output may appear in any file. Files are sent as `text/plain`, or as pages whose
 //!   content security policy allows only the script with a known hash. In addition, the kernel ensures that no request opens a
 //!   file outside the folder (`jail.rs`).

@@ -1,7 +1,7 @@
 //! Shows a run in progress, as server-sent events (WHATWG HTML, "Server-sent events").
 //!
-//! Each client has a task of its own. Twice a second, the task reads the lines that were added to the run's files. It
-//! sends them in pieces, and sends a piece only after the client has read the previous one. So a slow client delays
+//! Each client has a task of its own. Twice a second, the task reads the lines that were added to the run's files. The task
+//! sends these lines in pieces, and sends a piece only after the client has read the previous one. So a slow client delays
 //! only itself. A client that reads nothing for [`PATIENCE`] is disconnected. The run is not affected by the clients
 //! that watch it.
 //!
@@ -13,7 +13,7 @@
 //! ```
 //!
 //! The id of an event has the form `EVENTS.LOG`: how many bytes of `events.jsonl` and how many of `log.txt` were sent
-//! so far. A client that reconnects with an id continues there. A new client gets the last part of each file.
+//! so far. A client that reconnects with an id resumes at these two offsets. A new client gets the last part of each file.
 
 use std::{fs::File, io::Read, sync::Arc, time::Duration};
 
@@ -166,7 +166,7 @@ impl Place {
     }
 }
 
-/// The position of one client in one run.
+/// The state of one client's stream: the run that the client watches, and how much of the run's files was read and sent.
 struct Watch {
     server: Arc<Server>,
     run: RunEntry,
@@ -240,7 +240,7 @@ impl Watch {
         self.read_events(&mut step);
         self.read_log(&mut step);
         if step.more {
-            // Send the picture only after all events are read. An earlier picture would be out of date and make the page flicker.
+            // Send the picture only after all events are read. If sent sooner, it would be out of date and make the page flicker.
             return step;
         }
         if let Some(state) = self

@@ -1,4 +1,4 @@
-//! The current state of a run, as its page in the browser shows it. It is computed from the events in `events.jsonl`
+//! The current state of a run, as shown on the run's page in the browser. The state is computed from the events in `events.jsonl`
 //! and the numbers in `state.json`.
 //!
 //! The whole state is sent whenever it changes, so that a browser that has just connected or reconnected is up to date. The
@@ -120,8 +120,8 @@ impl Picture {
     }
 }
 
-/// Limits the size of data that other programs wrote, so that a page can show it. Removes control characters from its
-/// texts.
+/// Limits the size of data that other programs wrote, so that a page can show the data. Also removes control characters
+/// from all strings in the data.
 pub(crate) fn tamed(value: Value) -> Value {
     fn tame(value: Value, depth: usize) -> Value {
         match value {

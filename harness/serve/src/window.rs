@@ -1,11 +1,10 @@
 //! Reads a part of a run's history: all events between two moments. The history is in a file called the journal, which
 //! can be very large.
 //!
-//! The journal is sorted by time, and no two events have the same time (`runner::log`). So the beginning of a part is
-//! found by binary search. From there, lines are read until the requested end time or the limit [`MOST_BYTES`]. If
-//! more events remain, the answer contains the position of the next line. The client sends this position as `after` to
-//! get the next part. The server never loads or caches the whole file, so the cost of a request hardly depends on the
-//! file's size.
+//! The module `runner::log` ensures that the journal is sorted by time, and that no two events have the same time. So the beginning
+//! of a part is found by binary search. From there, lines are read until the requested end time or the limit [`MOST_BYTES`].
+//! If more events remain, the answer contains the position of the next line. The client sends this position as `after` to get the
+//! next part. The server never loads or caches the whole file, so the cost of a request hardly depends on the file's size.
 
 use std::{
     fs::File,
@@ -32,7 +31,7 @@ use crate::{Server, broken, files, not_found, refusal};
 const LIMIT: usize = 1_000;
 /// The greatest number of events in a part.
 const MOST: usize = 10_000;
-/// The greatest number of bytes in a part. Any one event fits, because `LONGEST` is no larger than this.
+/// The greatest number of bytes in a part. A part always has room for one event, because `LONGEST` does not exceed this limit.
 const MOST_BYTES: u64 = 1 << 20;
 /// The greatest length of a line. Longer lines are skipped, and counted as unreadable.
 const LONGEST: u64 = 1 << 20;
@@ -63,7 +62,7 @@ struct Window {
     events: Vec<Box<RawValue>>,
     /// The position that the client sends as `after` to get the remaining events. `None` if no events remain.
     next: Option<u64>,
-    /// The number of lines that are too long or not events.
+    /// The number of lines that were skipped, because they are too long or cannot be parsed as an event.
     unreadable: u64,
     /// The size of the journal in bytes.
     size: u64,
@@ -254,7 +253,7 @@ impl Lines {
             };
             match time {
                 Some(time) if time < from => before = start.max(before + 1),
-                // If the line is unreadable, also continue in the first half. Starting to read too early cannot miss an event.
+                // Continue in the first half. This is safe even if the line is unreadable: starting too early misses no event.
                 _ => beyond = middle,
             }
         }
@@ -276,7 +275,7 @@ mod tests {
         file
     }
 
-    /// Returns the line of event `i`: its time is `10 i`, and its length depends on `i`.
+    /// Returns the line of event `i`: its time is `10 * i`, and its length depends on `i`.
     fn event(i: u64) -> String {
         let padding = "x".repeat((i * 7919 % 301) as usize);
         format!(

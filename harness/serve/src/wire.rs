@@ -1,8 +1,8 @@
 //! The TCP listener of the web server. It limits the number of connections, and closes idle ones.
 //!
-//! A connection is closed if nothing could be sent on it for a minute. This happens if the client stops reading, sends its request
-//! very slowly, or sends no request. While the server streams a run in progress, it sends a keep-alive every few seconds. So
-//! a streaming connection is closed only if the client stops reading.
+//! The server closes a connection after a minute in which it could send nothing to the client. This happens if the client stops
+//! reading, sends its request very slowly, or sends no request. While the server streams a run in progress, it sends a keep-alive
+//! every few seconds. So a streaming connection is closed only if the client stops reading.
 
 use std::{
     io,

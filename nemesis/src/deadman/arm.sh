@@ -1,12 +1,15 @@
-# Registers an undo with the dead-man's timer. An undo is a script that heals a fault; it is read from standard input. The timer is
-# a shell loop on the node, which runs all undos if schism dies. This script also starts the loop if the loop is not running yet.
+# Registers an undo with the dead-man's timer. An undo is a script that heals a fault. The timer is a shell loop that runs on the
+# node and executes all undos if schism dies. This script also starts the loop if the loop is not running yet.
 #
 # $1 is the name of the timer, and $2 is its lease (how many seconds it waits for a heartbeat from schism). $3 is the name of the
-# undo, and $4 is the source code of the loop.
+# undo, and $4 is the source code of the loop. The source code of the undo comes from standard input.
 #
-# Exits with 75 if the lease has run out, because it is then too late for a new undo. No undo can be missed: the loop first creates
-# a marker file when the lease runs out, and then looks for undos. This script first stores the undo, and then looks for the marker.
-# So either the loop finds the undo, or this script finds the marker.
+# schism prepends place.sh to this script. place.sh sets `dir` to the timer's directory, and defines two functions: `beat` records a
+# heartbeat, and `late` exits with status 75.
+#
+# Exits with 75 if the lease has run out, because it is then too late for a new undo. No undo can be missed. When the lease runs
+# out, the loop first creates the marker file `expired`, and then looks for undos. This script first stores the undo, and then looks
+# for the marker. So either the loop finds the undo, or this script finds the marker.
 umask 077
 # Try twice, because another timer that is exiting right now may remove the parent directory that all timers share.
 for try in 1 2; do

@@ -25,7 +25,7 @@ while :; do
     [ $((now - beat)) -ge "$lease" ] && break
     sleep 1
 done
-# This file tells arm.sh, which registers undo scripts, that it is too late to register another one.
+# Create the file `expired`. It tells arm.sh, which registers undo scripts, that no more scripts can be registered.
 : >"$dir/expired"
 limit=
 command -v timeout >/dev/null 2>&1 && limit='timeout 60'

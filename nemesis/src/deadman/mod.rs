@@ -37,7 +37,7 @@ const LAST: &str = "00000000";
 /// The timers on the nodes of a run. A run whose processes end with schism has no timers.
 pub struct DeadMan(Option<Arc<Timers>>);
 
-/// A handle that ends the timers of a run that failed or was stopped before its first fault.
+/// A handle that ends the timers if a run never reaches its first fault, because the run failed or was stopped.
 pub struct UnusedTimers(Option<Arc<Timers>>);
 
 struct Timers {

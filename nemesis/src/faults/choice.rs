@@ -164,7 +164,8 @@ pub(super) fn nodes<'a>(
         .collect())
 }
 
-/// Checks that a majority remains if this node is also impaired. If no other fault is in force, any node may be impaired.
+/// Checks that impairing `node` would still leave a working majority. The check always passes if `node` is already impaired. It also
+/// passes if no node is impaired yet, unless a partition lets each node reach only a bare majority.
 pub(super) fn affordable(view: &View<'_>, node: &str) -> Result<(), Skip> {
     let impaired = view.impaired();
     let alone = impaired.is_empty() && !view.tight;

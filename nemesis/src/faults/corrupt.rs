@@ -65,8 +65,8 @@ pub struct Corrupt {
     /// The age of the old version that overwrites a chunk ([`Damage::Stale`]). The default is three seconds.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub age: Option<Time>,
-    /// Whether the process is killed before the damage and restarted afterwards. A restart also exposes damage to data that the
-    /// process reads only at startup.
+    /// Whether the process is killed before the damage and restarted afterwards. The process reads some data only at
+    /// startup, so damage to that data has no effect without a restart.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub restart: bool,
 }
@@ -89,10 +89,10 @@ impl Fault for Corrupt {
     fn about(&self) -> About {
         About {
             does: "damages the data of a node on its disk: flips bits, truncates a file, or overwrites data with an old version \
-                   or with data from another place; no chunk is damaged on all nodes",
+                   or with data from another place; the same chunk is never damaged on all nodes",
             needs: "root, and a target that says where its data is",
             verified: "the damaged bytes are read back",
-            healed: "bytes that are still as the fault left them are restored; the process runs",
+            healed: "damaged bytes are restored unless they have been rewritten since; the process runs",
         }
     }
     fn check(&self, case: &mut Case<'_>) {

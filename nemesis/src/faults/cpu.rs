@@ -1,5 +1,5 @@
-//! Starves nodes of CPU time, with one busy thread for each CPU. To other nodes, the delays look like a slow network. To the
-//! starved node, they look like jumps in time.
+//! Starves nodes of CPU time, with one busy thread for each CPU. The processes of a starved node are delayed. To other nodes, these
+//! delays look like a slow network. To the starved node, they look like jumps in time.
 
 use serde::{Deserialize, Serialize};
 use serde_json::json;
@@ -37,7 +37,7 @@ impl Fault for Cpu {
             does: "burns CPU time on a node with one thread per processor",
             needs: "root; nodes that share a machine share its processors, too",
             verified: "the processor time that the threads use, from /proc",
-            healed: "the process with these threads is gone",
+            healed: "the process that burned CPU time is gone",
         }
     }
     fn check(&self, case: &mut Case<'_>) {

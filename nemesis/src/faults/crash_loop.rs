@@ -1,5 +1,6 @@
-//! Makes processes crash repeatedly. While the fault is in force, a loop on the node kills them with SIGKILL and starts them
-//! again. So each recovery is interrupted by the next crash, and the other nodes cannot rely on a node that has just returned.
+//! Makes the processes of a node crash repeatedly. While the fault is in force, a loop on that node kills the processes with
+//! SIGKILL and starts them again. So each recovery is interrupted by the next crash, and the other nodes cannot rely on a node
+//! that has just returned.
 
 use std::time::Duration;
 
@@ -36,8 +37,8 @@ const LONGEST: Duration = Duration::from_secs(900);
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct CrashLoop {
-    /// The possible targets. Each injection chooses one of them. By default, these are a random node and the leader (if the
-    /// system has one).
+    /// The ways to select the affected nodes. Each injection uses one of them. The default list has a random node, and the leader
+    /// if the system has one.
     #[serde(
         default,
         deserialize_with = "one_or_many",

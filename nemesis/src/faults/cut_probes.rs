@@ -20,7 +20,8 @@ const MOST_PROBES: usize = 30;
 const DISCARD: u16 = 9;
 
 /// Returns the nodes whose processes must be running for a probe between `nodes` to get an answer. The result is all of `nodes`
-/// if the system cuts its links itself, or if any node of the cluster is a container. Otherwise, the result is empty.
+/// in two cases: if the system under test cuts links inside its own processes, or if any node of the cluster is a container.
+/// Otherwise, the result is empty.
 pub(super) fn needs(view: &View<'_>, nodes: &[&Node]) -> Vec<String> {
     if view.own_links || view.net.is_some_and(|net| net.ends_with_processes()) {
         nodes.iter().map(|n| n.name.clone()).collect()
@@ -35,7 +36,7 @@ pub(super) fn needs(view: &View<'_>, nodes: &[&Node]) -> Vec<String> {
 /// In three cases, such an attempt does not prove a cut:
 /// - Across a one-way cut, the attempt fails in both directions, since either the packets or the answers are lost.
 /// - If the cut rejects packets instead of dropping them, the sender takes the refusal for an answer from the receiver.
-/// - For protocols other than TCP, the receiver need not answer.
+/// - For protocols other than TCP, the receiver may stay silent even if the link works.
 ///
 /// In these cases, the attempt only serves to send packets, and the proof is the number of packets that the receiver has dropped.
 ///

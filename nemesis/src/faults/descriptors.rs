@@ -1,6 +1,6 @@
 //! Prevents processes from opening more files. prlimit(2) lowers each process's limit on open files to the number of files that
-//! it has open. So the next attempt to open a file, connect or accept a client fails with EMFILE. If a process closes files, its
-//! limit is lowered again. The effect is like that of a file descriptor leak, but no other program is affected.
+//! it has open. So the next attempt to open a file, open a connection or accept a client fails with EMFILE. If a process closes
+//! files, its limit is lowered again. The effect is like that of a file descriptor leak, but no other program is affected.
 
 use serde::{Deserialize, Serialize};
 use serde_json::json;

@@ -1,7 +1,7 @@
 //! The fault that makes a disk full, read-only or slow, or makes it return errors. A FUSE filesystem (`schism node fuse`) is
-//! mounted over the data directories of the system under test, and fails or delays reads, writes and syncs. Users can choose
-//! the affected files and the probability of failure. Many programs handle a failed fsync incorrectly (Rebello et al., "Can
-//! Applications Recover from fsync Failures?", ATC 2020).
+//! mounted over the data directories of the system under test. This filesystem delays reads, writes and syncs, or makes them
+//! fail. Users can choose the affected files and the probability of failure. Many programs handle a failed fsync incorrectly
+//! (Rebello et al., "Can Applications Recover from fsync Failures?", ATC 2020).
 //!
 //! To verify the fault, a probe tries one of the affected operations on a test file next to the data. Undoing the fault also
 //! restarts the node's process if the fault has made it crash.
@@ -29,8 +29,8 @@ const DELAY: u64 = 100;
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Disk {
-    /// The possible targets. Each injection chooses one of them. By default, these are a random node and the leader (if the
-    /// system has one).
+    /// The possible targets. Each injection chooses one of them. By default, an injection chooses between a random node and the
+    /// leader (if the system has one).
     #[serde(
         default,
         deserialize_with = "one_or_many",
@@ -58,8 +58,10 @@ pub struct Disk {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub delay: Option<Time>,
     /// Whether unsynced writes are kept after a failed fsync, so that the next fsync stores them. If false, the writes are dropped,
-    /// and later fsyncs succeed without them. This option matters only if `how` is set. Without `how`, the writes are always kept,
-    /// because dropping them can break a system for good. For example, etcd cannot restart after losing acknowledged data.
+    /// and later fsyncs report success without storing them.
+    ///
+    /// This option matters only if `how` is set. Without `how`, the writes are always kept, because dropping them can break a system
+    /// permanently. For example, etcd cannot restart after losing acknowledged data.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub keep_unsynced: bool,
 }
@@ -124,7 +126,7 @@ impl Trouble {
 impl Fault for Disk {
     fn about(&self) -> About {
         About {
-            does: "makes the disk with a node's data full, read-only or slow, or fails its reads, writes or syncs, for all files or some",
+            does: "makes a node's data disk full, read-only or slow, or fails its reads, writes or syncs, for all files or some",
             needs: "root, /dev/fuse on the nodes, and a target that says where its data is",
             verified: "an affected operation fails or is slow on a test file next to the data; a failure rate below 0.7 % may be missed",
             healed: "nothing fails any more; the process runs",
@@ -204,8 +206,8 @@ impl Disk {
             Some(error) => rule.push(option("error", error)),
             None => rule.push(option("delay", &delay.to_string())),
         }
-        // Dropping changes after a failed sync can break a system for good. So the changes are kept unless the user asks to drop
-        // them, by setting `how` without `keep_unsynced`.
+        // Dropping unsynced writes after a failed sync can break a system permanently. So they are dropped only if the user has set
+        // `how` and has not set `keep_unsynced`.
         if self.keep_unsynced || self.how.is_empty() {
             rule.push(option("failed-sync", "keep"));
         }

@@ -1,5 +1,5 @@
 //! The disk-full fault: one file takes all the free space of the filesystem that holds a node's data. To protect other programs,
-//! the fault refuses to fill the root filesystem, or any filesystem with more than `most` MiB free.
+//! the fault refuses to fill the root filesystem. It also refuses any filesystem with more free space than the option `most` allows.
 
 use std::time::Duration;
 
@@ -26,7 +26,7 @@ mark=$1
 shift
 for data; do rm -f "$data/.schism-fill-$mark" || exit 1; done
 "#;
-/// Prints the free space of the fullest filesystem, in KiB.
+/// Prints the free space, in KiB, for the data directory that has the least. The arguments are the data directories.
 const LOOK: &str = r#"
 least=
 for data; do

@@ -1,5 +1,6 @@
-//! Freezes processes with the kernel's control groups, as if their container or virtual machine were suspended. Unlike SIGSTOP,
-//! freezing stops a process and all its descendants at the same moment, and notifies neither these processes nor their parents.
+//! Freezes processes, as if their container or virtual machine were suspended. The fault uses the kernel's control groups for this.
+//! Unlike SIGSTOP, freezing stops a process and all its descendants at the same moment, and notifies neither these processes nor
+//! their parents.
 
 use control::{Command, Node};
 use serde::{Deserialize, Serialize};

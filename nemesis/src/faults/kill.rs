@@ -17,8 +17,8 @@ use crate::{
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Kill {
-    /// The possible targets. Each injection chooses one of them. By default, the targets are a random node and the leader (if
-    /// the system has one).
+    /// The possible targets. Each injection chooses one of them. By default, it chooses between a random node and the
+    /// leader (if the system has one).
     #[serde(
         default,
         deserialize_with = "one_or_many",

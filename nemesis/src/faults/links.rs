@@ -39,7 +39,8 @@ impl Links {
         Self::keeping(size, |a, b| (a < left) == (b < left))
     }
 
-    /// Cuts the links between the nodes before the middle node and the nodes after it. The middle node keeps all its links.
+    /// Cuts all links between two groups: the nodes before the middle node, and the nodes after it. The middle node keeps all its
+    /// links.
     pub(super) fn bridge(size: usize) -> Self {
         let middle = size / 2;
         Self::keeping(size, |a, b| {
@@ -63,7 +64,7 @@ impl Links {
             return None;
         }
         let neighbours = size / 2;
-        // A node needs `neighbours` links for a majority, and keeps half of them on each side. If `neighbours` is odd, the
+        // A node needs `neighbours` links for a majority. Half of them go left, and half go right. If `neighbours` is odd, the
         // remaining link goes to the node exactly opposite on the circle. If `size` is odd too, there is no opposite node, so
         // the number of links on each side is rounded up instead.
         let (each_side, opposite) = match (neighbours % 2, size % 2) {

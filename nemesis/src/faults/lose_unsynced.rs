@@ -22,8 +22,8 @@ use crate::{
     plan::{About, Action, Expect, Fault, Plan, Skip, View},
 };
 
-/// Writes two test files in each data directory, and syncs only one of them. Then kills the process with the command `$3`, and
-/// drops the unsynced data of each directory with the command `$4`. The remaining arguments are the directories.
+/// Writes two test files in each data directory, and syncs only one of them. Then runs the command `$3` to kill the process, and
+/// the command `$4` to drop the unsynced data of each directory. The remaining arguments are the directories.
 const APPLY: &str = r#"
 mark=$1 survive=$2 kill=$3 lose=$4
 shift 4

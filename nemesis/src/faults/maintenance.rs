@@ -1,5 +1,5 @@
-//! Runs routine maintenance on a healthy system, as an operator would: compacts the system's history, or rewrites its database.
-//! Meanwhile, the node may be slow or not answer, and clients may ask for history that was just removed.
+//! Runs routine maintenance on a healthy system, as an operator would: compacts away old versions of the data, or rewrites the
+//! database. Meanwhile, the node may be slow or not answer, and clients may ask for a version that was just removed.
 
 use control::Command;
 use rand::{SeedableRng, seq::IndexedRandom};
@@ -17,16 +17,17 @@ use crate::{
     plan::{About, Action, Expect, Fault, Plan, Skip, View},
 };
 
-/// A script that does the maintenance. Its arguments are `MARK LOOK RUN`. `MARK` is the name of the fault on the node, and `LOOK` is
-/// a command whose output the maintenance should change. The script saves this output, and then runs the maintenance command `RUN`.
+/// A script that does the maintenance. Its arguments are `MARK QUERY RUN`. `MARK` is the name of the fault on the node. `RUN` is the
+/// maintenance command, and `QUERY` is a command that should print something different after the maintenance. The script first
+/// runs `QUERY` and saves its output, and then runs `RUN`.
 const APPLY: &str = r#"
 dir=/run/schism/maintenance
 mkdir -p "$dir" || exit 1
 sh -c "$2" >"$dir/$1" || exit 1
 sh -c "$3"
 "#;
-/// A script that checks whether the maintenance had an effect. It takes the first two arguments of `APPLY`, runs the second
-/// argument as a command, and compares the output with the output that `APPLY` saved.
+/// A script that checks whether the maintenance had an effect. Its arguments are `MARK QUERY`, as for `APPLY`. The script runs
+/// `QUERY` again, and compares the output with the output that `APPLY` saved.
 const LOOK: &str = r#"
 note=/run/schism/maintenance/$1
 now=$(sh -c "$2") || exit 1

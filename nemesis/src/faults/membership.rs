@@ -4,8 +4,8 @@
 //! A change of membership may take effect although its request timed out. (Jepsen's `nemesis/membership.clj` remembers such
 //! changes until their result is visible.) So the fault first records the planned removal in a file on the node, and only then
 //! requests the removal. If the file exists, healing completes the removal, even if the request seemed to fail. Healing then adds
-//! the node as a new member. The node must not keep its old identity: without its data, it would have forgotten the promises that
-//! it made under that identity, such as its votes, and could break them.
+//! the node as a new member. The node must not keep its old identity. Under that identity, the node made promises, such as
+//! votes. With its data gone, the node has forgotten these promises and could break them.
 
 use std::time::Duration;
 
@@ -31,7 +31,9 @@ dir=/var/lib/schism-membership
 mkdir -p "$dir" && : >"$dir/$1" && sync -f "$dir/$1" || exit 1
 sh -c "$2"
 "#;
-/// Completes the removal and adds the member again. Arguments: `MARK REMOVE ADD JOIN`.
+/// Completes the removal and adds the member again. Arguments: `MARK REMOVE ADD JOIN`. `MARK` and `REMOVE` are the same as for
+/// `APPLY`. `ADD` is the shell command that makes the other members count the node as a member again. `JOIN` is the shell command
+/// that starts the node without its data.
 const UNDO: &str = r#"
 dir=/var/lib/schism-membership
 [ -e "$dir/$1" ] || exit 0
@@ -60,7 +62,7 @@ pub struct Membership {
 impl Fault for Membership {
     fn about(&self) -> About {
         About {
-            does: "removes members from the cluster, and adds them again with no data of their own",
+            does: "removes members from the cluster, and adds them back without their data",
             needs: "root, and a target whose members can leave and join, with its tools on the nodes",
             verified: "the others no longer list the member",
             healed: "the others list the member again, and it serves clients",

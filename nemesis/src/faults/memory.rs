@@ -1,6 +1,6 @@
 //! Puts nodes under memory pressure. A helper process allocates and uses so much memory that the kernel must shrink its caches
-//! and swap out idle processes. The helper never takes more than `MemAvailable` in `/proc/meminfo`, which includes reclaimable
-//! caches. If memory runs out anyway, the kernel kills the helper first.
+//! and swap out idle processes. The helper takes at most the amount that `/proc/meminfo` reports as `MemAvailable`. This amount
+//! includes reclaimable caches. If memory runs out anyway, the kernel kills the helper first.
 
 use serde::{Deserialize, Serialize};
 use serde_json::json;
@@ -34,7 +34,7 @@ impl Fault for Memory {
         About {
             does: "takes the given amount of memory on a node, but never more than is free",
             needs: "root; nodes that share a machine share its memory, too",
-            verified: "the memory that is resident, from /proc",
+            verified: "/proc shows how much of the memory is resident",
             healed: "the process that held the memory is gone",
         }
     }

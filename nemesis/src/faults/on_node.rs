@@ -1,4 +1,4 @@
-//! Helpers for faults on single nodes. The helpers name the files and processes that a fault creates on a node, join several
+//! Helpers for faults that act on individual nodes. The helpers choose names for a fault's files and processes, join several
 //! commands into one, and measure the effect of the fault.
 
 use control::{Command, Node, quote};
@@ -64,12 +64,12 @@ pub(super) fn effect(node: &Node, command: Command, during: Expect, after: Expec
     }
 }
 
-/// Expects any number above zero.
+/// Expects the command of a probe to print a number above zero.
 pub(super) fn some() -> Expect {
     Expect::Between(1, i64::MAX)
 }
 
-/// Expects zero.
+/// Expects the command of a probe to print `0`.
 pub(super) fn none() -> Expect {
     Expect::Prints("0".into())
 }

@@ -13,7 +13,7 @@ use crate::{
     plan::{Action, Ask, Expect, Plan, Probe, Role, Skip, View},
 };
 
-/// Adds two things to a plan: the actions that cause these effects on the links, and the probes that measure the effects.
+/// Adds two things to a plan: the actions that apply `effects` to the links, and the probes that measure those effects.
 pub(super) fn shape(
     mut plan: Plan,
     view: &View<'_>,
@@ -69,7 +69,7 @@ fn slow(effect: &Effect) -> Slow {
 }
 
 /// Returns the probes. Up to `MOST_PROBES` affected links are measured, each with a round trip that uses both directions of the
-/// link. Some unaffected links are measured too, and must not change.
+/// link. Up to `MOST_INSIDE` unaffected links are measured too. They must not show the delay or loss of the first affected link.
 fn probes(view: &View<'_>, effects: &Effects) -> Result<Vec<Probe>, Skip> {
     let nothing = Effect::default();
     let of = |a: usize, b: usize| effects.get(&(a, b)).unwrap_or(&nothing);
@@ -91,6 +91,8 @@ fn probes(view: &View<'_>, effects: &Effects) -> Result<Vec<Probe>, Skip> {
     Ok(all)
 }
 
+/// Returns the probes for the link between nodes `a` and `b`. `ways` has the effect in each direction. The probes expect these
+/// effects during the fault, unless `role` is `Role::Inside`, which marks an unaffected link.
 fn measures(view: &View<'_>, (a, b): (usize, usize), ways: [&Effect; 2], role: Role) -> Vec<Probe> {
     let (from, to) = (&view.nodes[a], &view.nodes[b]);
     let added: u128 = ways.iter().map(|e| e.delay.as_millis()).sum();

@@ -29,7 +29,7 @@ use crate::{
 #[serde(deny_unknown_fields, default, rename_all = "kebab-case")]
 pub struct Packets {
     /// The possible targets; each injection chooses one. If the list is empty, the choices are one node, a minority, all nodes,
-    /// and the leader (if the system has a leader).
+    /// and the leader (if the system has a leader). With fewer than three nodes, these choices exclude a minority and all nodes.
     #[serde(
         deserialize_with = "one_or_many",
         skip_serializing_if = "Vec::is_empty"
@@ -59,7 +59,7 @@ pub struct Packets {
     /// Whether the checksums of corrupted packets are recomputed, so that only the system under test can notice the damage.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub undetected: bool,
-    /// The highest rate, such as `1mbit`.
+    /// The bandwidth limit, such as `1mbit`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub rate: Option<Rate>,
     /// Whether only packets to the target nodes are affected, and not those from them.
@@ -67,7 +67,8 @@ pub struct Packets {
     pub one_way: bool,
 }
 
-/// The default delay for reordering. Packets can only overtake others that are delayed.
+/// The delay that is used if `reorder` is set without `delay`. Reordering needs a delay, because a packet can overtake another
+/// packet only if that other packet is delayed.
 const REORDER_DELAY: Duration = Duration::from_millis(10);
 /// The longest allowed delay. A longer one would exceed most timeouts, including that of the probe that verifies the fault.
 const LONGEST: Duration = Duration::from_secs(1);

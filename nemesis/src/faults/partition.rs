@@ -42,13 +42,15 @@ pub struct Partition {
     /// Whether packets at the cut are dropped or refused.
     #[serde(default, skip_serializing_if = "How::is_drop")]
     pub how: How,
-    /// The affected TCP and UDP ports, both as source and as destination. Empty means all packets.
+    /// The affected TCP and UDP ports. A packet is affected if its source port or its destination port is in the list. An empty
+    /// list means all packets.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub ports: Vec<u16>,
     /// The affected protocol: tcp, udp or icmp. The default is all protocols.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub protocol: Option<Protocol>,
-    /// The interval at which the links alternate between cut and working. By default, they are cut all the time.
+    /// The interval for flapping: the links are cut for this long, then work for this long, and so on. By default, the links stay
+    /// cut until the fault is healed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub flap: Option<Time>,
 }
@@ -81,7 +83,7 @@ impl Fault for Partition {
             does: "cuts links between nodes, so that packets are dropped silently",
             needs: "nftables or iptables on the nodes and root, or a system that cuts its links itself",
             verified: "connections across the cut fail, those within each side succeed, and packets are counted as dropped",
-            healed: "its own table or chain is removed, and every link is seen to work",
+            healed: "schism's firewall table or chain is removed, and probes show that every link works",
         }
     }
     fn check(&self, case: &mut Case<'_>) {

@@ -1,5 +1,5 @@
-//! A fault that stops processes with SIGSTOP, and resumes them with SIGCONT. To its peers, a paused node looks dead. When it
-//! resumes, it believes that no time has passed, and uses leases that have long expired.
+//! A fault that stops processes with SIGSTOP, and resumes them with SIGCONT. To its peers, a paused node looks dead. When the
+//! node resumes, it continues as if no time had passed, and may rely on leases that have long expired.
 
 use serde::{Deserialize, Serialize};
 
@@ -17,8 +17,8 @@ use crate::{
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Pause {
-    /// The possible targets. Each injection chooses one of them. The default targets are a random node and the leader (if the
-    /// system has one).
+    /// The ways to choose the affected nodes. Each injection uses one entry of the list. By default, the entries are a random node
+    /// and, if the system has one, the leader.
     #[serde(
         default,
         deserialize_with = "one_or_many",

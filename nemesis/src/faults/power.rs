@@ -1,13 +1,15 @@
 //! The fault that cuts the power of a node: all its processes end at once, the contents of memory are lost, and the node boots
 //! again with its old disk. The system under test is not restarted on that node until the fault is healed.
 //!
-//! A lab is a cluster of namespaces on this machine. A lab node cuts its own power with `schism node power`, and the lab's
-//! supervisor boots it again. The node's unsynced data survives, because it is in the page cache of the host, which keeps running.
-//! To lose that data too, use the fault `lose-unsynced`. For nodes outside a lab, the user must set the command that cuts the
-//! power, such as `echo b >/proc/sysrq-trigger`. The node runs this command as root.
+//! How the power is cut depends on whether the node belongs to a *lab*, a cluster of namespaces on this machine:
+//! - A lab node cuts its own power with `schism node power`, and the lab's supervisor boots the node again. The node's unsynced
+//!   data survives, because it is in the page cache of the host, which keeps running. To lose that data too, use the fault
+//!   `lose-unsynced`.
+//! - For other nodes, the user must set the command that cuts the power, such as `echo b >/proc/sysrq-trigger`. The node runs this
+//!   command as root.
 //!
-//! A timer on each node heals faults if schism dies, but this timer ends when the node loses its power. So if schism also dies,
-//! the system on this node stays down until somebody runs `schism heal`.
+//! Normally, a timer on each node heals the faults if schism dies. But a power cut also kills this timer. So if schism dies during
+//! this fault, the system under test stays down on the node until somebody runs `schism heal`.
 
 use std::time::Duration;
 
@@ -25,8 +27,8 @@ use crate::{
     plan::{About, Action, Ask, Expect, Fault, Plan, Probe, Skip, View},
 };
 
-/// Writes an ID of the current boot to the disk, and cuts the power shortly after this command has returned. Arguments:
-/// `MARK COMMAND`. `MARK` is the name of the fault on the node.
+/// Writes an ID of the current boot to the disk. Arguments: `MARK COMMAND`. `MARK` is the name of the fault on the node. `COMMAND`
+/// cuts the power, and runs in the background shortly after this script has returned.
 const APPLY: &str = r#"
 dir=/var/lib/schism-power
 mkdir -p "$dir" || exit 1
@@ -34,8 +36,8 @@ boot=$(cat /proc/sys/kernel/random/boot_id; sed 's/.*) //' /proc/1/stat | cut -d
 echo "$boot" >"$dir/$1" && sync -f "$dir/$1" || exit 1
 setsid /bin/sh -c 'sleep 0.3; eval "$1"' schism-power "$2" </dev/null >/dev/null 2>&1 &
 "#;
-/// Checks whether the node has booted again and the process is gone. Arguments: `MARK STATE`. `STATE` is a command that prints the
-/// state of the process.
+/// Checks whether the node has booted again and the process of the system under test is gone. Arguments: `MARK STATE`. `STATE` is a
+/// command that prints the state of that process.
 const LOOK: &str = r#"
 note=/var/lib/schism-power/$1
 state=$(sh -c "$2") || exit 1

@@ -1,5 +1,5 @@
 //! Common parts of the faults that starve a node of a resource. The daemon `schism node pressure` runs on the node and uses up
-//! the resource. The daemon releases the resource when it is stopped or when its time limit expires.
+//! the resource. When the daemon is stopped or reaches its time limit, it releases the resource.
 
 use control::{Command, Node};
 use rand::SeedableRng;
@@ -31,6 +31,8 @@ pub(super) fn check(case: &mut Case<'_>, at: &[Aim]) {
 
 /// Returns a plan that puts a load on each of the chosen nodes. A node that is short of a resource still works. So the load
 /// cannot leave the cluster without a working majority, and the plan need not take other active faults into account.
+///
+/// `words` begins the description of the fault, such as `CPU load on`. `load` returns the daemon's settings for one node.
 pub(super) fn plan(
     kind: Kind,
     words: &str,

@@ -101,7 +101,7 @@ pub(super) fn state(processes: &dyn Processes, node: &Node, during: Expect) -> P
 }
 
 /// Chooses nodes, and returns a plan with one action for each. `act` returns the action for a node. Nodes whose process is
-/// already affected by another fault are left out.
+/// already affected by another fault are left out. `words` is the action as it is shown to people, such as `kill -9`.
 pub(super) fn each(
     kind: Kind,
     words: &str,

@@ -33,8 +33,8 @@ const LOOK: &str = concat!(
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct ReadOnly {
-    /// The possible targets. Each injection chooses one of them. By default, these are a random node and the leader (if the
-    /// system has one).
+    /// The ways to choose the affected nodes. Each injection uses one entry of the list. By default, the entries are a random node
+    /// and, if the system has one, the leader.
     #[serde(
         default,
         deserialize_with = "one_or_many",

@@ -18,7 +18,9 @@ use crate::{
 };
 
 /// Waits for the node's turn, restarts the process there, and records its old process ID. Arguments:
-/// `MARK WAIT DOWN PID_FILE STOP START`. `MARK` identifies the fault, and names the file that records the ID.
+/// `MARK WAIT DOWN PID_FILE STOP START`. `MARK` identifies the fault, and names the file that records the ID. `WAIT` is the number
+/// of seconds until the node's turn, and `DOWN` is the number of seconds for which the process stays down. `STOP` and `START` are
+/// shell commands.
 const RESTART: &str = r#"
 dir=/run/schism/restarts
 sleep "$2"
@@ -29,7 +31,7 @@ sh -c "$6" || exit 1
 mkdir -p "$dir" && echo "$before" >"$dir/$1"
 "#;
 /// Prints `restarted` if the process is running and its process ID differs from the recorded one. If no ID is recorded, prints
-/// the state of the process. Arguments: `MARK PID_FILE STATE`.
+/// the state of the process. Arguments: `MARK PID_FILE STATE`. `STATE` is the shell command that prints this state.
 const LOOK: &str = r#"
 dir=/run/schism/restarts
 state=$(sh -c "$3") || exit 1
@@ -50,15 +52,15 @@ exit 0
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct RollingRestart {
-    /// The possible targets, such as one node or a minority. Each injection chooses one target. If the list is empty, all nodes
-    /// are restarted.
+    /// The choices of which nodes to restart, such as one node or a minority. Each injection picks one entry of the list. If the
+    /// list is empty, all nodes are restarted.
     #[serde(
         default,
         deserialize_with = "one_or_many",
         skip_serializing_if = "Vec::is_empty"
     )]
     pub at: Vec<Aim>,
-    /// The time from the restart of one node to that of the next. The default is three seconds.
+    /// The time from the beginning of one node's restart to the beginning of the next node's restart. The default is three seconds.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub gap: Option<Time>,
     /// The time that each node is down. The default is half a second.

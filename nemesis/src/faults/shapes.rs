@@ -31,13 +31,13 @@ pub(super) fn defaults(size: usize, has_leader: bool) -> &'static [Shape] {
 
 /// A shape with nodes assigned to it.
 pub(super) struct Drawn<'a> {
-    /// The nodes, ordered by side. An isolated side comes first.
+    /// All nodes, ordered by their side of the partition. If the shape isolates some nodes, these come first.
     pub(super) order: Vec<&'a Node>,
     /// The number of isolated nodes.
     pub(super) isolated: usize,
     pub(super) links: Links,
     pub(super) what: String,
-    /// The target nodes, in the cluster's order.
+    /// The nodes that the fault targets, in the cluster's order: all nodes for a ring, a bridge or halves, else the isolated ones.
     pub(super) nodes: Vec<String>,
 }
 
@@ -191,7 +191,7 @@ pub(super) fn drawn<'a>(
     })
 }
 
-/// Returns the names of the nodes in a group, in the cluster's order.
+/// Returns the names of the nodes in `group`, in the cluster's order. `group` holds indices into `drawn.order`.
 pub(super) fn in_order(view: &View<'_>, drawn: &Drawn<'_>, group: &[usize]) -> Vec<String> {
     view.names()
         .into_iter()

@@ -173,7 +173,7 @@ impl RoundTrip {
             });
         }
         if let Some(rate) = self.rate {
-            // Send as much as the link carries in a quarter of a second. That amount fits into any buffer.
+            // Send one burst, of a size that the link needs a quarter of a second to carry. That amount fits into any buffer.
             let count = (rate / 4 / 8 / 1020).clamp(10, 300) as u16;
             let kilobits = (rate / 1000).max(1) as i64;
             let sending = Duration::from_secs_f64(f64::from(count) * 8160.0 / rate as f64);

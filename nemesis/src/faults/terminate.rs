@@ -1,5 +1,5 @@
-//! The fault `terminate`: stops processes with SIGTERM, and restarts them with their existing data. On this signal, a process
-//! can clean up, hand over its leadership, or inform its peers.
+//! The fault `terminate`: shuts processes down with SIGTERM, and restarts them with their existing data. Before it exits, a
+//! process can clean up, hand over its leadership, or inform its peers.
 
 use control::Node;
 use serde::{Deserialize, Serialize};

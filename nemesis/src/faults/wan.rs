@@ -23,13 +23,14 @@ use crate::{
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default, rename_all = "kebab-case")]
 pub struct Wan {
-    /// The source of the distances.
+    /// The built-in set of round-trip times to use. The default is `cloud`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub preset: Option<Preset>,
     /// The regions. An empty list means three regions: the two coasts of North America, and Europe.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub regions: Vec<String>,
-    /// Round-trip times that replace those of the preset, or that belong to the user's own regions: `{ here: { there: 80ms } }`.
+    /// The round-trip times that the user sets, such as `{ here: { there: 80ms } }`. They take precedence over the preset, and may
+    /// name regions that the preset does not know.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub round_trips: BTreeMap<String, BTreeMap<String, Time>>,
     /// The jitter, in percent of the delay. The default is five.
@@ -92,7 +93,7 @@ impl Fault for Wan {
                         ),
                     ),
                     Some(far) if far > LONGEST => case.refuse(
-                        format!("{b} and {a} are more than two seconds apart"),
+                        format!("the round trip between {b} and {a} takes more than two seconds"),
                         "use a round-trip time of at most 2s",
                     ),
                     Some(_) => {}
@@ -101,7 +102,7 @@ impl Fault for Wan {
         }
         if regions.len() < 2 {
             case.refuse(
-                "a single region has no delays between regions",
+                "with only one region, there is no traffic to delay",
                 "name at least two regions",
             );
         }

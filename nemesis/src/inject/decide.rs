@@ -16,7 +16,7 @@ use crate::{
 
 impl Injector {
     /// Plans a fault, and adds it to the list of faults in force. Both steps happen under one lock, so the plan of the next fault
-    /// always takes this fault into account. Returns the plan, and its assumptions about the effects of other faults.
+    /// always takes this fault into account. Returns the plan, and the effects of other faults that the plan assumes.
     ///
     /// When a run is repeated, `before` can give the effects of the other faults that were in force in the original run. The
     /// fault is then planned as if those faults were in force now.
@@ -74,7 +74,7 @@ impl Injector {
         Ok((plan, among))
     }
 
-    /// Asks for the leader until there is one or the time is up.
+    /// Asks the system repeatedly which nodes are leaders, until it names one, `limits.leader` has passed or the run is ending.
     fn leaders(&self) -> Leaders {
         let Some(primaries) = self.system.primaries() else {
             return Leaders::NotAsked;

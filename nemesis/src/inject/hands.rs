@@ -12,7 +12,7 @@ use crate::plan::{Action, Ask, Probe};
 
 /// The pause before an undo is tried again.
 const AGAIN: Duration = Duration::from_millis(250);
-/// The minimum timeout of an undo, even if it starts just before the deadline for healing.
+/// The minimum timeout of an undo. An undo gets this much time even if it starts just before the deadline for healing.
 const LEAST: Duration = Duration::from_millis(500);
 
 /// The result of a probe.
@@ -74,7 +74,7 @@ pub(super) fn ask(cluster: &Cluster, probe: &Probe, within: Duration) -> Answer 
     }
 }
 
-/// Returns a copy of the command whose time limit is at most `within`.
+/// Returns a copy of the command, with its time limit capped at `within`.
 fn bounded(command: &Command, within: Duration) -> Command {
     let deadline = command.deadline.min(within);
     command.clone().deadline(deadline)

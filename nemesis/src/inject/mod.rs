@@ -1,5 +1,5 @@
-//! Carries out the orders to inject and heal faults. Only this module changes nodes for a fault, and it uses the same steps for
-//! every fault:
+//! Carries out the orders to inject and heal faults. Every change that a fault makes to a node goes through this module, which
+//! uses the same steps for every fault:
 //!
 //! 1. *plan*: choose the commands that apply and undo the fault. Write the undo commands to the ledger (a journal on disk).
 //!    Also give them to a timer on each node, which runs them if schism dies;
@@ -159,7 +159,8 @@ impl Injector {
     /// could not be healed in time. Their undo commands stay in the ledger, and the timers of the affected nodes keep running.
     ///
     /// The call may exceed the time limit `within`. The check that the effects are gone can take another [`Limits::heal_verify`].
-    /// Also, an undo command may run until its own deadline if that deadline is longer than the default of `Limits::heal`.
+    /// Also, each undo command has its own time limit. If that limit is longer than the default of `Limits::heal`, the command may
+    /// use all of it.
     pub fn heal_all(&self, within: Duration) -> Vec<Unhealed> {
         self.registry.close();
         let until = Instant::now() + within;
@@ -206,8 +207,8 @@ impl Injector {
         self.ledger.outstanding()
     }
 
-    /// Heals links that an earlier run left cut. Does nothing if links cannot be cut here. Returns the names of the healed
-    /// nodes, each with the name of the fault. Call this before the first order.
+    /// Heals the network links that an earlier run cut and did not heal. Does nothing if links cannot be cut in this cluster.
+    /// Returns the names of the healed nodes, each with the name of the fault. Call this before the first order.
     pub fn clear_leftovers(&self) -> Result<Vec<(String, String)>, control::Error> {
         let Some(net) = self.net() else {
             return Ok(Vec::new());
@@ -246,7 +247,7 @@ impl Injector {
                 return self.not_injected(fault, &none, began, "skipped", &why);
             }
         };
-        // The ledger records this order, so that the fault can be repeated exactly.
+        // The ledger always records the order as an `Order::Repeat`, so that the fault can be repeated exactly.
         let order = Order::Repeat {
             fault,
             spec: spec.clone(),
@@ -343,8 +344,8 @@ impl Injector {
         }
     }
 
-    /// Undoes a fault that no other thread is working on. `said` holds observations from just before the undo. They are recorded
-    /// with the heal step.
+    /// Undoes a fault. The caller must ensure that no other thread is working on this fault. `said` holds observations from just
+    /// before the undo. They are recorded with the heal step.
     fn undo(
         &self,
         fault: FaultId,

@@ -51,9 +51,9 @@ impl State {
             .iter()
             .find_map(|(fault, active)| Some((*fault, plan.both_want(&active.plan)?)))
     }
-    /// Returns the nodes that active partitions have cut off from a majority, and a flag. The flag is true if a partition does more
-    /// than cut off a minority, so that the cluster has no node to spare for another fault. For example, a ring partition sets the
-    /// flag, because each node reaches only a bare majority.
+    /// Returns a set and a flag, for a cluster of `size` nodes. The set has the nodes that active partitions have cut off from a
+    /// majority. The flag is true if a partition does more than cut off a minority. The cluster then has no node to spare for
+    /// another fault. For example, a ring partition sets the flag, because each node reaches only a bare majority.
     pub(super) fn apart(&self, size: usize) -> (BTreeSet<String>, bool) {
         let (mut apart, mut tight) = (BTreeSet::new(), false);
         let partitions = self

@@ -41,7 +41,7 @@ pub struct Settled {
     pub node: String,
     /// Whether the node was already healed, by its own timer or by a restart.
     pub already: bool,
-    /// Whether a probe has verified that the effect is gone.
+    /// Whether a probe (a check of the node's actual state) has verified that the effect of the fault is gone.
     pub verified: bool,
 }
 
@@ -82,7 +82,7 @@ pub fn heal_ledger(
     let done = hands::at_once(&nodes, |(node, owed)| {
         let mut report = HealReport::default();
         if let Some(path) = programs.get(node).filter(|_| known(node)) {
-            // Copy schism's program to the node again. If this fails, the undos that need the program report the error.
+            // Some undos run the copy of schism on the node, so restore this copy first. If that fails, these undos report the error.
             let _ = upload::restore(&**cluster.remote(node), path);
         }
         for owed in owed {
@@ -123,8 +123,8 @@ pub fn heal_ledger(
         report.left.extend(part.left);
     }
     let owing: BTreeSet<&str> = report.left.iter().map(|l| l.node.as_str()).collect();
-    // Run each node's cleanup commands in the recorded order. Unmounting needs the node's copy of schism, so the command that
-    // deletes this copy was recorded last.
+    // Run each node's cleanup commands in the recorded order. A command that unmounts a file system needs the node's copy of
+    // schism, so the command that deletes this copy was recorded last.
     let mut timers: BTreeMap<String, Vec<control::Command>> = BTreeMap::new();
     for (node, stop) in ledger.timers() {
         if known(&node) && !owing.contains(node.as_str()) {

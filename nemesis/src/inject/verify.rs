@@ -1,7 +1,7 @@
 //! Checks that a fault is in force after its injection, and that it is gone after healing. Each check is called a probe. Every
 //! probe is repeated until it gives the expected answer or the time is up.
 //!
-//! A probe only proves something if no other fault can explain its answer. So the probe of a network link is ignored if another
+//! A probe proves something only if no other fault can explain its answer. So the probe of a network link is ignored if another
 //! fault also cuts that link. Some probes need an answer from the system under test itself. These probes are also ignored if
 //! another fault has killed or paused a process at either end of the link. If no probe remains, the fault counts as not verified.
 
@@ -116,7 +116,7 @@ pub(super) fn last_look(cluster: &Cluster, plan: &Plan) -> Vec<String> {
         let answer = hands::ask(cluster, &action.probe, Duration::from_secs(2));
         match judge(&action.probe.during, &answer) {
             Judged::Unmet(said) => Some(format!(
-                "{} was no longer in this state before it was healed ({said})",
+                "the fault had already ended on {} before it was healed ({said})",
                 action.node
             )),
             _ => None,
@@ -250,7 +250,8 @@ fn sum_up(probes: &[&Probe], judged: &[Judged], said: &[String], phase: Phase) -
             Judged::Unknown(why) => wrong.push(format!("{place}: could not be probed: {why}")),
             Judged::Open => wrong.push(format!("{place}: not probed")),
         }
-        // Count only the probes that got an answer. For the others, it is unknown whether they crossed the cut.
+        // Count only the probes with a known result. Otherwise a probe that could not run would be reported as having crossed a
+        // link that the fault cuts.
         *asked += usize::from(matches!(judged, Judged::Met | Judged::Unmet(_)));
     }
     for (state, nodes) in states {
@@ -278,7 +279,7 @@ fn sum_up(probes: &[&Probe], judged: &[Judged], said: &[String], phase: Phase) -
     }
     if moot > 0 {
         parts.push(format!(
-            "{moot} left out: another fault is active there, too"
+            "{moot} of the probes left out because of another active fault"
         ));
     }
     let mut ok = wrong.is_empty();
@@ -298,7 +299,7 @@ fn sum_up(probes: &[&Probe], judged: &[Judged], said: &[String], phase: Phase) -
     }
 }
 
-/// Returns whether this answer proves that a fault takes effect. Probes of firewall rules or of uncut links never prove that.
+/// Returns whether this answer proves that the fault took effect. Probes of firewall rules or of uncut links never prove that.
 fn bites(probe: &Probe, phase: Phase, judged: &Judged) -> bool {
     *judged == Judged::Met
         && *expected(probe, phase) != Expect::Anything

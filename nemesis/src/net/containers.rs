@@ -1,5 +1,5 @@
 //! Finds out which nodes of a cluster are containers, because a partition must treat containers differently from other nodes.
-//! Each container has its own network on the host, and its addresses may change when it starts.
+//! Each container has a network of its own, and a container's addresses may change each time the container starts.
 
 use std::{collections::BTreeMap, fmt, sync::Arc};
 

@@ -1,5 +1,5 @@
-//! Finds out which packet filter each node has, by running `nft` or `iptables` there as root. An installed program may still be
-//! unusable: in a container that lacks `CAP_NET_ADMIN`, for example, even root cannot use the filter.
+//! Finds out which packet filter each node has, by running `nft` or `iptables` there as root. Being installed is not enough to
+//! make a filter usable: in a container that lacks `CAP_NET_ADMIN`, for example, even root cannot use the filter.
 
 use std::{collections::BTreeMap, fmt, time::Duration};
 
@@ -122,7 +122,7 @@ pub(in crate::net) fn unusable(cluster: &Cluster, addresses: &Addresses) -> Vec<
             instead: instead.into(),
         };
         if cluster.remote(&node.name).container().is_some() {
-            // Links of a container can always be cut, because the container engine gives it its own network.
+            // The container engine gives each container its own network, so a container's network links can always be cut.
             continue;
         }
         let own = addresses.of(&node.address);
@@ -154,7 +154,7 @@ pub(in crate::net) fn unusable(cluster: &Cluster, addresses: &Addresses) -> Vec<
             .any(|name| addresses.of(name).iter().any(|ip| own.contains(ip)));
         if ours {
             refused.push(refuse(
-                "schism runs on it: cutting it off from the others would cut schism's own SSH connections".into(),
+                "schism runs on this node: cutting it off from the others would cut schism's own SSH connections".into(),
                 "run schism on a machine that is not a node",
             ));
         }

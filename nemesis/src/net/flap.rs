@@ -1,12 +1,13 @@
 //! Makes network links flap: a shell loop on the node cuts and heals the links in turn, with equal times down and up. The loop has
-//! its own process group, so killing the group also ends any command that the loop is running. After the loop has ended, the
-//! links are healed.
+//! its own process group, so killing the group also ends any command that the loop is running. The undo first kills the loop, and
+//! then heals the links.
 
 use std::time::Duration;
 
 use control::{Command, Daemon};
 
-/// The commands that start the loop, end it, and print its state: `flapping`, `cut` or `gone`.
+/// The commands that start the loop, end it, and print its state. The state is `flapping` while the loop runs. After the loop has
+/// ended, the state is `cut` if the links are still cut, and `gone` if they are healed.
 pub(crate) struct Flapping {
     pub(crate) apply: Command,
     pub(crate) undo: Command,

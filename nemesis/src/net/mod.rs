@@ -64,9 +64,9 @@ enum Only {
     /// their destination has already been rewritten to the container's address.
     Published(Protocol, u16),
     From(Protocol, u16),
-    /// TCP resets, with which the other end of a cut refuses packets.
+    /// TCP resets. If a cut refuses packets instead of dropping them, the node across the cut answers TCP packets with a reset.
     Resets,
-    /// ICMP "destination unreachable" messages, with which the other end of a cut refuses non-TCP packets.
+    /// ICMP "destination unreachable" messages. They take the place of resets for protocols other than TCP.
     Unreachable,
     /// ICMP messages of this type, which IPv6 needs to find neighbours. Without them, no packet of any protocol arrives.
     Neighbours(u8),
@@ -184,7 +184,8 @@ impl PacketFilter {
         }
     }
 
-    /// Makes a command run in the node's network namespace. A container's namespace is separate from that of its host.
+    /// Wraps a command so that it runs in the node's network namespace. Only containers need this, because a container does not
+    /// share the namespace of its host.
     fn at(&self, node: &Node, command: Command) -> Command {
         match self.containers.get(node) {
             Some(container) => container.within(command),

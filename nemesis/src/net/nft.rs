@@ -61,6 +61,7 @@ pub(super) fn cut(fault: &str, drops: &[Drop]) -> Command {
         .expect("writing to a String cannot fail");
     }
     rules.push_str("}\n");
+    // If the node does not track connections, leave out the rules that need tracking. `TRACKS` explains why.
     let load = format!("{TRACKS}if tracks; then cat; else grep -v ' ct original '; fi | nft -f -");
     Command::script::<&str>(&load, [])
         .stdin(rules)

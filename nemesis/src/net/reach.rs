@@ -1,6 +1,6 @@
 //! Checks whether one node reaches another, by trying a TCP connection with a timeout of one second. The check is a shell script
-//! that uses bash, nc, python3 or perl, whichever the node has, and falls back to ping. A refused connection counts as success,
-//! because the refusal proves that the link works.
+//! that uses bash, nc, python3 or perl, whichever the node has. If the node has none of them, the script uses ping. A refused
+//! connection counts as success, because the refusal proves that the link works.
 
 use std::{net::IpAddr, time::Duration};
 

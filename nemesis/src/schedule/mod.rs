@@ -2,12 +2,12 @@
 //! clients' calls, in real or in virtual time.
 //!
 //! A schedule consists of tracks (module `track`). A track is a series of faults that never overlap. By default, each kind of
-//! fault has its own track, with the timing `every X for Y`. The track injects a fault and heals it after the time Y. It injects
-//! the next fault when the time X has passed since the last injection began. Users can request other arrangements in `schedule:`
+//! fault has its own track, with the timing `every X for Y`. X is the time from the start of one injection to the start of the
+//! next. Y is the time from the start of an injection until the fault is healed. Users can request other arrangements in `schedule:`
 //! ([`ScheduleSpec`]): one fault at a time, mixes, sequences, scripts and triggers. Every arrangement respects the quiet times,
 //! in which no fault may be in force (module `quiet`).
 //!
-//! If a node is slow, faults come later, but the same faults are chosen. At the end of the run, all remaining faults are healed.
+//! A slow node can delay faults, but does not change which faults are chosen. At the end of the run, all remaining faults are healed.
 //! A fault starts only if enough time is left for the shortest duration that its `for` allows. This rule does not apply to a
 //! fault for which a script gives an exact time.
 
@@ -35,8 +35,8 @@ use crate::{Awaited, BadSpec, Carried, Faults, Nemesis, Order, TimeRange, Trigge
 /// The pause before a track checks again whether its trigger event has happened.
 const LOOK_AGAIN: Duration = Duration::from_millis(100);
 
-/// The tracks of a run. Each track needs its own worker to carry out its orders, such as injecting or healing a fault. With fewer
-/// workers, some orders must wait.
+/// The tracks of a run. A track issues *orders*, such as "inject this fault" or "heal this fault", and workers carry them out.
+/// If there are fewer workers than tracks, some orders may have to wait.
 #[derive(Debug, Clone)]
 pub struct Schedule {
     tracks: Vec<Track>,

@@ -1,6 +1,8 @@
 //! Quiet times: the parts of a run in which no fault may be in force. The user can set one at the start of the run, one at the
-//! end, and one that recurs at the end of a fixed period, such as the last 20 s of every minute. When a quiet time begins, all
-//! faults are healed. If too little time is left for a new fault before a quiet time, the fault is postponed until afterwards.
+//! end, and one that repeats. The repeating one is the last part of every period, such as the last 20 s of every minute.
+//!
+//! When a quiet time begins, all faults are healed. If too little time is left for a new fault before a quiet time, the fault is
+//! postponed until that quiet time has ended.
 
 use std::time::Duration;
 
@@ -29,9 +31,9 @@ pub struct Quiet {
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Calm {
     first: Nanos,
-    /// The start of the last quiet time.
+    /// The time at which the quiet time at the end of the run (`Quiet::last`) begins.
     end: Nanos,
-    /// The length of a period, and the length of the part before its quiet time.
+    /// Two lengths in nanoseconds: that of a whole period, and that of its first part, in which faults are allowed.
     period: Option<(u64, u64)>,
 }
 
@@ -63,8 +65,8 @@ impl Quiet {
 }
 
 impl Calm {
-    /// Returns the earliest time, not before `time`, at which a fault can start and be in force for `least`; `None` if there is
-    /// no such time.
+    /// Returns the earliest time, not before `time`, at which a fault can start and then last for the duration `least` without
+    /// overlapping a quiet time. Returns `None` if there is no such time.
     pub(super) fn begin(&self, time: Nanos, least: Duration) -> Option<Nanos> {
         let mut at = time.max(self.first);
         if let Some((every, loud)) = self.period {

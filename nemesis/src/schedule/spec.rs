@@ -3,7 +3,7 @@
 //!
 //! ```yaml
 //! schedule: overlapping                             # the default: every fault on its own track
-//! schedule: one-at-a-time                           # the same, but only one in force at a time
+//! schedule: one-at-a-time                           # the same, but only one fault is in force at a time
 //! schedule: mix                                     # one after the other, chosen at random from `faults:`
 //! schedule: { mix: { partition: 3, kill: 1 }, every: 10s, for: 3s..5s }
 //! schedule:
@@ -18,11 +18,11 @@
 //!     - { at: 20s, inject: kill@leader, for: 3s }
 //!     - { at: 25s, heal: partition }                # or `heal: all`
 //!     - { on: leader-change, after: 500ms, inject: pause@leader, for: 2s, times: 3 }
-//!     - { on: 1000 ok, inject: kill, for: 2s }
+//!     - { on: 1000 ok, inject: kill, for: 2s }      # after 1000 successful calls
 //! ```
 //!
-//! Every schedule except `script` also accepts `quiet`, which sets times without faults (see [`Quiet`]). If the schedule names a
-//! fault without options, the fault gets its options from `faults:`.
+//! Every schedule except `script` also accepts `quiet`, which defines fault-free periods (see [`Quiet`]). If the schedule names a
+//! fault but gives it no options, the fault gets its options from `faults:`.
 
 use std::{collections::BTreeMap, time::Duration};
 
@@ -41,7 +41,7 @@ use crate::{Among, BadSpec, FaultSpec, Faults, Kind, Time, TimeRange, TrackSpec,
 pub struct ScheduleSpec {
     /// The order and times of the faults.
     pub arrangement: Arrangement,
-    /// The times without faults.
+    /// The fault-free periods.
     pub quiet: Quiet,
 }
 
@@ -108,7 +108,7 @@ pub struct Line {
     /// The seed that the fault had in an earlier run, if this line repeats that fault.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub seed: Option<u64>,
-    /// The other faults that were in force in the earlier run.
+    /// The effects of the other faults that were in force when the earlier run planned this fault.
     #[serde(skip_serializing_if = "Among::is_none")]
     pub among: Among,
     /// What the fault did in the earlier run, for people to read.
@@ -348,7 +348,7 @@ fn sequence(lines: &[Line], repeat: bool) -> Result<(Source, Nanos), BadSchedule
     if repeat {
         last.rest = sum(&last.rest, &first);
     }
-    // The rest before the first fault is not chosen at random: it always lasts the minimum of its range.
+    // A `rest` before the first fault does not get a random length: it always lasts the minimum of its range.
     let first = Nanos(first.min.as_nanos() as u64);
     Ok((Source::Sequence { steps, repeat }, first))
 }
@@ -415,7 +415,7 @@ fn script(lines: &[Line], run: Duration, seed: u64) -> Result<Vec<Track>, BadSch
                     named && earlier.lasting.is_none() && earlier.at.is_some_and(|t| t < at)
                 });
                 if !before {
-                    return Err(bad(&format!("there is no {word} before it to heal")));
+                    return Err(bad(&format!("`heal: {word}` has no earlier fault to heal")));
                 }
             }
             _ => {

@@ -66,7 +66,7 @@ pub(super) struct Step {
 #[derive(Debug, Clone, PartialEq)]
 pub(super) struct Shot {
     pub(super) fault: FaultSpec,
-    /// How long the fault is in force. If this is `None`, the fault lasts until the end.
+    /// How long the fault is in force. If this is `None`, the fault lasts until the end of the run.
     pub(super) lasting: Option<TimeRange>,
     /// A fixed seed for the fault, such as the seed that it had in an earlier run. If this is `None`, a seed is drawn.
     pub(super) seed: Option<u64>,
@@ -86,9 +86,9 @@ pub(super) struct Draw {
 /// The time of the next fault.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Follow {
-    /// The next fault comes when this much time has passed since the last one began, but not before the last one is healed.
+    /// The next fault comes when this much time has passed since the previous fault began, but not before that fault is healed.
     Begun(Duration),
-    /// The next fault comes when this much time has passed since the last one was healed.
+    /// The next fault comes when this much time has passed since the previous fault was healed.
     Healed(Duration),
     /// There is no next fault.
     Never,

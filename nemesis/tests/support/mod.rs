@@ -1,6 +1,6 @@
 //! A cluster on this machine, for tests of faults. The commands for its nodes run locally, optionally in a network namespace.
-//! The system under test is a fake whose state is a directory of files. The commands of a fault really run, but they only change
-//! these files, which a test can then examine.
+//! The system under test is a fake whose state is a directory of files. The commands of a fault really run, but they change
+//! nothing except these files, which a test can then examine.
 #![allow(
     dead_code,
     unreachable_pub,

@@ -60,7 +60,8 @@ impl Drop for Space {
     }
 }
 
-/// Nodes with an IPv4 and an IPv6 address, and a namespace for the clients, all on one bridge.
+/// A network of nodes on one bridge. Each node has an IPv4 and an IPv6 address. The namespace `outer` holds the bridge, and
+/// stands for the clients' machine.
 pub struct World {
     pub outer: Space,
     pub spaces: Vec<Space>,

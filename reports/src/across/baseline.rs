@@ -137,6 +137,7 @@ impl Baseline {
     }
 
     /// The threshold for stale entries: an entry is out of date once this many runs in a row have not shown its finding.
+    /// Only runs that could have shown the finding count.
     pub const QUIET: u64 = 20;
 }
 

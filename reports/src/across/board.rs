@@ -2,8 +2,9 @@
 //! across runs). Each row shows the rate at which its finding occurs, and whether this rate changes.
 //!
 //! The rate is the number of runs that show the finding, divided by the number of runs that could have shown it. Suppose that the
-//! finding occurred during a partition. Then the divisor counts the completed runs of the same test case that had a partition. A
-//! fault counts only if a probe saw it take effect. The board also says how many runs could not have shown the finding.
+//! finding occurred during a partition. Then a run could have shown it if the run belongs to the same test case, was completed,
+//! and had a partition. A fault counts only if schism verified that it took effect. The board also says how many runs could not
+//! have shown the finding.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -25,7 +25,7 @@ pub struct Campaign {
     pub id: String,
     /// The time at which the campaign started.
     pub started: DateTime<Utc>,
-    /// This campaign's share of the runs, such as `1/4`, if the runs were divided among several campaigns.
+    /// The shard of this campaign, if the runs were divided among several campaigns. `1/4` means the first of four shards.
     pub shard: Option<String>,
     /// The runs that the campaign has planned.
     pub runs: Vec<Planned>,

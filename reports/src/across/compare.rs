@@ -23,8 +23,8 @@ const DRAWS: usize = 300;
 const BLOCK: usize = 5;
 /// The smallest number of blocks from which the noise can be estimated.
 const FEWEST: usize = 4;
-/// The 99.5th percentile of the normal distribution. With this limit, the test of one number has a false alarm rate of 1 %.
-/// A comparison of two runs tests four numbers, so its false alarm rate stays below 5 %.
+/// The number of standard deviations that a difference must exceed: the 99.5th percentile of the normal distribution. The test of
+/// one number then has a false alarm rate of 1 %. A comparison of two runs tests four numbers, so its rate stays below 5 %.
 const Z: f64 = 2.576;
 /// The smallest relative difference of interest. A smaller difference counts as noise, even if it is statistically significant.
 const LEAST: f64 = 0.05;
@@ -53,8 +53,8 @@ impl Change {
     }
 
     /// Returns the largest decrease that chance alone may cause, as a negative number. For latencies and rates, the same
-    /// factor applies in both directions: if chance may double the value, it may also halve the value. (If the decrease were
-    /// simply `-noise`, then a noise of 1 or more would hide even a fall to zero.)
+    /// factor applies in both directions: if chance may double the value, it may also halve the value. Returning `-noise`
+    /// would be wrong for these numbers: with a noise of 1 or more, even a fall to zero would not count as a change.
     pub fn least(&self) -> Option<f64> {
         self.noise.map(|noise| match self.name {
             "errors" => -noise,
@@ -76,8 +76,8 @@ pub struct Comparison {
     pub same: Vec<Seen>,
     /// The latencies, call rates and error shares of both runs; empty if either run lacks these numbers.
     pub changes: Vec<Change>,
-    /// The longest time without an answer in each run. A run has only one such number, so nothing is known about its
-    /// noise.
+    /// The longest time without an answer in each run. The noise of this time cannot be estimated, because a run yields only one
+    /// value for it.
     pub outage: (Nanos, Nanos),
 }
 
@@ -265,7 +265,8 @@ mod tests {
             .iter()
             .map(|s| Second {
                 counts: s.counts,
-                // The latency doubles every 32 bins. So a shift by 19 bins multiplies it by 2^(19/32), or about 1.5.
+                // The latencies form a histogram with 32 bins for each doubling. So a shift by 19 bins multiplies every latency by
+                // 2^(19/32), or about 1.5.
                 latencies: s.latencies.iter().map(|(bin, n)| (bin + 19, *n)).collect(),
             })
             .collect();

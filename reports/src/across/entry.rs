@@ -70,7 +70,7 @@ pub struct Seen {
     pub title: String,
     /// The property that is violated.
     pub property: String,
-    /// The kinds of fault that were in force during the finding, and that a probe saw take effect.
+    /// The kinds of the faults that were in force when the violation happened. A fault counts only if a probe saw it take effect.
     pub faults: Vec<String>,
     /// The number of calls that prove the finding.
     pub calls: usize,
@@ -147,9 +147,9 @@ pub struct Entry {
 pub struct RunFiles<'a> {
     /// The name of the directory, which is the id of the run.
     pub id: &'a str,
-    /// The name of the test case, taken from the directory two levels above.
+    /// The name of the test case, which is the name of the run directory's grandparent.
     pub case: &'a str,
-    /// The name of the directory above, which lists the kinds of fault.
+    /// The name of the run directory's parent. This name lists the kinds of fault.
     pub faults: &'a str,
     /// The time at which the run started.
     pub started: DateTime<Utc>,
@@ -323,7 +323,7 @@ pub struct Index {
     pub entries: Vec<Entry>,
     /// The number of lines that could not be read: they are incomplete, were not written by schism, or have a newer format.
     pub unreadable: usize,
-    /// The campaigns, which say which runs were made together. They are not in the text of the index, because campaigns
+    /// The campaigns: groups of runs that were made together. They are not in the text of the index, because campaigns
     /// have records of their own.
     pub campaigns: Campaigns,
 }

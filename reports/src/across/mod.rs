@@ -3,8 +3,8 @@
 //! A run directory is read into an [`Entry`], one line of `runs/index.jsonl`. Everything else is computed from entries. Each run
 //! belongs to a *case*: a workload on a target, such as `register-etcd`.
 //!
-//! The [`Grid`] shows how the runs of each case ended. The [`Board`] shows how often each finding was seen, compared with how
-//! often it could have been seen. The [`Health`] shows the problems of schism and of its test cluster. These problems are kept
+//! The [`Grid`] shows how the runs of each case ended. The [`Board`] shows how many runs had each finding, out of the runs
+//! that could have had it. The [`Health`] shows the problems of schism and of its test cluster. These problems are kept
 //! apart from the findings, so that a broken network of the test cluster does not look like a broken database. [`index_page`]
 //! shows all three views on one static page.
 //!

@@ -39,7 +39,7 @@ impl Second {
 pub struct Numbers {
     /// The seconds from the start of the workload to its end.
     pub seconds: Vec<Second>,
-    /// The longest time in the workload in which no node gave an `ok` answer.
+    /// The longest period without an `ok` answer from any node, while the workload ran.
     pub outage: Nanos,
 }
 
@@ -97,8 +97,8 @@ impl Numbers {
         numbers
     }
 
-    /// Returns the entry of `seconds` for a time. `after` is that time in nanoseconds since the beginning. All times beyond the
-    /// first day share one last entry, so that a corrupt time in the file cannot exhaust memory.
+    /// Returns the entry of `seconds` for a time. `after` is that time in nanoseconds since the start of the workload. All times
+    /// beyond the first day share one last entry, so that a corrupt time in the file cannot exhaust memory.
     fn second(&mut self, after: u64) -> &mut Second {
         let i = (after / SECOND).min(86_400) as usize;
         if self.seconds.len() <= i {
@@ -107,7 +107,7 @@ impl Numbers {
         &mut self.seconds[i]
     }
 
-    /// Returns the speed of the run in four numbers, or `None` if no call was `ok`.
+    /// Returns the median and 99th percentile of the latency, the rate and the longest outage. Returns `None` if no call was `ok`.
     pub fn brief(&self) -> Option<Brief> {
         let all: Vec<&Second> = self.seconds.iter().collect();
         let figures = Figures::of(&all)?;
@@ -159,8 +159,8 @@ fn bin(latency: Nanos) -> u16 {
     ((latency.0.max(1) as f64).log2() * FINE) as u16
 }
 
-/// Returns the quantile `q` of the latencies that `bins` counts. `of` is the total count of all bins. The exact place within
-/// a bin is estimated from the number of latencies in it.
+/// Returns the quantile `q` of the latencies that `bins` counts. `of` is the total count of all bins. The result is
+/// interpolated, as if the latencies in a bin were spread evenly over that bin on a logarithmic scale.
 fn quantile(bins: &[u64], of: u64, q: f64) -> f64 {
     let wanted = q * (of - 1) as f64;
     let mut before = 0;

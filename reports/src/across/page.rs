@@ -17,8 +17,8 @@ const MAX_FINDINGS: usize = 500;
 /// The largest number of reasons that the page lists for runs that ended with an error or without a conclusion.
 const MAX_REASONS: usize = 20;
 
-/// The content security policy of the page: nothing is loaded, and nothing runs. The page contains this policy, and a
-/// server should send it, too.
+/// The content security policy of the page: nothing is loaded, and nothing runs. The page contains this policy. A
+/// server should also send the policy in an HTTP header.
 pub const POLICY: &str =
     "default-src 'none'; style-src 'unsafe-inline'; base-uri 'none'; form-action 'none'";
 
@@ -97,7 +97,8 @@ struct Page<'a> {
     health: Health,
     runs: Vec<&'a Entry>,
     campaigns: Vec<CampaignRow>,
-    /// For each verdict (fail, error, unknown, pass), the number of cases whose newest run had that verdict.
+    /// For each verdict (fail, error, unknown, pass), the number of rows in the grid whose newest run had that verdict. A row holds
+    /// the runs of one case with the same kinds of fault.
     today: [(Ending, u64); 4],
     now: Option<&'a Now>,
 }

@@ -11,9 +11,9 @@ use crate::number::percent;
 /// A proportion, with its 95 % confidence interval.
 #[derive(Debug, Clone, Copy, PartialEq, Serialize)]
 pub struct Interval {
-    /// The number of times that something was seen.
+    /// The number of successes: trials in which the event of interest was seen.
     pub seen: u64,
-    /// The number of times that it could have been seen.
+    /// The number of trials.
     pub of: u64,
     /// The lower end of the interval, from 0 to 1.
     pub low: f64,

@@ -40,7 +40,7 @@ pub(super) struct Alignment {
 
 impl Alignment {
     /// Creates the alignment for the log of a node. `zero` is the time on the control node's clock at the beginning of
-    /// the run.
+    /// the run, in nanoseconds since 1970.
     pub(super) fn new(
         node: &str,
         zero: i64,

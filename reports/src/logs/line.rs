@@ -148,7 +148,8 @@ fn severity(word: &str) -> Option<LogKind> {
         Some((name, value)) => (LEVELS.contains(&name), value),
         None => (word.starts_with('['), bare),
     };
-    // The word `error` in a sentence is not a log level.
+    // A word with lowercase letters is a log level only if it is marked as one, as in `[error]` or `level=error`. This keeps the
+    // word `error` in a sentence from counting as a level.
     if !named && bare.chars().any(char::is_lowercase) {
         return None;
     }

@@ -83,11 +83,11 @@ pub enum LogRow {
         /// The short description of the fault.
         label: String,
     },
-    /// A finding, placed at the moment when its violation was complete.
+    /// A finding, placed at the last event that its proof needs.
     Finding {
         /// The number of the finding in the report.
         number: usize,
-        /// The time at which the violation was complete.
+        /// The time of that event.
         at: Nanos,
         /// The title of the finding.
         title: String,
@@ -273,7 +273,7 @@ fn marks(lines: &[LogLine], until: Nanos) -> Vec<(Nanos, LogKind)> {
         .filter_map(|line| Some((Nanos(u64::try_from(line.at?).ok()?), line.kind)))
         .filter(|(at, _)| *at <= until)
         .collect();
-    // If there are too many marks, the most important kinds are drawn.
+    // The most important kinds sort first, so their marks are kept if there are too many marks.
     marks.sort_by_key(|(_, kind)| *kind);
     marks.truncate(MAX_MARKS);
     marks

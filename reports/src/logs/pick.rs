@@ -12,8 +12,8 @@ use crate::Report;
 const NEAR: i64 = 500_000_000;
 /// The largest number of similar lines that are shown. Lines are similar if they begin alike, apart from numbers.
 const SAME: u64 = 3;
-/// The largest number of similar lines that are shown if they are about leaders, starts or panics. This limit is higher, because
-/// each of these lines reports a new event.
+/// The limit that replaces `SAME` for lines that report a change of leader, a start of the process, or a panic. This limit is
+/// higher, because each of these lines reports a new event.
 const SAME_NEWS: u64 = 12;
 /// The number of lines after a panic that count as its stack trace.
 const TRACE: usize = 12;
@@ -44,7 +44,8 @@ pub(super) fn pick(lines: Vec<LogLine>, report: &Report) -> Vec<LogLine> {
             .map(|i| (9, i))
             .collect();
     }
-    // Leave out lines that repeat too often. In each group of similar lines, the last line shown records how many were omitted.
+    // Leave out lines that repeat too often. For each group of similar lines, store the number of omitted lines with the last line
+    // that is kept.
     let mut same: BTreeMap<(LogKind, String), (u64, usize)> = BTreeMap::new();
     let mut more: BTreeMap<usize, u64> = BTreeMap::new();
     ranked.sort_unstable_by_key(|(_, i)| *i);
@@ -79,7 +80,7 @@ pub(super) fn pick(lines: Vec<LogLine>, report: &Report) -> Vec<LogLine> {
     told
 }
 
-/// The times of findings and faults, which log lines may explain.
+/// The times of findings and faults. Log lines from around these times may explain what happened.
 struct Times {
     findings: Vec<(i64, i64)>,
     edges: Vec<i64>,

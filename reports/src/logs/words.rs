@@ -1,4 +1,4 @@
-//! Writes the sentences that describe the logs of the nodes in the HTML report.
+//! Writes the sentences with which the HTML report describes the nodes' logs.
 
 use history::Nanos;
 
@@ -21,7 +21,8 @@ pub(crate) fn clock(node: &NodeLines) -> String {
     format!("{off}, accurate to {}", nanos(clock.uncertainty))
 }
 
-/// Returns a text that says how many log lines are shown, and how they were selected.
+/// Returns a text that says how many log lines are shown, and how they were selected. `dated` says whether the start time of
+/// the run was recorded.
 pub(crate) fn picked(logs: &LogsView, dated: bool) -> String {
     let lines: u64 = logs.nodes.iter().map(|n| n.lines).sum();
     let shown: u64 = logs.nodes.iter().map(|n| n.shown).sum();

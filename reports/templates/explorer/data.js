@@ -42,7 +42,7 @@ function columnsOf(bytes) {
   d.outcome = new Uint8Array(n);
   d.place = new Uint32Array(n + 1);
   d.end = new Float64Array(n);
-  // The latest end time in each block of 256 calls. A search for open calls skips the blocks that have already ended.
+  // The latest end time in each block of 256 calls. A search for open calls skips a block if all its calls have ended.
   d.latest = new Float64Array((n >> 8) + 1);
   let until = d.tables.until;
   for (let i = 0; i < n; i++) {

@@ -1,5 +1,6 @@
 // Draws the timeline explorer of a report on a canvas. If many calls are in view, they are drawn as a histogram. If few are in
-// view, each call is a box, with a label if there is room.
+// view, each call is a box, with a label if there is room. In this file, `d` is the data of the run (see data.js), and `x` is the
+// state of the explorer (see main.js).
 
 const LEFT = 92, TOP = 26, FAULT = 16, AXIS = 24;
 
@@ -9,7 +10,8 @@ function palette() {
   return { outcomes: [of("ok"), of("opfail"), of("info")], fg: of("fg"), muted: of("muted"), line: of("line"), grid: of("grid"), card: of("card"), sunk: of("sunk"), fault: of("fault"), faultfg: of("faultfg"), bad: of("bad"), unknown: of("unknown"), link: of("link") };
 }
 
-// Assigns each fault to a row. Overlapping faults get separate rows, up to six.
+// Assigns each fault to a row. Overlapping faults get separate rows. There are at most six rows: if all six are taken, a further
+// fault shares the last row.
 function faultRows(d) {
   const ends = [];
   return d.tables.faults.slice(0, 500).map((fault) => {
@@ -147,8 +149,8 @@ function blame(filter) {
 }
 
 // Draws many calls as a histogram. Each column of pixels shows the calls that began at that time, stacked by outcome. A column's
-// height grows with the square root of its number of calls. Failed and unknown outcomes get at least two pixels, so that rare ones
-// are visible. A call without a known end is drawn as an arrow, because a box would cover everything else.
+// height grows with the square root of its number of calls. Failed and unknown outcomes get at least two pixels, so that they are
+// visible even when rare. A call without a known end is drawn as an arrow, because a box would cover everything else.
 function columns(ctx, x, Y, laneHeight, firstLane, count, room) {
   const { d, view, lanes, choice } = x, width = Math.ceil(room), span = view.until - view.from;
   const cells = new Uint32Array(count * width * 3);
@@ -199,7 +201,7 @@ function columns(ctx, x, Y, laneHeight, firstLane, count, room) {
   whiskers(ctx, x, Y, laneHeight, firstLane, count);
 }
 
-// The largest number of arrows for calls without a known end. More arrows could not be told apart.
+// The largest number of arrows for calls without a known end. With more arrows, a reader could not tell them apart.
 const MAX_WHISKERS = 600;
 
 function whiskers(ctx, x, Y, laneHeight, firstLane, count) {

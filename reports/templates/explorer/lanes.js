@@ -1,5 +1,6 @@
 // Prepares the calls for the timeline explorer in a report: assigns each call to a lane, selects the calls that match the filter,
-// and computes the counts that the zoomed-out view draws instead of single calls.
+// and computes the counts that the zoomed-out view draws instead of single calls. The parameter `d` holds all calls as columns:
+// for example, `d.node[i]` identifies the node of call `i`. See data.js.
 
 const GROUPS = {
   node: { of: (d, i) => d.node[i], name: (d, v) => (v ? d.tables.nodes[v - 1] : "node ?") },
@@ -9,6 +10,7 @@ const GROUPS = {
 };
 const MAX_LANES = 2000;
 
+// Assigns each call to a lane of the timeline. `by` names a column in GROUPS, and each value of this column gets a lane.
 function group(d, by) {
   const { of, name } = GROUPS[by], seen = new Map();
   for (let i = 0; i < d.n; i++) {

@@ -1,5 +1,7 @@
 // The controls of the timeline explorer in a report: zooming, panning, filtering and selecting calls. The state of the view is
 // kept in the page address, so that a pasted link opens the same view. This file also has the switch for the colour theme.
+//
+// data.js, lanes.js and draw.js come before this file in the same script, and define the helpers that it uses, such as `$`.
 
 const store = {
   get: () => { try { return localStorage.getItem("schism-theme"); } catch { return null; } },
@@ -26,6 +28,7 @@ function themes(changed) {
   apply();
 }
 
+// Sets up the explorer. `d` holds the calls as columns, so `d.start[i]` is the start of call `i`. `x` holds the explorer's state.
 function explorer(d) {
   const canvas = $("x-canvas"), map = $("x-map");
   const x = {
@@ -82,7 +85,7 @@ function explorer(d) {
   };
   const timeAt = (px) => x.view.from + (px - LEFT) / x.shape.scale;
 
-  // Saving the view in the page address, and restoring it from there.
+  // Saving the view in the page address, and restoring it from there. Nothing is saved while `quiet` is true.
   let quiet = true, timer = 0;
   function remember() {
     if (quiet) return;
@@ -204,6 +207,7 @@ function explorer(d) {
     const at = all.findIndex((f) => String(f.n) === x.filter.finding);
     focusFinding(all[(at + direction + all.length) % all.length]);
   }
+  // Returns the call at a pixel, or -1. `x.drawn` has five numbers for each drawn call: the call, and the bounds of its box.
   function hit(px, py) {
     for (let at = x.drawn.length - 5; at >= 0; at -= 5) {
       const [i, from, to, y, h] = x.drawn.slice(at, at + 5);

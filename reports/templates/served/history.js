@@ -1,4 +1,6 @@
 // The script of the history page of `schism serve`. It fetches the events of a time window and shows them in a table.
+// page.js runs first, and defines `$`, `run`, `say`, `make`, `count`, `clock` and `inert`.
+// LIMIT is the largest number of events per request. SHOWN is the largest number of characters in a table cell.
 const LIMIT = 1000, SHOWN = 200;
 const seconds = (id) => Math.max(0, Number($(id).value) || 0);
 const show = (from, to) => {
@@ -40,6 +42,8 @@ const tell = (shown, window) => {
   say("said", parts.join("; "));
 };
 
+// Fetches the events of the time window, and shows them. With `more`, continues after the events that were fetched last. With
+// `first`, ignores the window, fetches the first events of the history, and then fits the window to them.
 const ask = async (more, first) => {
   const mine = ++asked;
   const [from, to] = [Math.round(seconds("from") * 1e9), Math.round(seconds("to") * 1e9)];
@@ -69,6 +73,7 @@ const ask = async (more, first) => {
   }
 };
 
+// Returns a click handler that shifts the time window by `by` times its width, and multiplies the width by `scale`.
 const move = (by, scale) => () => {
   const [from, to] = [seconds("from"), seconds("to")];
   const width = Math.max(1e-6, to - from);

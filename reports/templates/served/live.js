@@ -1,4 +1,7 @@
 // The script of the live page of `schism serve`. It follows a run through server-sent events and updates the page.
+// `page.js` defines `run` and the helpers `$`, `say`, `make`, `inert`, `count`, `clock` and `span`.
+
+// How many events, log lines and samples of the call rate the page keeps.
 const EVENTS = 200, LINES = 400, RATES = 180;
 const rates = [];
 let lines = [];

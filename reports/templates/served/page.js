@@ -1,5 +1,5 @@
 // Helpers that the live page and the history page of the web server share: they create and update elements, format numbers and
-// times, and make text from a run safe to display.
+// times, and sanitize the text of a run for display.
 const $ = (id) => document.getElementById(id);
 const run = document.body.dataset.run;
 const say = (id, text) => {
@@ -22,6 +22,8 @@ const span = (ns) => {
   const ms = ns / 1e6;
   return ms < 1000 ? `${ms < 10 ? ms.toFixed(1) : Math.round(ms)} ms` : `${(ms / 1000).toFixed(1)} s`;
 };
+// `hidden` matches control characters and other invisible characters. `inert` cuts a text after `most` characters, and replaces
+// each hidden character with its code point.
 const hidden = /[\u0000-\u001f\u007f-\u009f\u00ad\u061c\u180e\u200b\u200e\u200f\u2028-\u202e\u2060-\u206f\ufeff\ufff9-\ufffb\ufffe\uffff\u{e0000}-\u{e007f}]/gu;
 const inert = (text, most) => {
   const all = [...String(text)];

@@ -135,7 +135,7 @@ impl Browser {
         self.open_at(file, "");
     }
 
-    /// Opens a file as `open` does, with `hash` at the end of its address.
+    /// Opens a file as `open` does, and appends `hash` to its address. `hash` is a URL fragment, including the `#`.
     pub(crate) fn open_at(&mut self, file: &Path, hash: &str) {
         self.go(&format!("file://{}{hash}", file.display()));
     }

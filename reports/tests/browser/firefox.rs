@@ -107,6 +107,7 @@ impl Firefox {
 
     /// Sends a command, and waits for the answer.
     pub(crate) fn call(&mut self, command: &str, parameters: Value) -> Value {
+        // A command has the form `[0, id, name, parameters]`, and its answer has the form `[1, id, error, result]`.
         self.next += 1;
         let message = json!([0, self.next, command, parameters]).to_string();
         write!(self.stream.get_mut(), "{}:{message}", message.len()).expect("the socket is open");

@@ -238,7 +238,7 @@ fn without_scripts_the_page_has_verdict_findings_matrix_and_faults() {
         browser.open(&pages.write(name, &report));
         quiet(&browser, name);
         let text = browser.eval("document.body.innerText");
-        // The style of the page shows headings in capitals.
+        // Compare in lower case, because the page's style sheet shows headings in capitals.
         let text = text.as_str().expect("a page has text").to_lowercase();
         let finding = &report.findings[0].finding;
         let model = report.matrix.rows[0].model.as_str();
@@ -283,7 +283,7 @@ fn hostile_text_does_nothing() {
             json!("undefined"),
             "{attack:?}"
         );
-        // Text that the script puts into the page must not be interpreted as markup either.
+        // Text that the page's own JavaScript inserts must not be interpreted as markup either.
         browser.eval("document.getElementById('x-list').open = true, document.getElementById('x-canvas').focus()");
         browser.press("Enter");
         browser.until("schism.picked() === 0 && document.getElementById('x-body').rows.length > 0");
@@ -460,7 +460,7 @@ fn it_prints_without_its_controls() {
     }
 }
 
-/// Returns the text of a printed page, or `None` if `pdftotext` (Debian: poppler-utils) is not installed.
+/// Returns the text of a PDF, or `None` if `pdftotext` (Debian: poppler-utils) is not installed.
 fn printed_text(pdf: &[u8]) -> Option<String> {
     let place = tempfile::tempdir().expect("a temporary directory");
     let file = place.path().join("page.pdf");
@@ -544,6 +544,7 @@ fn colours_have_the_expected_contrast_with_the_background() {
              const [a, b] = [light('--{name}'), light('--bg')].sort((x, y) => y - x); return (a + 0.05) / (b + 0.05); }})()"
         )
     };
+    // Each row has the name of a colour, its contrast ratio in the light theme, and its contrast ratio in the dark theme.
     let table = [
         ("ok", 5.2, 8.0),
         ("opfail", 6.0, 7.8),

@@ -24,7 +24,8 @@ fn judged<O: Codec>(history: &History<O>, checker: &impl Checker<O>, meta: RunMe
     Report::new(meta, history, vec![check], Vec::new())
 }
 
-/// Returns the metadata of a history file that `schism check` judged with this workload and this expected level.
+/// Returns the metadata of a history file that `schism check` judged. `expectation` names the guarantee that was checked, such as
+/// `serializable`.
 fn file(name: &str, workload: &str, expectation: &str) -> RunMeta {
     RunMeta {
         run: name.to_owned(),

@@ -6,11 +6,12 @@ use schism_reports::{Counts, Report};
 use super::fixture;
 
 /// Returns the report on a partition from 24 s to 39 s. During it, n1 refuses two calls and n4 answers one. At 40 s, n1
-/// answers again.
+/// answers again. `change` can modify the record of the partition before the report is built.
 fn report(change: impl FnOnce(&mut history::fault::FaultSpan)) -> Report {
     let mut calls = fixture::Calls::new();
     let key = || Key::Int(1);
     let refused = || Outcome::Fail(Reason::new("refused"));
+    // One second, in microseconds.
     let s = 1_000_000;
     calls.call(
         (1, 1),

@@ -9,7 +9,7 @@ use schism_reports::{
 
 use super::{fixture, hostile::attacks, page_elements};
 
-/// Returns the lines of the logs: time in milliseconds, node, kind, text.
+/// Returns each log line in `rows` as a tuple: (time in milliseconds, node, kind, text).
 fn lines(rows: &[LogRow]) -> Vec<(Option<i64>, &str, LogKind, &str)> {
     rows.iter()
         .filter_map(|row| match row {
@@ -46,7 +46,7 @@ fn log_times_are_corrected_for_the_clock_error_of_each_node() {
     let wrong = wrong.expect("the error line is shown");
     assert_eq!(wrong.at.map(|at| at / 1_000_000), Some(51_000));
     assert!(wrong.corrected, "the time is marked as corrected");
-    // A line without a time of its own gets the time of its neighbours.
+    // The line of the panic has no timestamp, so it gets the time of the line before it.
     let panic = lines.iter().find(|(_, _, kind, _)| *kind == LogKind::Panic);
     assert_eq!(panic.expect("the panic is shown").0, Some(48_000));
     let times: Vec<_> = lines.iter().map(|(at, ..)| *at).collect();

@@ -23,7 +23,7 @@ use super::{
 
 const SCHEMAS: [&str; 2] = ["ant.xsd", "jenkins.xsd"];
 
-/// Returns whether `xmllint` is installed. Panics if it is missing although `SCHISM_REQUIRE_XMLLINT` is set.
+/// Returns whether `xmllint` is installed. If `SCHISM_REQUIRE_XMLLINT` is set, a missing `xmllint` causes a panic.
 #[expect(clippy::print_stderr, reason = "a skipped test says so")]
 fn can_validate() -> bool {
     let there = Command::new("xmllint")
@@ -409,7 +409,8 @@ fn annotations_are_inert_whatever_the_system_under_test_says() {
         for marker in ["##[", "##vso[", "##teamcity["] {
             assert!(!said.contains(marker), "{said:?}");
         }
-        // The hostile text must add no separators. Expect exactly two commas between properties, and one `::` before the message.
+        // The hostile text must add no separators. The three properties are separated by two commas, and end at the `::` before
+        // the message. They must contain no other comma and no colon.
         let head = lines[0][2..].split("::").next().expect("the properties");
         assert_eq!(head.matches(',').count(), 2, "{said:?}");
         assert!(!head.contains(':'), "{said:?}");

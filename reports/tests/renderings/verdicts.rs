@@ -473,7 +473,7 @@ fn a_terminal_without_unicode_gets_ascii() {
     assert!(text.starts_with("x FAIL  register x partition+kill x etcd"));
 }
 
-/// Tests the view of one call of a finding: the read that returned an old value while the partition was in force.
+/// Tests the view of a single call. The call is a read that returned an old value during a partition, so it is part of a finding.
 #[test]
 fn the_view_of_a_call_shows_its_findings_and_the_active_faults() {
     let (history, finding) = fixture::stale(0);

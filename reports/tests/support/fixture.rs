@@ -10,8 +10,8 @@ use history::{
 };
 use schism_reports::{NodeClock, NodeLog, Phases, Report, RunMeta, Window, broken};
 
-/// An event that has no index yet. The fields are its time, whether it ends a call, the number of its call, its process, its
-/// node, and what happened.
+/// An event that has no index yet. The fields are its time, whether it ends a call, a number that identifies its call, its
+/// process, its node, and what happened.
 type Draft = (Nanos, bool, u64, Process, Option<NodeId>, Moment<Register>);
 
 /// The calls of a history that is being built. They may be added in any order.
@@ -24,7 +24,7 @@ impl Calls {
         Self { events: Vec::new() }
     }
 
-    /// Adds a call of process `p` to node `n`. Nodes are numbered from 1, and `start` and `end` are in microseconds.
+    /// Adds a call that process `p` sends to node `n`. Nodes are numbered from 1, and `start` and `end` are in microseconds.
     pub(crate) fn call(
         &mut self,
         (p, n): (u32, u16),
@@ -96,8 +96,8 @@ pub(crate) fn done() -> Outcome<RegisterReturn> {
     Outcome::Ok(RegisterReturn::Done)
 }
 
-/// Adds a mixed load of `n` calls by ten processes over sixty seconds. Many calls to n1 and n2 fail while these nodes
-/// are cut off.
+/// Adds a mixed load of `n` calls by ten processes over sixty seconds. From second 24 to second 39, n1 and n2 are cut off
+/// (see `partition`), and many calls to these two nodes fail or time out.
 pub(crate) fn load(calls: &mut Calls, n: u64) {
     let mut state = 7_u64;
     let mut draw = move |below: u64| {

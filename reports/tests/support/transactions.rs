@@ -1,4 +1,4 @@
-//! Builds sample reports for tests, on transaction and queue workloads. The histories come from ASCII timelines (*drawings*) or
+//! Builds the tests' sample reports on transaction and queue workloads. The histories come from ASCII timelines (*drawings*) or
 //! from a simulated store, and the real checkers judge them.
 
 use checkers::{Budget, Checker, Delivery, Isolation, txn::Level};

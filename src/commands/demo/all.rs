@@ -1,5 +1,5 @@
 //! `schism demo --all`: runs each design of the built-in store while the network is cut into two sides. It then prints a
-//! table of the promises that each design keeps, such as consistency, or availability on each side.
+//! table that shows which promises each design keeps. Examples of promises are consistency and the availability of each side.
 
 use std::time::Duration;
 

@@ -135,8 +135,8 @@ pub(super) fn lost_writes(history: &History<Register>, last: Nanos) -> Vec<&Call
         let Some(first) = reads.iter().map(|(read, _)| read.invoked).min() else {
             continue;
         };
-        // For each read, find the position at which the write of the returned value was acknowledged. Skip the key if one of
-        // these writes was never acknowledged: that write may have taken effect last, so no loss can be proved.
+        // Find the write whose value each final read returned, and take the position of its acknowledgement. Skip the key if one
+        // of these writes was never acknowledged: that write may have taken effect last, so no loss can be proved.
         let left = reads.iter().map(|(_, value)| match value {
             None => Some(None),
             Some(value) => writers

@@ -1,4 +1,4 @@
-//! `schism demo clock-skew`: shows that a store loses writes if it orders them by wall clocks and one of the clocks is wrong.
+//! `schism demo clock-skew`: shows how one wrong clock causes lost writes in a store that orders its writes by wall-clock time.
 
 use history::{History, Register, fault::FaultSpan};
 use reports::Conclusion;
@@ -89,7 +89,7 @@ fn exhibit(history: &History<Register>, fault: &FaultSpan) -> Option<Exhibit> {
     let node = |call| history.node_name(call);
     Some(Exhibit {
         says: format!(
-            "The clock was wrong: {}. {} acknowledged a write to key {}. After that, {} acknowledged another one. But {} \
+            "The clock was wrong: {}. {} acknowledged a write to key {}. After that, {} acknowledged another write. But {} \
              returned the older value, because it has the later timestamp.",
             fault.what,
             node((*older)?),

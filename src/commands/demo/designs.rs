@@ -1,5 +1,5 @@
-//! The designs of a replicated store that `schism demo --all` compares. Each comes with the behaviour that is expected during a
-//! network partition, and the reason for it.
+//! Lists several designs of a replicated store, which `schism demo --all` compares. Each entry says how the design should behave
+//! during a network partition, and why.
 
 use crate::args::RunArgs;
 
@@ -106,7 +106,7 @@ pub(super) const DESIGNS: &[Design] = &[
             ),
             (
                 false,
-                "The other nodes forward all calls to that node, and cannot reach it.",
+                "The other nodes forward all calls to the node with the data, but cannot reach it.",
             ),
             (
                 true,

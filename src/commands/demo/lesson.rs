@@ -91,7 +91,8 @@ impl Lesson {
 }
 
 /// Performs the run of a scene, and returns the run with the calls that `shows` finds in it. If the run does not show the expected
-/// effect, retries once with a longer run. Returns an exit code if the scene does not end as expected.
+/// effect, retries once with a longer run. There is no retry if the run found an unexpected violation. Returns an exit code if the
+/// scene does not end as expected.
 fn play(
     stage: &Stage<'_>,
     scene: &Scene,

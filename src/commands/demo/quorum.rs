@@ -24,7 +24,7 @@ fn quorum(stage: &Stage<'_>, r: u8, w: u8) -> RunArgs {
 pub(super) const LESSON: Lesson = Lesson {
     title: "Quorums",
     idea: "Each value has a copy on N nodes. A write waits until W of them have it, and a read asks R of them. If R + W > N, \
-           every read asks at least one node that has the last acknowledged write. Otherwise a read may ask the wrong ones.",
+           every read asks at least one node that has the last acknowledged write. Otherwise a read may ask only nodes that lack it.",
     scenes: &[
         Scene {
             says: "1. N=3, R=2, W=2, so R + W > N. One node is cut off for half of the run.",
@@ -38,12 +38,12 @@ pub(super) const LESSON: Lesson = Lesson {
         },
     ],
     shows: |played| exhibit(played).into_iter().collect(),
-    means: "Small quorums are faster, and answer on both sides of a partition; the price is stale reads. If you need both, choose R \
-            and W for each call: R=1 for a page that may be stale, R + W > N before money is spent.",
+    means: "Small quorums are faster, and answer on both sides of a partition; the price is stale reads. If you need both speed and fresh \
+            reads, choose R and W for each call: R=1 for a page that may be stale, R + W > N before money is spent.",
     next: &[
         (
             "schism demo quorum --sweep",
-            "all R and W from 1 to N, and what R + W > N does not guarantee",
+            "every pair of R and W, and what R + W > N does not guarantee",
         ),
         (
             "schism show RUN/1",

@@ -88,7 +88,7 @@ fn exhibit(history: &History<Register>, fault: &FaultSpan) -> Option<Exhibit> {
                 says: format!(
                     "While the network was cut, {} and {} both acknowledged a write of key {}, and {} still returned the older \
                      value. After the partition had healed, {} returned the value of the other side, although no client had \
-                     replaced the older value on its own side.",
+                     replaced the older value on this side.",
                     node(older),
                     node(newer),
                     read.call.key,

@@ -21,7 +21,7 @@ use crate::{
 #[derive(Clone)]
 pub(super) struct Stage<'a> {
     args: &'a DemoArgs,
-    /// The duration of a usual run.
+    /// The duration of a usual run, which is a run that sets no duration of its own.
     pub(super) whole: Duration,
     pub(super) terminal: &'a Terminal,
 }
@@ -33,7 +33,7 @@ pub(super) struct Played {
 }
 
 impl Played {
-    /// Returns the verdict on linearizability alone, even if the run as a whole has too little evidence.
+    /// Returns the verdict of the linearizability checker. It can be a pass even if the run as a whole has too little evidence.
     pub(super) fn judged(&self) -> Conclusion {
         let mut checks = self.done.report.checks.iter();
         let of_calls = checks.find(|check| check.name == LINEARIZABLE);

@@ -122,8 +122,8 @@ pub(super) fn sweep(stage: &Stage<'_>, n: u8) -> Result<Exit, Failure> {
     Ok(exit)
 }
 
-/// Makes the run for one line of the table. Makes a second, longer run if the first is inconclusive or misses the expected stale
-/// reads. Returns the exit code if the user stops a run.
+/// Makes the run for one line of the table. Makes a second, longer run if the first is inconclusive, or if stale reads were
+/// expected but none were found. Returns the exit code if the user stops a run.
 fn measure(stage: &Stage<'_>, quorum: Quorum) -> Result<Result<Row, Exit>, Failure> {
     let mut row = None;
     for time in [stage.whole / 2, stage.whole] {
@@ -173,7 +173,8 @@ fn found(played: &Played) -> Found {
     )
 }
 
-/// Returns the calls of a finding in which a read returned a value, and a later read returned an older one.
+/// Looks for an inversion among the findings of a run: a read returned a value, and a later read returned an older one. Returns
+/// the calls that prove the inversion, as text.
 fn inversion(played: &Played, stage: &Stage<'_>) -> Option<String> {
     let findings = &played.done.report.findings;
     let found = findings

@@ -1,6 +1,6 @@
 //! The three runs of `schism demo`. The first run tests a store that uses Raft, and passes. The second run tests a store in which
-//! a single node may answer a read or a write. This run finds a violation and explains it. The third run tests a bank on the
-//! second store, and shows that the bank loses money.
+//! a node may answer a read or a write without waiting for other nodes. This run finds a violation and explains it. The third run
+//! tests a bank on the second store, and shows that the bank loses money.
 
 use nemesis::Time;
 
@@ -18,7 +18,7 @@ struct Scene {
     mode: &'static str,
     workload: &'static str,
     faults: &'static str,
-    /// The number by which the usual duration is divided.
+    /// The divisor of the duration: this run lasts for `Stage::whole / divisor`.
     divisor: u32,
     /// The exit code that the run must end with.
     ends: Exit,

@@ -95,7 +95,7 @@ fn is_older(calls: &[&Call], write: &Call, read: &Call) -> bool {
             let there = written(call) == Some(value) || returned(call) == Some(Some(value));
             there && ended
         }),
-        // Values are never deleted. So an empty register was never written.
+        // Values are never deleted. So if the read found the register empty, no write had happened before the read.
         Some(None) => true,
         None => false,
     }

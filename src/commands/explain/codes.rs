@@ -1,5 +1,5 @@
-//! The texts that `schism explain CODE` prints for results of runs, errors, and outcomes of calls and faults. Codes that belong
-//! to a checker are explained elsewhere.
+//! The texts that `schism explain CODE` prints. A code in this file names the result of a run (which may be an error), the
+//! result of a call, or the result of a fault. Codes that belong to a checker are explained elsewhere.
 
 /// A code with its meaning and its remedy.
 #[derive(Debug, Clone, Copy)]
@@ -127,7 +127,7 @@ pub(super) const CODES: &[Code] = &[
     of(
         CALL,
         "no-completion",
-        "the record ends before the call does, so the call may have taken effect",
+        "the history ends before the call completed, so the call may have taken effect",
         "this is normal for a run that was killed",
     ),
     of(
@@ -170,7 +170,7 @@ pub(super) const CODES: &[Code] = &[
         CALL,
         "malformed-request",
         "your program answered with error 12: it does not understand the request",
-        "compare the program with the request in the record of messages",
+        "find the request in nodes/n1/messages.jsonl, and compare it with what your program expects",
     ),
     of(
         CALL,
@@ -386,7 +386,7 @@ pub(super) const CODES: &[Code] = &[
     of(
         CALL,
         "unknown",
-        "an error in an imported history that gives no reason",
+        "an error for which the imported history gives no reason",
         "nothing",
     ),
     of(

@@ -1,5 +1,5 @@
-//! `schism explain`: explains the codes and the other terms that schism prints. A code names a finding, a reason for an unclear
-//! verdict, or the result of a run, a call or a fault.
+//! `schism explain`: explains the codes and the other terms that schism prints. There are codes for findings, for the reasons
+//! why a verdict is unclear, and for the results of runs, calls and faults.
 
 mod codes;
 mod words;

@@ -37,7 +37,7 @@ const TERMS: &[(&str, &str)] = &[
     ("op", "an operation: one call from a client to the system"),
     (
         "process",
-        "a client that makes one call at a time; after a call without an answer it continues under a new number",
+        "a client that makes one call at a time; after a call without an answer, it continues under a new process number",
     ),
     (
         "seed",
@@ -139,7 +139,8 @@ pub(super) fn text(word: &str) -> Option<String> {
     (!all.is_empty()).then(|| all.join("\n"))
 }
 
-/// Returns the promises, terms and faults that this file can explain. The names of checkers and anomalies are not included.
+/// Returns the words that this file can explain: the promises of systems (such as consistency levels), the terms, and the faults.
+/// The names of checkers and anomalies are not included.
 pub(super) fn all() -> Vec<&'static str> {
     let promises = subject::all().flat_map(|subject| (subject.expects)());
     let terms = TERMS.iter().map(|(term, _)| *term);

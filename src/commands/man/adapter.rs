@@ -20,7 +20,7 @@ const PARTS: [(&str, &str, &str); 7] = [
          are served. If two workloads have functions with the same names, such as a set and a counter, put the functions \
          under the names of their workloads, as below. The placeholders are {key} and {value}; for a transfer {from}, {to} \
          and {amount}; and everywhere {space}, a name that no other run uses. prepare is called once before all other \
-         calls, and its placeholders are the workload's settings; with each: accounts, it is called once for every number \
+         calls, and its placeholders are the workload's settings; if it has \"each: accounts\", it is called once for every number \
          from 0 to accounts - 1, and {each} is that number. value may match several places, such as $.items[*].id, and is then a list. mismatch means that a \
          call was refused; for prepare, it means that the work was already done.",
         "ops:\n  bank:\n    prepare:  { put: \"/{space}/{each}\", each: accounts, json: { balance: \"{balance}\" }, mismatch: 409 }\n    read:     \
@@ -38,10 +38,10 @@ const PARTS: [(&str, &str, &str); 7] = [
     ),
     (
         "THROUGH A PROGRAM",
-        "Instead of ops, stdio names a program. schism starts it in the folder of the file, once for each client. It reads lines of \
+        "Instead of ops, stdio names a program. schism starts it in the folder of the file, once for each client. The program reads lines of \
          JSON from standard input and writes its answers to standard output, and nothing else. Its standard error is kept in the \
          run's folder adapter/, next to copies of this file and of the program, without anything that looks like a secret; schism \
-         run -v shows it at once. Unknown fields in a line are not an error. If a call misses its deadline, or if the program \
+         run -v shows the standard error live. Unknown fields in a line are not an error. If a call misses its deadline, or if the program \
          exits, the call is info, and schism restarts the program.",
         "adapter: mydb\nport: 7000\nstdio: python3 adapter.py\n\n\
          schism sends  {\"hello\":{\"v\":1,\"node\":\"n1\",\"addr\":\"10.0.0.1:7000\",\"nodes\":[\"10.0.0.1:7000\"],\"deadline_ms\":5000}}\n\
@@ -82,7 +82,7 @@ const PARTS: [(&str, &str, &str); 7] = [
     (
         "STARTING NODES",
         "With launch, schism starts the database on the nodes of a lab or of cluster.nodes, as root, and can kill, pause and \
-         otherwise disturb it. Afterwards it removes the data in /var/lib/schism-NAME. The placeholders are {node}, the node's \
+         otherwise disturb it. Afterwards schism removes the data in /var/lib/schism-NAME. The placeholders are {node}, the node's \
          name; {address} and {port}, where it serves; {peer}, the next port, for traffic between the nodes; {data}, a directory for \
          its data; {all} and {others}, lists of all nodes and of the other nodes, separated by commas, with each node in the format \
          given by launch.each. The command does not run in a shell. primary says how to find the leader, so that faults can \

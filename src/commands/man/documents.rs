@@ -1,4 +1,4 @@
-//! Tests that the current program accepts the example commands and files in the documentation.
+//! Tests that the current program accepts the examples in the documentation: command lines and YAML files.
 
 use std::path::{Path, PathBuf};
 
@@ -6,7 +6,7 @@ use clap::Parser;
 
 use crate::{args::Cli, config::Layers};
 
-/// A fenced block: its language, its text, and the line where it begins.
+/// A fenced code block in a Markdown file: its language, the number of the line after the opening fence, and its text.
 struct Block {
     language: String,
     line: usize,

@@ -17,7 +17,7 @@ const WITHOUT_DEFAULT: [(&str, &str); 21] = [
     ),
     (
         "target.tls",
-        "on, off, or unverified (encrypted without checking the certificate); off for servers on this machine, else on",
+        "on, off, or unverified (encrypted without checking the certificate); default: off for servers on this machine, else on",
     ),
     (
         "target.ca",

@@ -1,4 +1,5 @@
-//! `schism man`: the manual pages and the reference page, generated from the same texts as `--help`.
+//! `schism man`: prints or writes the manual pages. The pages of the commands are generated from the same texts as `--help`. A test
+//! in this file generates the reference page `cli.md` from these texts, too.
 
 mod adapter;
 #[cfg(test)]
@@ -67,7 +68,7 @@ fn view(page: &str) -> bool {
         return false;
     };
     if let Some(mut input) = viewer.stdin.take() {
-        // Ignore write errors: the user may quit the viewer before it has read the whole page.
+        // Ignore write errors: the user may quit the viewer before the whole page has been written to the pipe.
         let _ = input.write_all(page.as_bytes());
     }
     viewer.wait().is_ok_and(|status| status.success())

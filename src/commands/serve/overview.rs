@@ -18,7 +18,7 @@ use serve::Overview;
 
 use crate::{baseline, exit::Failure, index};
 
-/// The greatest number of unindexed runs that one request for the page reads. Later requests read the remaining runs.
+/// The greatest number of unindexed runs to read during a single request for the page. Later requests read the remaining runs.
 const UNINDEXED: usize = 200;
 /// The greatest number of unfinished runs to show.
 const UNFINISHED: usize = 50;

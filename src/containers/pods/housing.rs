@@ -1,5 +1,4 @@
-//! Carries out faults on Kubernetes pods. All commands run on this machine, because they call `kubectl`, and none of them needs
-//! root.
+//! Carries out faults on Kubernetes pods. All commands call `kubectl`, so they run on this machine. None of them needs root.
 //!
 //! To kill a node, schism has Kubernetes delete its pod, which Kubernetes then recreates. To cut links, a container in the pod
 //! changes the packet filter of the pod's own network. To pause processes, this container must share their process namespace.
@@ -28,14 +27,14 @@ const PATIENCE: Duration = Duration::from_secs(110);
 pub(crate) struct Pods {
     /// The pods, as nodes.
     pub(super) nodes: Vec<Container>,
-    /// The container of the system under test.
+    /// The name of the container that runs the system under test in each pod.
     pub(super) part: String,
     /// The port at which the pods serve.
     pub(super) port: u16,
     /// The number of times that Kubernetes had restarted each node's container before the run.
     pub(super) restarts: BTreeMap<String, u64>,
-    /// Whether Kubernetes restarts the container when it does not answer (a liveness probe). If so, a restart does not show
-    /// that the system crashed.
+    /// Whether the container has a liveness probe, with which Kubernetes restarts a container that does not answer. If so, a
+    /// restart does not show that the system crashed.
     pub(super) watched: bool,
     /// Whether the processes of the system can be paused and inspected.
     pub(super) visible: bool,

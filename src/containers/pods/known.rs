@@ -18,11 +18,11 @@ const LONG: Duration = Duration::from_secs(5);
 /// How long the list of pods is cached after a pod failed to answer. Kubernetes cannot recreate a pod in less time than this.
 const SHORT: Duration = Duration::from_millis(300);
 
-/// The pods of the nodes, as the cluster last described them.
+/// The pods of the nodes, as the Kubernetes cluster last described them.
 pub(super) struct Known {
     kubectl: Kubectl,
     selector: String,
-    /// The directory in which scripts look for the names of pods.
+    /// The directory from which scripts learn the current name of a node's pod. It has a file for each node whose pod has a new name.
     names: PathBuf,
     state: Mutex<State>,
     /// The lock that a thread holds while it queries the cluster. `state` is not locked meanwhile, because an answer may take
@@ -40,7 +40,7 @@ struct State {
 /// The pod of a node.
 #[derive(Debug, Clone, PartialEq, Eq)]
 struct Place {
-    /// The name of the node, which is the name of its first pod.
+    /// The name of the node, which is the name that its pod had when this cache was created.
     node: String,
     /// The name of the current pod.
     pod: String,

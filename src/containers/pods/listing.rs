@@ -143,7 +143,7 @@ impl Pod {
     }
 
     /// Returns the identifier of the replica set to which the pod belongs. A replica set gives every new pod a new name. Other
-    /// controllers, such as a stateful set, reuse the name.
+    /// controllers, such as a stateful set, give a new pod the name of the pod that it replaces.
     pub(super) fn replica_set(&self) -> Option<&str> {
         let mut owners = self.metadata.owner_references.iter();
         let set = owners.find(|o| o.controller && o.kind == "ReplicaSet")?;
@@ -176,7 +176,7 @@ impl Pod {
         state.is_some_and(|status| status.state.contains_key("running"))
     }
 
-    /// Returns how often Kubernetes has restarted a container of this pod.
+    /// Returns how often Kubernetes has restarted the container named `part`.
     pub(super) fn restarts(&self, part: &str) -> u64 {
         self.state(part).map_or(0, |status| status.restart_count)
     }
@@ -186,8 +186,8 @@ impl Pod {
         all.iter().find(|status| status.name == part)
     }
 
-    /// Returns whether a container writes to a volume that outlives the pod. Without such a volume, a new pod has none of the
-    /// data.
+    /// Returns whether the container `part` can write to a volume that outlives the pod. Without such a volume, a new pod has none
+    /// of the old pod's data.
     pub(super) fn keeps_data(&self, part: &Part) -> bool {
         let lasts = |volume: &&BTreeMap<String, Value>| {
             let kind = volume.keys().find(|key| *key != "name");
@@ -220,7 +220,7 @@ impl Part {
         }
     }
 
-    /// Returns whether the container has a liveness probe, so that Kubernetes restarts the container if it stops answering.
+    /// Returns whether the container has a liveness probe. Kubernetes restarts such a container if it stops answering.
     pub(super) fn is_watched(&self) -> bool {
         self.liveness_probe.is_some()
     }

@@ -1,8 +1,8 @@
 //! Uses Kubernetes pods as the nodes of a run. Schism reaches them through the user's own `kubectl`, and configures nothing in them.
 //! Clients connect to a relay on this machine, which forwards each connection directly to the pod's address.
 //!
-//! Kubernetes recreates a deleted pod, with another address and sometimes with another name. So every command looks up the
-//! address and the name when it runs.
+//! Kubernetes recreates a deleted pod, with another address and sometimes with another name. So the address and the name are not
+//! fixed for the run. They are looked up whenever a command is sent to a pod.
 
 mod housing;
 mod known;
@@ -77,7 +77,8 @@ fn check(config: &Config, spec: &PodsSpec, usual: u16) -> Result<Checked, Failur
     })
 }
 
-/// Checks the pods and the faults of a configuration, as a run does before it changes anything.
+/// Checks the pods and the faults of a configuration, as a run does before it changes anything. Returns the name of the program
+/// that reaches the pods: `kubectl`.
 pub(super) fn answers(
     config: &Config,
     spec: &PodsSpec,
@@ -87,7 +88,7 @@ pub(super) fn answers(
 }
 
 /// Finds the pods that a configuration names. `usual` is the port at which the system usually serves clients. `place` is an empty
-/// directory.
+/// directory, in which the current names of the pods are stored for scripts to read.
 pub(crate) fn find(
     config: &Config,
     spec: &PodsSpec,

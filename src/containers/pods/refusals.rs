@@ -9,7 +9,7 @@ use super::{
 };
 use crate::exit::Failure;
 
-/// The container in a pod that has the tools needed to inject faults.
+/// The container that has the tools for injecting faults into a pod.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) enum Tools {
     /// The container of the system itself.
@@ -69,7 +69,7 @@ impl Wish<'_> {
         }
         if let Some(alone) = self.pods.iter().find(|pod| !pod.shares_processes()) {
             let why = format!(
-                "the first process of a container cannot be stopped from inside the pod {}",
+                "the first process of a container cannot be paused from inside the pod {}",
                 alone.name()
             );
             let instead =

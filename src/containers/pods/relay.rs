@@ -1,8 +1,8 @@
 //! Relays TCP connections, so that every pod has an address on this machine that stays the same for the whole run. The address of
-//! the pod itself changes when the pod is recreated, but clients keep using the address with which they started.
+//! the pod itself changes when the pod is recreated, but clients keep using the address that they were given at the start.
 //!
-//! A relay stops listening while its pod accepts no connections. So clients are refused, as they would be by the pod, and know
-//! that their request was not sent.
+//! A relay stops listening while its pod accepts no connections. A client's connection is then refused, just as a direct
+//! connection to the pod would be. So the client knows that its request was not sent.
 
 use std::{
     io,

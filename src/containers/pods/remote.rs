@@ -18,8 +18,8 @@ impl Remote for Pod {
     }
 
     fn exec(&self, command: &Command) -> Result<Output, Error> {
-        // A run reads each node's clock with `date`. Run this command inside the pod, because the clock of the pod's machine may
-        // differ from the local one.
+        // schism reads each node's clock with `date`. Execute `date` inside the pod, because the clock of the pod's machine may
+        // differ from the clock of this machine.
         if command
             .argv
             .first()

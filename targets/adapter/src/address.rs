@@ -7,7 +7,7 @@ use serde::{Deserialize, de};
 /// A host and a port, such as `localhost:7000` or `[::1]:7000`.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Address {
-    /// A name or an address. An IPv6 address has no brackets here.
+    /// A host name or an IP address. An IPv6 address is stored without brackets.
     pub host: String,
     /// A TCP port.
     pub port: u16,

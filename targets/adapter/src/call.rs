@@ -77,7 +77,7 @@ impl Asked<Value> {
         }
     }
 
-    /// Converts the answer into the return value of this call.
+    /// Converts the untyped answer in `self` into the typed return value of `call`.
     pub(crate) fn to<O: Codec>(self, call: &O::Call, reading: Reading) -> Asked<O::Return> {
         let Self {
             request,

@@ -30,8 +30,8 @@ pub struct AdapterTarget {
     deadline: Duration,
     /// The directory for the error output of programs, with a file for each node.
     complaints: Complaints,
-    /// The number that is added to every key, so that several runs use different keys. Programs that separate runs by `space`
-    /// get the keys unchanged.
+    /// The number that is added to every key, so that several runs use different keys. An adapter program gets the keys unchanged
+    /// if it uses `space` (the next field) to keep runs apart.
     first_key: i64,
     /// The name that separates this run's data from the data of other runs.
     space: Arc<str>,
@@ -43,7 +43,7 @@ pub struct AdapterTarget {
 pub struct Complaints(Arc<OnceLock<PathBuf>>);
 
 impl Complaints {
-    /// Sets the directory. Only the first call counts.
+    /// Sets the directory. Does nothing if the directory is already set.
     pub fn keep_in(&self, directory: PathBuf) {
         let _ = self.0.set(directory);
     }

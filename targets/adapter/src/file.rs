@@ -9,8 +9,9 @@
 //!   cas:   { post: "/kv/{key}/cas", json: { from: "{from}", to: "{to}" }, mismatch: 409 }
 //! ```
 //!
-//! `ops` may contain requests for the functions of any workload; see [`Ops`]. Instead of `ops`, a file may name a program:
-//! `stdio: python3 adapter.py`. `launch` says how schism can start a node.
+//! `ops` maps each kind of call, such as `read`, to an HTTP request. It may cover the calls of any workload; see [`Ops`]. Instead of
+//! `ops`, a file may specify a program that makes the calls: `stdio: python3 adapter.py`. The optional section `launch` says how
+//! schism can start a node.
 
 use std::{
     io,
@@ -49,7 +50,7 @@ pub struct AdapterFile {
 pub enum Means {
     /// Clients make HTTP requests.
     Http {
-        /// The requests for the calls.
+        /// The HTTP request for each kind of call.
         ops: Arc<Ops>,
         /// The rules that turn answers into outcomes.
         outcomes: Arc<Outcomes>,
@@ -137,7 +138,7 @@ impl AdapterFile {
             },
             (None, Some(words)) if said.outcomes.is_some() || said.timeout.is_some() => {
                 return Err(format!(
-                    "`outcomes` and `timeout` apply only to `ops`; {} decides them itself",
+                    "`outcomes` and `timeout` apply only to `ops`; {} handles outcomes and timeouts itself",
                     words.0.join(" ")
                 ));
             }

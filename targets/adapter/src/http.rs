@@ -260,12 +260,12 @@ impl HttpClient {
             // The file's rules say that the call happened. But the call should return a value, and no answer with that value
             // arrived.
             (Verdict::Ok, Answer::None(..)) if !reads => Outcome::Info(reason),
-            // Either the rules say that the call failed, or the call is a read that got no answer and so changed nothing.
+            // Either the rules say that the call failed, or the call is a read that got no answer. A read changes nothing.
             (Verdict::Ok | Verdict::Fail, _) => Outcome::Fail(reason),
             (Verdict::Info, _) if reads => {
                 return (
                     Outcome::Fail(reason),
-                    format!("{rule}; a failed read changes nothing, so report it as fail"),
+                    format!("{rule}; a failed read changes nothing, so it is recorded as fail"),
                 );
             }
             (Verdict::Info, _) => Outcome::Info(reason),
@@ -310,7 +310,7 @@ fn value_in(request: &Request, call: &Call, text: &str) -> Result<Value, String>
         ref all if place.is_of_many => Ok(all.iter().map(|value| (*value).clone()).collect()),
         [one] => Ok(one.clone()),
         [] => Err(format!(
-            "there is nothing at {path}; set `absent` if that means that the key has no value"
+            "there is nothing at {path}; set `absent` if this means the key has no value"
         )),
         _ => Err(format!("there are several values at {path}")),
     }

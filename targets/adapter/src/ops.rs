@@ -1,8 +1,9 @@
 //! Parses the section `ops` of an adapter file, which describes the HTTP requests with which schism calls a database.
 //!
-//! Each request implements a function, such as `read`. The functions decide which workloads the adapter serves: `read` and `write`
-//! serve registers, and `transfer` and `read` serve a bank. If two workloads use the same function names, the functions go to the
-//! workload that comes first in [`workloads::every_workload!`]. To serve the later workload, list its functions under its name:
+//! Each request implements a function, such as `read`. The functions decide which workloads the adapter serves. For example,
+//! `read` with `write` serves registers, and `read` with `transfer` serves a bank. If two workloads use the same function names,
+//! the functions go to the workload that comes first in [`workloads::every_workload!`]. To serve the other workload, list its
+//! functions under its name:
 //!
 //! ```yaml
 //! ops:
@@ -30,7 +31,7 @@ use crate::{
     template::{Shape, Template},
 };
 
-/// The functions whose answers contain no value, and only say that the call happened.
+/// The functions whose answers contain no value. Such an answer says no more than whether the call happened.
 const SILENT: [&str; 10] = [
     "write",
     "write-unfenced",
@@ -258,10 +259,10 @@ impl<'de> Visitor<'de> for Under {
     }
 }
 
-/// Returns the names of the placeholders that a request for this function can contain. The list omits `space`, which is allowed
-/// in every request.
+/// Returns the names of the placeholders that a request for this function can contain. The list omits the placeholder `space`,
+/// which is allowed in every request.
 fn places(workload: Option<&Spoken>, f: &str) -> Vec<String> {
-    // In these two workloads, a read also takes a value that says what to read. In all others, a read takes only a key.
+    // A read normally takes only a key. In the workloads `dirty-read` and `snapshot`, it also takes a value that says what to read.
     let reads_one = workload.is_some_and(|w| ["dirty-read", "snapshot"].contains(&w.name));
     let places: &[&str] = match f {
         "read" if !reads_one => &["key"],
@@ -330,7 +331,7 @@ pub struct Request {
 #[derive(Debug, Clone)]
 pub(crate) struct Place {
     pub(crate) path: JsonPath,
-    /// Whether the path can match several values. They then form a list.
+    /// Whether the path can match several values. If so, the matches are returned as a list.
     pub(crate) is_of_many: bool,
 }
 

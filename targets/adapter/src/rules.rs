@@ -1,9 +1,9 @@
 //! Decides from an HTTP answer, or from the lack of one, whether a call happened, did not happen, or may have happened. The
 //! checkers rely on this decision when they judge a run.
 //!
-//! The rules come from the adapter's file, in which the user describes the HTTP request for each call. The rules of the individual
-//! request (`absent`, `mismatch`) are tried first. Next come the rules in `outcomes`, where a status has priority over its class
-//! (`409` over `4xx`). If no rule matches, the call may have happened.
+//! The rules come from the adapter's file, in which the user describes the HTTP request for each call. A request may have rules of
+//! its own (`absent`, `mismatch`), which are tried first. Next come the rules in `outcomes`, which apply to all requests. Among
+//! these, a status has priority over its class (`409` over `4xx`). If no rule matches, the call may have happened.
 
 use std::{collections::BTreeMap, fmt, str::FromStr};
 

@@ -14,7 +14,7 @@ use crate::{
     call::{Asked, raw},
 };
 
-/// The functions that a database may lack, by workload. Runs do not call a function that the database lacks.
+/// The functions that a database may lack, by workload. If the database lacks one of them, the run never calls it.
 const OPTIONAL: [(&str, &[&str]); 5] = [
     ("register", &["cas"]),
     // Without a function `drain`, clients dequeue until the queue is empty.

@@ -11,8 +11,8 @@
 //! ← {"id":2,"fail":"no money"}               or "info": "connection reset"
 //! ```
 //!
-//! `f`, `key`, `value` and the value of `ok` are the same as in the journal of a run. Version 1 of the protocol only has
-//! registers, so its `ops` field lists the names of calls instead of workloads:
+//! `f`, `key`, `value` and the value of `ok` are the same as in the journal of a run. Version 1 of the protocol supports
+//! no workload other than registers, so its `ops` field lists the names of calls instead of workloads:
 //!
 //! ```text
 //! ← {"ready":{"v":1,"ops":["read","write","cas"]}}
@@ -64,7 +64,7 @@ pub(crate) struct Opening<'a> {
     pub(crate) node: &'a str,
     pub(crate) address: &'a Address,
     pub(crate) nodes: Vec<String>,
-    /// The workload of the client. If it is `None`, the program only has to list the workloads that it serves.
+    /// The workload of the client. It is `None` if the program is started just to find out which workloads it serves.
     pub(crate) workload: Option<&'a str>,
     /// The name that separates this run's data from the data of other runs.
     pub(crate) space: &'a str,
@@ -199,8 +199,8 @@ impl StdioClient {
         }
     }
 
-    /// Returns the end of an error message: a colon, and the last line that the program wrote to its standard error. Returns an
-    /// empty text if standard error goes to a file.
+    /// Returns a text to append to an error message: a colon, followed by the last line that the program wrote to its standard
+    /// error. Returns an empty text if standard error goes to a file.
     async fn last_complaint(&mut self) -> String {
         let mut text = Vec::new();
         if let Some(from) = self.child.stderr.take() {
@@ -253,7 +253,8 @@ impl StdioClient {
         self.version == Version::Two || self.ops.iter().any(|o| o == call)
     }
 
-    /// Returns whether the program separates the data of different runs by `space`, and not by different keys.
+    /// Returns whether the program uses `space` to keep the data of different runs apart. If it does not, schism keeps the data
+    /// apart by using different keys in each run.
     pub(crate) fn has_spaces(&self) -> bool {
         self.version == Version::Two
     }
@@ -351,8 +352,8 @@ impl StdioClient {
                 )
             }
             Ok(Reply::Info(why)) if reads => {
-                let rule =
-                    "it says info; a failed read changes nothing, so report it as fail".to_owned();
+                let rule = "it says info; a failed read changes nothing, so it is recorded as fail"
+                    .to_owned();
                 (
                     json!({ "info": why }).to_string(),
                     Outcome::Fail(reason("info", &why)),
@@ -376,7 +377,7 @@ impl StdioClient {
         }
     }
 
-    /// Makes a call that the program may not know, and returns whether the program refused it.
+    /// Makes a call named `op`, even if the program did not list that name. Returns whether the program refused the call.
     pub(crate) async fn refuses(&mut self, op: &str) -> Result<bool, String> {
         match self.exchange(op, json!({ "key": 0 })).await.1? {
             Reply::Fail(_) => Ok(true),
@@ -462,7 +463,8 @@ impl Drop for StdioClient {
     }
 }
 
-/// Opens the log file of a node in this directory. All instances of the program that call this node append to the same file.
+/// Opens the file `NODE.log` in `directory`, for the program's standard error. All instances of the program that call this node
+/// append to the same file.
 fn kept(directory: &Path, node: &str) -> io::Result<Stdio> {
     fs::create_dir_all(directory)?;
     let path = directory.join(format!("{node}.log"));

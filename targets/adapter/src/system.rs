@@ -108,7 +108,7 @@ impl System for Launched {
             return Err(Error::Io {
                 node: node.clone(),
                 what: "the version".to_owned(),
-                reason: "the adapter's file names no command that prints it (`launch: { version: mydb --version }`)".to_owned(),
+                reason: "the adapter's file names no version command (`launch: { version: mydb --version }`)".to_owned(),
             });
         };
         let out = cluster
@@ -340,9 +340,10 @@ pub(crate) fn serving(
     each.into_iter().collect()
 }
 
-/// Checks whether a node answers, and returns whether it supports compare-and-set. If the adapter can read a register
-/// before a workload has been prepared, the check is a read. Otherwise, the node only has to accept connections. That is enough
-/// because the later step that creates tables and other objects is retried until it succeeds.
+/// Checks whether a node answers, and returns whether it supports compare-and-set. Normally, the check is a read of a
+/// register. But some adapters have no registers, or cannot read one until a later step has created the workload's tables and
+/// other objects. For these adapters, it is enough that the node accepts connections, because that later step is retried until
+/// it succeeds.
 async fn answers(target: &AdapterTarget, node: &Node, at: &Address) -> Result<bool, String> {
     let mut client = match target.open_for(node, REGISTER).await {
         Ok(client) => client,
@@ -367,7 +368,7 @@ async fn answers(target: &AdapterTarget, node: &Node, at: &Address) -> Result<bo
 }
 
 /// Checks whether the node accepts connections. On success, always returns `true` ("supports compare-and-set"), because this check
-/// cannot rule that support out. A database without a port has no server, so the check is skipped.
+/// cannot rule that support out. Port 0 means that the database has no server, so the check is then skipped.
 async fn listens(at: &Address) -> Result<bool, String> {
     if at.port != 0 {
         let connected = tokio::net::TcpStream::connect((at.host.as_str(), at.port)).await;

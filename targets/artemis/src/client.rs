@@ -21,8 +21,9 @@ use crate::{
     management::Management,
 };
 
-/// The time after which a client opens a new connection. In most applications, clients come and go. If all clients kept their
-/// connections, they would stay with the same broker, and would not notice when the other broker of the pair also became active.
+/// The time after which a client opens a new connection. In most applications, clients come and go. Brokers run in pairs, and only
+/// one broker of a pair should be active. If all clients kept their connections, they would stay with the same broker, and would
+/// not notice when the other one also became active.
 const LIFE: Duration = Duration::from_secs(5);
 
 /// The settings with which clients are opened.
@@ -118,7 +119,8 @@ impl ArtemisClient {
         Ok(self.senders.get_mut(key).expect("it was just inserted"))
     }
 
-    /// Returns a consumer of a queue. The broker creates the queue if it does not exist.
+    /// Takes the idle consumer of a queue, or attaches a new one. `keep` puts it back for reuse. The broker creates the queue if
+    /// it does not exist.
     pub(crate) async fn receiver(&mut self, key: &Key) -> Result<Receiver, CallError> {
         if let Some(receiver) = self.receivers.remove(key) {
             return Ok(receiver);

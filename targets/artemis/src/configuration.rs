@@ -28,8 +28,8 @@ const SHARED: &str = "\
     </address-settings>
 ";
 
-/// The settings of the connections between brokers. A broker that is silent for five seconds is considered lost. The default
-/// timeout is a minute.
+/// The settings of the connections between brokers. A broker that is silent for five seconds is considered lost. By default,
+/// Artemis would wait for a minute.
 const CONNECTIONS: &str = "\
         <check-period>1000</check-period>
         <connection-ttl>5000</connection-ttl>
@@ -61,7 +61,7 @@ impl Role {
         }
     }
 
-    /// Returns the broker's part of `ha-policy`. A backup only copies a primary with the same group name.
+    /// Returns the broker's part of `ha-policy`. A backup pairs with a primary only if both have the same group name.
     fn policy(self, vote: bool) -> String {
         match self {
             Self::Alone => String::new(),

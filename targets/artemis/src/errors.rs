@@ -1,4 +1,5 @@
-//! Classifies the errors of sending a message to Artemis: decides whether the message may be in the queue despite the error.
+//! Classifies the errors that occur when a client sends a message to Artemis. For each error, decides whether the message may be
+//! in the queue despite the error.
 
 use Certainty::{DidNotHappen, MayHaveHappened};
 use Why::{Refused, Unanswered, Unsent};
@@ -22,8 +23,8 @@ pub enum Why {
 /// A known error, and whether the message may be in the queue after this error.
 pub type Row = kit::ErrorRow<Why>;
 
-/// The known errors of sending a message. After any other error, the message may be in the queue. For example, the condition
-/// `failed` is not listed, because Artemis uses it for errors that may occur while the message is being stored.
+/// The known errors that a send can end with. After any other error, the message may be in the queue. For example, the AMQP error
+/// condition `failed` is not listed, because Artemis uses it for errors that may occur while the message is being stored.
 pub const ROWS: &[Row] = &[
     Row::new(
         Unsent,

@@ -9,7 +9,8 @@ pub(crate) const PRIMARY: usize = 0;
 /// The position of the backup.
 const BACKUP: usize = 1;
 
-/// The time for which both brokers of a pair may be active. Both are briefly active when the primary takes over again.
+/// The time for which both brokers of a pair may be active at once. This happens briefly when the primary returns after a failover
+/// and takes over from its backup.
 const APART: Duration = Duration::from_secs(5);
 /// The time within which a passive broker must copy all messages. If its connection fails during the copy, the broker never tries
 /// again and must be restarted.
@@ -45,12 +46,12 @@ pub(crate) struct Cure {
     pub(crate) broker: usize,
     /// Whether the broker has forgotten its ID. If so, the restart restores the ID and deletes the broker's messages.
     pub(crate) forgot: bool,
-    /// The time after which the broker is restarted.
+    /// The time for which the problem must last before the broker is restarted.
     after: Duration,
 }
 
-/// Returns the state of the brokers. In `answers`, the first broker is the primary, and the second is its backup. The others only
-/// vote on which of these two may be active.
+/// Returns the state of the brokers. In `answers`, the first broker is the primary, and the second is its backup. The others are
+/// voters, whose sole job is to decide which of these two may be active.
 pub(crate) fn judge(answers: &[(Node, Result<Active, String>)]) -> Health {
     if let [(first, primary), (second, backup), ..] = answers {
         // The primary forgets its ID if it is killed while copying the messages of its backup. The two IDs then differ.

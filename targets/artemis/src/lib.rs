@@ -1,4 +1,4 @@
-//! Tests ActiveMQ Artemis. schism starts a single broker or a replicated pair over SSH. It can also use existing brokers.
+//! Tests ActiveMQ Artemis. schism uses SSH to start a single broker or a replicated pair. schism can also use existing brokers.
 //!
 //! - [`Product`] is the entry point of `schism run artemis`, and [`Options`] are its settings.
 //! - [`Artemis`] manages the brokers on their nodes: it installs, starts and kills them, finds the active one, and collects logs.

@@ -12,8 +12,8 @@ pub struct Options {
     pub datasync: bool,
     /// Whether a primary that has lost its backup needs the other brokers' votes to continue (`vote-on-replication-failure`).
     pub vote: bool,
-    /// A directory on the nodes that holds the jars of another Artemis version, either directly or in `lib`. If the setting is
-    /// empty, Maven downloads the jars.
+    /// The path of a directory on the nodes, for testing another Artemis version. The jars of that version must be in the directory
+    /// itself or in its subdirectory `lib`. If the setting is empty, Maven downloads the jars.
     pub binaries: String,
 }
 

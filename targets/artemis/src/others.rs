@@ -1,4 +1,4 @@
-//! Lets a run test Artemis brokers that schism did not start. The queues that the run creates are removed when it ends.
+//! Attaches a run to Artemis brokers that schism did not start. The queues that the run creates are removed when it ends.
 
 use std::sync::Arc;
 
@@ -35,7 +35,7 @@ impl Attachment for Others {
     }
 
     fn stays(error: &str) -> bool {
-        // The two `AMQ` codes mean a wrong password and a missing permission.
+        // These errors are permanent, so waiting cannot help. The two `AMQ` codes mean a wrong password and a missing permission.
         let told = ["SASL", "encrypted", "AMQ229031", "AMQ229032"];
         told.iter().any(|sign| error.contains(sign))
     }

@@ -37,7 +37,7 @@ impl kit::Product for Product {
         ),
         (
             "binaries",
-            "the directory with another version's jars; without it Maven fetches Artemis",
+            "the directory with another version's jars; if unset, Maven fetches Artemis",
         ),
     ];
 
@@ -128,7 +128,7 @@ fn clients(access: Arc<Access>, options: &Options, space: &str) -> Clients {
     }
 }
 
-/// Builds the service, which supports the queue workload and promises at-least-once delivery.
+/// Combines the brokers and their clients into a service. It supports the queue workload and promises at-least-once delivery.
 fn serving(system: impl System + 'static, clients: Clients) -> Service {
     let open = move |node| {
         let opening = clients.clone().open(node);

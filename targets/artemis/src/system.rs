@@ -1,5 +1,5 @@
-//! Runs Artemis on its nodes: one broker, or a replicated pair. Any further brokers only vote on which broker of the pair may
-//! serve.
+//! Runs the message broker Artemis on its nodes: either one broker, or a replicated pair of a primary and its backup. Any further
+//! brokers are voters. They serve no clients, but vote on which broker of the pair may serve.
 
 use std::{
     sync::Arc,
@@ -38,9 +38,9 @@ const PREPARE: &str = r#"mkdir -p "$1/etc" && cat >"$1/etc/broker.xml""#;
 /// The JVM options make the broker start quickly. They would slow down a long-running broker, but runs are too short for that to
 /// matter.
 ///
-/// The process of a backup exits when the primary takes over again, so the script restarts the backup in a loop. The process of
-/// a primary exits when the other brokers do not let it continue. The script does not restart a primary, because a primary that
-/// restarts while it is cut off would serve old messages.
+/// After a failover, the backup serves until the primary returns and takes over. The backup's process then exits, so the script
+/// restarts the backup in a loop. The primary's process exits when the other brokers do not let it continue. The script does not
+/// restart a primary, because a primary that restarts while it is cut off would serve old messages.
 const RUN: &str = r#"
 cd "$2" || exit 1
 set -- java -Xms256m -Xmx256m -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:+ExitOnOutOfMemoryError \
@@ -51,7 +51,7 @@ grep -q '<backup>' etc/broker.xml || exec "$@"
 while "$@"; do sleep 0.5; done
 "#;
 
-/// Saves a copy of a new primary's ID. The backup uses the same ID.
+/// Saves a copy of the primary's ID after the first start. The backup has the same ID as the primary.
 const KEEP_ID: &str = r#"cp "$1/data/server.lock" "$1/id""#;
 
 /// Removes the data of a primary, except for its ID. The primary then looks for its backup, and copies the messages from there.
@@ -128,7 +128,8 @@ impl Artemis {
         remote.run(&Processes::start(self, node)).map(drop)
     }
 
-    /// Waits until the brokers are healthy. Restarts a broker that does not recover by itself.
+    /// Waits until the brokers are healthy. Restarts a broker that does not recover by itself. From time to time, calls
+    /// `runs` to check the brokers' processes. An error from `runs` ends the wait.
     fn wait(
         &self,
         cluster: &Cluster,

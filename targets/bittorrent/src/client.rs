@@ -37,7 +37,7 @@ impl Set for TransmissionClient {
         publish(&self.swarm, &self.node, message).await
     }
 
-    /// Returns the messages in all files that are complete on the node.
+    /// Returns the messages that the node has received. Messages are shared as files, and a file counts once it is complete.
     async fn elements(&mut self, _: &Key) -> Result<Vec<i64>, CallError> {
         let whole = self.swarm.whole(&mut self.link).await;
         let whole = whole.map_err(|e| of_addition(&e))?;

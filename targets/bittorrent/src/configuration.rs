@@ -7,10 +7,10 @@ use crate::{Options, PORT, Save};
 
 /// The port at which daemons share files.
 pub(crate) const PEERS: u16 = 51413;
-/// The user name for requests.
+/// The user name for requests to a daemon's RPC interface.
 pub(crate) const USER: &str = "schism";
 
-/// Returns the configuration of each daemon, which keeps its files in the directory `files`.
+/// Returns the configuration, which is the same for all daemons. `files` is the directory in which a daemon keeps its files.
 pub(crate) fn text(options: &Options, password: &Password, files: &str) -> String {
     let settings = json!({
         "download-dir": files,

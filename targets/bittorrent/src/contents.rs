@@ -1,4 +1,5 @@
-//! Compares the content of downloaded files with what was published. The check is independent of Transmission's own hash check.
+//! Compares the content of downloaded files with what was published. This check does not rely on the hash check of
+//! Transmission, the BitTorrent client under test.
 
 use std::{collections::BTreeSet, sync::Arc};
 

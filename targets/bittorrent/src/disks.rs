@@ -1,4 +1,4 @@
-//! Writes and hashes files directly on the disks of the nodes, without going through Transmission.
+//! Writes and hashes files directly on the disks of the nodes, without going through Transmission (the BitTorrent program under test).
 
 use std::{
     collections::BTreeMap,
@@ -36,7 +36,7 @@ impl Disks {
             .await
     }
 
-    /// Returns the SHA-1 hashes of these files on a node, by their names. Files that are not there are left out.
+    /// Hashes the files `names` on a node, and returns a map from file name to SHA-1 hash. Missing files are left out.
     pub(crate) async fn sums(
         &self,
         node: &Node,

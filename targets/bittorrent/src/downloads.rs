@@ -20,8 +20,9 @@ use crate::{
 /// connects to them for all torrents at once. But a peer accepts only one new connection from the same address at a time, and
 /// refuses the others (peer-mgr.c, bandwidthPulse and tr_peerMgrAddIncoming). With this pause, new torrents connect one by one.
 const PAUSE: Duration = Duration::from_millis(600);
-/// The time after which a torrent that lacks peers is re-added. After a failed connection, Transmission 3 waits at least 15
-/// minutes before it tries the same peer again (peer-mgr.c, getReconnectIntervalSecs). Only re-adding the torrent ends this wait.
+/// The minimum time between adding a torrent and adding it again, which is necessary if the torrent lacks peers. After a failed
+/// connection, Transmission 3 waits at least 15 minutes before it tries the same peer again (peer-mgr.c,
+/// getReconnectIntervalSecs). Only re-adding the torrent ends this wait.
 const PATIENCE: Duration = Duration::from_secs(8);
 
 /// The state of the downloads of a node.
@@ -36,9 +37,9 @@ struct Downloads {
 pub(crate) enum Source {
     /// From other nodes.
     Others,
-    /// From nowhere: the node published the file itself, and no other node has all of it. The daemon may have forgotten that it
-    /// has the file, and would find the file on its disk if the torrent were re-added. But a real user would not know this trick,
-    /// so schism does not re-add the torrent.
+    /// From nowhere: the node published the file itself, and no other node has all of it. The node's Transmission daemon may
+    /// have forgotten that it has the file. It would find the file on its disk if the torrent were re-added. But a real user would
+    /// not know this trick, so schism does not re-add the torrent.
     Nobody,
 }
 

@@ -6,7 +6,7 @@ use Certainty::{DidNotHappen, MayHaveHappened};
 use Why::{Refused, Status, Unanswered, Unconnected};
 use kit::{CallError, Certainty, NO_CONNECTION};
 
-/// An error of a request to a daemon.
+/// An error of a request to a Transmission daemon.
 #[derive(Debug)]
 pub(crate) enum RpcError {
     /// Nothing was sent.
@@ -67,7 +67,7 @@ pub const ROWS: &[Row] = &[
     ),
 ];
 
-/// Returns the error of a request that adds a torrent.
+/// Converts an error into a `CallError`. The failed request was the one that adds the torrent.
 pub(crate) fn of_addition(error: &RpcError) -> CallError {
     let (certainty, class) = judge(error);
     CallError {
@@ -77,7 +77,8 @@ pub(crate) fn of_addition(error: &RpcError) -> CallError {
     }
 }
 
-/// Returns the error of a request that was sent after the torrent had been added. The torrent may be published despite the error.
+/// Converts an error into a `CallError`. The failed request was sent after the torrent had been added, so the torrent may be
+/// published despite the error.
 pub(crate) fn after_addition(error: &RpcError) -> CallError {
     CallError {
         certainty: MayHaveHappened,

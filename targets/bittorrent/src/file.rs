@@ -14,7 +14,7 @@ const SIZE: usize = 40_000;
 /// A published file.
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) struct File {
-    /// The name of the file, which is its first message in decimal.
+    /// The name of the file: the first of `messages`, written as a decimal number.
     pub(crate) name: String,
     /// The name of the node that publishes the file.
     pub(crate) publisher: String,

@@ -31,7 +31,7 @@ impl kit::Product for Product {
         let service = Service::new(transmission)
             .serves::<Broadcasts, _, _>(move |node| client::open(Arc::clone(&swarm), node))
             .with_caveat(
-                "a file is acknowledged when one node has it, and is not synced to disk: if this node loses its data before another \
+                "a file is acknowledged once one node has it, without a sync to disk: if that node loses its data before another \
                  one has the file, the file is lost",
             );
         Ok(match options.save {

@@ -85,7 +85,7 @@ async fn issue(swarm: Arc<Swarm>, node: Node, turn: Instant) -> Result<(), CallE
     issued
 }
 
-/// Writes a file on a node, and lets the daemon share it.
+/// Writes the messages to a file on a node, and tells the node's daemon to share the file.
 async fn share(swarm: &Swarm, node: &Node, messages: Vec<i64>) -> Result<(), CallError> {
     let opened = swarm.access.open(node).await;
     let mut link = opened.map_err(|why| CallError::unsent(NO_CONNECTION, why))?;
@@ -98,7 +98,7 @@ async fn share(swarm: &Swarm, node: &Node, messages: Vec<i64>) -> Result<(), Cal
     {
         return added;
     }
-    // The daemon may share the file even if its answer was lost.
+    // List the file even if the daemon's answer was lost, because the daemon may be sharing the file anyway.
     let file = Arc::new(file);
     swarm.list(Arc::clone(&file));
     added?;

@@ -20,8 +20,8 @@ use crate::{
     publishing::Desk,
 };
 
-/// The base of the pause between publications. After publishing a file, a node waits for this time multiplied by the number of
-/// nodes. The pause grows with the swarm because each node must add the torrents of all other nodes, one torrent at a time.
+/// The pause between publications, per node in the swarm. After publishing a file, a node waits for this time multiplied by the
+/// number of nodes. The pause grows with the swarm because each node must add the torrents of all other nodes, one at a time.
 const PAUSE: Duration = Duration::from_millis(700);
 /// The longest time that a node waits between publishing two files.
 const LONGEST: Duration = Duration::from_secs(3);
@@ -42,7 +42,7 @@ pub(crate) struct Swarm {
 pub(crate) struct Member {
     pub(crate) desk: Mutex<Desk>,
     pub(crate) right: Mutex<Right>,
-    /// The hashes of the torrents whose files were complete on the node when it was last asked.
+    /// The hashes of the torrents whose files are complete on the node, according to the node's latest answer.
     whole: Mutex<BTreeSet<String>>,
     /// The task that makes the node download all files.
     tending: Mutex<Option<AbortHandle>>,

@@ -6,7 +6,7 @@ use crate::{CommitlogSync, Options, PORT};
 
 /// The port at which servers talk to each other.
 const BETWEEN: u16 = 7000;
-/// The number of seeds. A new server learns from a seed which other servers exist.
+/// The number of seed servers. A new server asks a seed server for the list of the other servers.
 const SEEDS: usize = 2;
 
 /// The settings that are the same on all nodes. For each call, a server prefers its own replica, and then the others in the order

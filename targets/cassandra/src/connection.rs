@@ -27,7 +27,7 @@ pub(crate) struct Access {
     login: Login,
 }
 
-/// A filter that lets the driver connect to this address only. Otherwise the driver would also connect to other nodes.
+/// A filter that restricts the driver to one address. Without the filter, the driver would also connect to the other nodes.
 struct Alone(SocketAddr);
 
 impl HostFilter for Alone {
@@ -60,7 +60,7 @@ impl Access {
         let address = found.next().ok_or("the host has no address")?;
         let profile = ExecutionProfile::builder()
             .retry_policy(Arc::new(FallthroughRetryPolicy::new()))
-            // Set no limit here. The server has its own time limits, and schism limits the time of each call.
+            // The driver needs no timeout. The server has its own time limits, and schism limits the time of each call.
             .request_timeout(None)
             .build();
         let mut session = SessionBuilder::new()

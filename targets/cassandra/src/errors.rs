@@ -82,7 +82,7 @@ pub(crate) fn of_change(error: &ExecutionError, way: Way) -> CallError {
     }
 }
 
-/// Returns the error of a call that only reads. A read certainly makes no change of its own, although a read at the consistency
+/// Returns the error of a read-only call. A read certainly makes no change of its own, although a read at the consistency
 /// level `SERIAL` may finish changes that other calls began.
 pub(crate) fn of_read(error: &ExecutionError) -> CallError {
     CallError::unsent(look_up(why(error)).class, words(error))

@@ -74,8 +74,8 @@ pub(crate) async fn make(session: &CachingSession, space: &str) -> Result<(), St
     table(session, space, EMPTY, "key text PRIMARY KEY", true).await
 }
 
-/// Creates a table, and waits until all nodes know it. `speculates` enables speculative retry: a node whose request to a
-/// replica is slow also asks another replica.
+/// Creates a table, and waits until all nodes know it. `speculates` enables speculative retry: if a replica is slow to answer,
+/// the coordinating node asks another replica as well.
 pub(crate) async fn table(
     session: &CachingSession,
     space: &str,
@@ -118,8 +118,8 @@ pub(crate) async fn whole(session: &CachingSession, space: &str) -> Result<(), S
     read_all(session, space, EMPTY).await
 }
 
-/// Reads all tables from all nodes, through the connected server. Cassandra then gives each node the data that it lacks
-/// (Cassandra's documentation, Read repair). Without these reads, the nodes would get this data only later.
+/// Reads every table of the keyspace from all nodes, through the connected server. Cassandra then gives each node the data that
+/// the node lacks (Cassandra's documentation, Read repair). Without these reads, the nodes would get this data only later.
 pub(crate) async fn repair(session: &CachingSession, space: &str) -> Result<(), String> {
     let text =
         format!("SELECT table_name FROM system_schema.tables WHERE keyspace_name = '{space}'");

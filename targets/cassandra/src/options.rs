@@ -12,8 +12,8 @@ pub struct Options {
     pub commitlog_sync: CommitlogSync,
     /// The way in which replicas agree on a lightweight transaction.
     pub paxos_variant: PaxosVariant,
-    /// The path, on each node, of a directory with the jars of another Cassandra version. The jars may also be in its
-    /// subdirectory `lib`. If the setting is empty, Maven downloads the jars.
+    /// The path of a directory that exists on each node and holds the jars of another Cassandra version. The jars may also be in
+    /// the subdirectory `lib`. If the setting is empty, Maven downloads the jars.
     pub binaries: String,
 }
 
@@ -42,7 +42,7 @@ pub enum CommitlogSync {
     /// The write is on the disk before it is acknowledged.
     #[default]
     Batch,
-    /// The write is on the disk up to ten seconds later. This is Cassandra's own default.
+    /// The write reaches the disk up to ten seconds after it is acknowledged. This is the default of Cassandra, but not of schism.
     Periodic,
 }
 
@@ -53,10 +53,10 @@ pub enum PaxosVariant {
     /// The variant with fewer round trips, since Cassandra 4.1.
     #[default]
     V2,
-    /// Cassandra's own default.
+    /// The older variant. This is the default of Cassandra, but not of schism.
     V1,
-    /// The behaviour of versions before 4.0. A read, or a change whose condition is not met, has no fixed place in the order of
-    /// calls.
+    /// The behaviour of versions before 4.0. Reads are not linearizable, and neither are conditional changes that were rejected
+    /// because their condition was not met.
     V1WithoutLinearizableReadsOrRejectedWrites,
 }
 

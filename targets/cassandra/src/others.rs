@@ -1,4 +1,4 @@
-//! Tests Cassandra servers that other people run. A run writes only to its own keyspace, which is removed at the end of the run.
+//! Tests Cassandra servers that other people operate. A test run writes only to its own keyspace, and removes it at the end.
 
 use std::sync::Arc;
 
@@ -6,7 +6,7 @@ use kit::{Attachment, Node};
 
 use crate::{connection::Access, keyspace};
 
-/// The connection details of servers that other people run.
+/// The connection details of servers that other people operate.
 pub(crate) struct Others {
     pub(crate) access: Arc<Access>,
     /// The keyspace of the run.

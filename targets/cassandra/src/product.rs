@@ -39,7 +39,7 @@ impl kit::Product for Product {
         ),
         (
             "binaries",
-            "the directory with another version's jars; without it Maven fetches Cassandra",
+            "the directory with another version's jars; if unset, Maven fetches Cassandra",
         ),
     ];
 
@@ -139,7 +139,7 @@ fn serving(system: impl System + 'static, clients: Clients) -> Service {
         Consistency::All | Consistency::Quorum | Consistency::LocalQuorum => service
             .serves::<Registers, _, _>(plain)
             .with_caveat(
-                "Cassandra orders plain writes by the clocks of the nodes: if they differ, an older value may win",
+                "Cassandra orders plain writes by the clocks of the nodes: if the clocks differ, an older value may win",
             ),
         Consistency::One => service
             .serves::<Registers, _, _>(plain)

@@ -29,7 +29,7 @@ impl Registers for CassandraClient {
     }
 }
 
-/// A client that only reads and writes registers. It offers no compare-and-set, which would need a lightweight transaction.
+/// A register client that offers reads and writes, but no compare-and-set. A compare-and-set would need a lightweight transaction.
 /// Cassandra does not order lightweight transactions relative to plain writes of the same row, so the two must not be mixed.
 pub(crate) struct Plain(pub(crate) Via<CassandraClient>);
 

@@ -18,12 +18,13 @@ pub(crate) const SPACE: &str = "schism";
 const HOME: &str = "/var/lib/schism-cassandra";
 const LOG: &str = "/var/log/schism-cassandra.log";
 const PID_FILE: &str = "/run/schism-cassandra.pid";
-/// The time within which a cluster must start. On a busy machine, Java needs a minute.
+/// The time within which a cluster must start. On a busy machine, starting the JVM of a server can take a minute.
 const STARTED: Duration = Duration::from_secs(240);
 /// The time within which a server must answer.
 const TOLD: Duration = Duration::from_secs(5);
 
-/// The script that creates the directory of a node. It reads the configuration from its standard input.
+/// The script that creates the server's directory, `$1`, and writes the configuration files into it. The text of `cassandra.yaml`
+/// comes from standard input, and the text of `logback.xml` from `$2`.
 const PREPARE: &str = r#"
 mkdir -p "$1/data" && cat >"$1/cassandra.yaml" && printf 'dc=schism\nrack=schism\n' >"$1/cassandra-rackdc.properties" &&
   printf %s "$2" >"$1/logback.xml""#;
@@ -98,8 +99,9 @@ impl Cassandra {
         })
     }
 
-    /// Checks that every server can read from all nodes. At the consistency level `one`, also triggers a read repair, which
-    /// gives each replica the changes that it lacks. Clients cannot trigger it at that level, because they read only one replica.
+    /// Checks that every server can read from all nodes. If the run uses the consistency level `one`, also triggers a read repair,
+    /// which gives each replica the changes that it lacks. At that level, the reads of clients never trigger a read repair, because
+    /// each of them reads only one replica.
     fn healthy(&self) -> Result<(), String> {
         let read = async |node: &Node| keyspace::whole(&self.access.open(node).await?, SPACE).await;
         all_well(kit::ask_all(&self.nodes, TOLD, read))?;

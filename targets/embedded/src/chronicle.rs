@@ -1,5 +1,5 @@
-//! Writes the log of a server process. Each message is a line of JSON with the time on the node's clock, which a fault may have
-//! skewed. The messages go to standard error, which is redirected to the node's `server.log`.
+//! Writes the log of a server process. Each message is a line of JSON. Its timestamp comes from the node's clock, which a fault
+//! may have skewed. The messages go to standard error, which is redirected to the node's `server.log`.
 
 use std::io::{self, Write};
 
@@ -43,8 +43,8 @@ impl Chronicle {
     }
 }
 
-/// Returns the whole line as one string, so that lines of several threads do not mix. The time is in seconds, as in zap and other
-/// loggers.
+/// Returns the whole line as one string, so that lines of several threads do not mix. The time is in seconds, as in Go's logging
+/// library zap and in other loggers.
 fn line(microseconds: i64, level: Level, words: &str) -> String {
     let seconds = microseconds as f64 / 1e6;
     json!({ "ts": seconds, "level": level.word(), "msg": words }).to_string()

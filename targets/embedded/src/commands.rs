@@ -1,5 +1,5 @@
-//! The hidden commands `schism node embedded …`. They run the servers of the embedded store and their parent process, which is
-//! called the guard. The commands also inject faults into the nodes.
+//! The hidden commands `schism node embedded …`. They run the servers of the embedded store and the *guard*, which is the parent
+//! process of the servers. The commands also inject faults into the nodes.
 //!
 //! ```text
 //! guard     --dir D --parent PID          serve  --dir D --parent PID NODE
@@ -10,8 +10,8 @@
 //! wrong-by  --dir D NODE                  round-trip|loss --dir D NODE TO
 //! ```
 //!
-//! If the cluster no longer exists, its faults are gone, too. The commands then say so and exit with zero. Only the
-//! commands that measure something (`reaches`, `dropped`, `wrong-by`, `round-trip`, `loss`) fail.
+//! If the cluster no longer exists, its faults are gone, too. So most commands then report that the cluster is gone, and exit with
+//! zero. The exceptions are the commands that measure something (`reaches`, `dropped`, `wrong-by`, `round-trip`, `loss`): they fail.
 
 use std::{
     collections::BTreeMap,
@@ -260,8 +260,8 @@ async fn measure(peers: Arc<Peers>, to: usize, what: &str) -> Result<String, Str
     }
 }
 
-/// Sends a request on behalf of node `me`, and applies the cuts and delays on the links of that node. The server of the node need
-/// not be alive for this.
+/// Sends a request to node `to` on behalf of node `me`. The request is subject to the cuts and delays on the links of `me`. This
+/// process sends the request itself, so sending works even if the server of `me` is down.
 fn ask(layout: Layout, me: usize, home: &Path, to: usize, path: &str) -> Result<Vec<u8>, String> {
     let peers = Peers::new(layout, me, Arc::new(Links::new(home)));
     match runtime()?.block_on(peers.call(to, path, &(), PROBE)) {

@@ -1,6 +1,7 @@
 //! The guard: the parent process of all servers of a cluster (`schism node embedded guard`). It makes sure that no server
-//! outlives schism. The guard and the servers have asked the kernel to kill them when their parent dies. So no matter how schism
-//! ends, the guard dies, and then the servers do. The kernel uses SIGKILL, which also ends stopped processes.
+//! outlives schism. The guard asks the kernel to kill it when schism dies, and each server asks to be killed when the guard dies.
+//! So no matter how schism ends, the guard dies, and then the servers do. The kernel uses SIGKILL, which also ends stopped
+//! processes.
 //!
 //! Because a server dies with its parent, a short-lived command such as `schism node embedded start` cannot start the server
 //! itself. The command asks the guard to do so.

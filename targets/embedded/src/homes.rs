@@ -1,5 +1,5 @@
-//! Finds the *homes* of a key: the nodes that should store it. Every node calculates them from the same hashes, so no node needs
-//! a list of the keys (D. Thaler and C. Ravishankar, "Using name-based mappings to increase hit rates", 1998).
+//! Finds the *homes* of a key: the nodes that should store it. Every node calculates the homes from the same hashes, so no node
+//! needs a list of the keys (D. Thaler and C. Ravishankar, "Using name-based mappings to increase hit rates", 1998).
 
 use std::{
     cmp::Reverse,
@@ -34,8 +34,9 @@ pub(crate) fn preferred(key: &(impl Hash + ?Sized), nodes: usize) -> Vec<usize> 
     order
 }
 
-/// Returns the nodes that receive a call on a key. The key's homes are the first `homes` nodes in its order of preference. If a
-/// home does not answer, the next unused node that does answer replaces it. If none is left, the home itself is returned.
+/// Returns the nodes that receive a call on a key. `homes` is the number of homes, which are the first nodes in the key's order
+/// of preference. If a home does not answer, it is replaced by the next unused node that does answer. If there is no such node,
+/// the home stays in the result.
 pub(crate) fn places(
     key: &str,
     nodes: usize,

@@ -40,7 +40,7 @@ impl Journal {
         let buffer = Vec::new();
         Ok((Self { file, buffer }, records))
     }
-    /// Adds a record to the buffer. [`Journal::write`] stores it.
+    /// Adds a record to the buffer. The record is not stored until [`Journal::write`] is called.
     pub(crate) fn push<T: Serialize>(&mut self, record: &T) -> io::Result<()> {
         serde_json::to_writer(&mut self.buffer, record)?;
         self.buffer.push(b'\n');

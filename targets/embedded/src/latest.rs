@@ -5,8 +5,9 @@
 //! each node compares a digest of its data with the digest of one other node. If the digests differ, the two nodes exchange
 //! their entries.
 //!
-//! The nodes that should store a key are its *homes*. If a home does not answer, a write can go to a substitute, which keeps a
-//! hint. Once the home answers again, the substitute hands the entry over (hinted handoff).
+//! The nodes that should store a key are its *homes*. If a home does not answer, a write can go to a substitute node. The
+//! substitute keeps a *hint*: a note of which home missed which key. Once the home answers again, the substitute hands the entry
+//! over (hinted handoff).
 
 use std::{
     collections::BTreeMap,
@@ -180,7 +181,7 @@ impl<V: Merge> Latest<V> {
 }
 
 impl Latest<Stamped> {
-    /// Returns a value with a stamp of this node.
+    /// Stamps `value` with this node's current time and with this node's index.
     pub(crate) fn stamp(&self, value: Value) -> Stamped {
         Stamped {
             time: self.clock.now(),
@@ -225,7 +226,7 @@ async fn send<V: Merge>(peers: &Peers, to: usize, news: &Entries<V>, hints: &[Hi
     matches!(reply, Ok(Reply { status: 200, .. }))
 }
 
-/// Asks another node for the digest of the data that it shares with this node. Returns `None` if it does not answer.
+/// Asks another node for the digest of the data that it shares with this node. Returns `None` if there is no answer.
 async fn digest(peers: &Peers, of: usize) -> Option<u64> {
     let reply = peers.call(of, "/peer/latest/digest", &peers.me, MESSAGE);
     serde_json::from_slice(&reply.await.ok()?.body).ok()

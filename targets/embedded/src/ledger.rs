@@ -103,7 +103,7 @@ impl Ledger {
         common
     }
 
-    /// Answers a call that only reads the state.
+    /// Answers a read-only call from the current state.
     pub(crate) fn answer(&mut self, call: Call) -> Answer {
         self.state.answer(call)
     }
@@ -132,7 +132,7 @@ impl Ledger {
         Ok(())
     }
 
-    /// Applies the log up to its first `count` entries, and skips entries that were already applied. Returns the answers of the
+    /// Applies the first `count` entries of the log, except those that were already applied. Returns the answers of the
     /// newly applied entries, each with the number of its entry.
     pub(crate) fn apply(&mut self, count: usize) -> Vec<(usize, Answer)> {
         let mut answers = Vec::new();

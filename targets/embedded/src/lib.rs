@@ -32,9 +32,12 @@
 //!    └─ capability commands: `schism node embedded kill --dir D n1`, like those of any other target
 //! ```
 //!
-//! The state is kept in files in one directory, so that a later command can find the remaining faults and heal them. The files
-//! are `cluster.json` (ports, token, mode), and for each node `pid.json`, `cuts.json`, `clock.json`, `epochs.json`,
-//! `decisions.jsonl`, `log.jsonl` and `server.log`.
+//! The *guard* is a helper process that is the parent of all nodes. The *capability commands* are the commands with which faults
+//! act on a node, for example to kill it.
+//!
+//! The state of the cluster is kept in files in one directory, so that a later command can find and heal any faults that are still
+//! in force. The files are `cluster.json` (ports, token, mode), and for each node `pid.json`, `cuts.json`, `clock.json`,
+//! `epochs.json`, `decisions.jsonl`, `log.jsonl` and `server.log`.
 
 mod chronicle;
 mod client;

@@ -12,8 +12,9 @@ pub enum Reads {
     /// After the read arrives, the leader asks a majority to confirm that it is still the leader.
     #[default]
     Log,
-    /// After a majority has confirmed the leader, the leader answers reads alone for as long as no other node can be elected.
-    /// The leader measures this period with its wall clock. If the clock is wrong, the leader may return old values.
+    /// After a majority has confirmed the leader, no other node can be elected for a certain period. During this period, the leader
+    /// answers reads without asking other nodes. The leader measures the period with its wall clock. If the clock is wrong, the
+    /// leader may return old values.
     Lease,
     /// A node makes no check. It answers reads with its own data, which may be old.
     Local,
@@ -23,7 +24,7 @@ pub enum Reads {
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Commits {
-    /// A primary acknowledges a write as soon as it has the write itself. A failover loses the writes that no other node has
+    /// A primary acknowledges a write without waiting for any other node. A failover loses the writes that no other node has
     /// copied yet. If a transaction spans several nodes, they perform their parts one after the other.
     #[default]
     Asynchronous,
@@ -85,7 +86,7 @@ pub enum Reshard {
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Delivery {
-    /// One entry of the log removes a message and delivers it.
+    /// A message is removed and delivered in one step, which is a single entry of the replicated log.
     #[default]
     ExactlyOnce,
     /// A message is leased to a consumer, and removed when the consumer acknowledges it. If the lease ends first, the message is

@@ -136,7 +136,7 @@ impl Peers {
             Err(CallError::Lost(why)) => Answer::Lost(why),
         };
         match answer {
-            // A lost read can be retried, since it has no effect.
+            // A read has no effect. So if its answer is lost, report a definite failure, after which the client can safely retry.
             Answer::Lost(why) if call.only_reads() => Answer::Unavailable(why),
             answer => answer,
         }

@@ -72,7 +72,9 @@ pub(crate) struct Ask {
 pub(crate) struct Copied {
     /// The latest epoch that the answering node knows. If it is not the epoch of the request, ignore all other fields.
     epoch: u64,
+    /// The epoch of the primary that last wrote to the answering node's log.
     follows: u64,
+    /// The number of entries at the start of the log that both nodes have in common. `entries` holds the entries after these.
     keep: usize,
     entries: Vec<Entry>,
     /// The number of entries that may be applied.
@@ -199,7 +201,7 @@ impl Primary {
         match timeout(PATIENCE, told).await {
             Ok(Ok(answer)) => answer,
             Ok(Err(_)) => Answer::Lost("another node took over".into()),
-            Err(_) => Answer::Lost("too few replicas copied it in time".into()),
+            Err(_) => Answer::Lost("too few replicas copied the log entry in time".into()),
         }
     }
 
@@ -297,7 +299,7 @@ impl Primary {
         };
         for (number, answer) in replica.ledger.apply(*count) {
             if let Some(client) = replica.waiting.remove(&number) {
-                // An error only means that the client no longer waits.
+                // Ignore an error. It just means that the client has stopped waiting.
                 let _: Result<(), _> = client.send(answer);
             }
         }

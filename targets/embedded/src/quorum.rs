@@ -1,18 +1,19 @@
 //! The leaderless mode of the embedded store. The node that receives a call coordinates it. To write a value, the coordinator
 //! stores it, sends it to all other nodes, and answers once `w` replicas have it. To read a value, the coordinator asks all
-//! nodes, waits for the answers of `r` replicas, itself included, and merges their values. Before it answers the client, it sends
-//! the merged value to each replica whose answer was stale (read repair). Source: G. DeCandia et al., "Dynamo: Amazon's highly
-//! available key-value store", SOSP 2007.
+//! nodes, waits for the answers of `r` replicas, and merges their values. Its own replica counts as one of the `r`. Before it
+//! answers the client, it sends the merged value to each replica whose answer was stale (read repair). Source: G. DeCandia et al.,
+//! "Dynamo: Amazon's highly available key-value store", SOSP 2007.
 //!
-//! With `r + w > n` and correct clocks, every read in a fault-free run returns the newest value. With `r = w = 1`, or with wrong
-//! clocks, reads can be stale.
+//! Let `n` be the number of replicas of a key. With `r + w > n` and correct clocks, every read in a fault-free run returns the
+//! newest value. With `r = w = 1`, or with wrong clocks, reads can be stale.
 //!
 //! [`Conflicts`](crate::Conflicts) decides how concurrent writes are resolved. With [`Stamped`], each value gets a timestamp
 //! from its coordinator's wall clock, and the latest value wins. With [`Siblings`], the store keeps all concurrent values.
 //!
 //! With *sloppy* quorums ([`Quorums`](crate::Quorums), section 4.6 of the paper), each key is stored on three nodes, called its
-//! *homes*. The coordinator asks only the homes. If a home does not answer, another node stands in for it, and hands over the
-//! writes when the home is back. So both sides of a partition accept writes, and reads can be stale although `r + w > n`.
+//! *homes*. The coordinator asks only the homes. If a home does not answer, another node stands in for it. When the home is
+//! back, the stand-in sends it the writes. So both sides of a partition accept writes, and reads can be stale although
+//! `r + w > n`.
 
 use std::{io, path::Path, sync::Arc};
 

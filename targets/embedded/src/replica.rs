@@ -44,7 +44,7 @@ pub(crate) struct Replica<V> {
 }
 
 impl<V: Merge> Replica<V> {
-    /// Opens the entries of node `me`. Each key belongs to `homes` of the `nodes` nodes.
+    /// Opens the entries of node `me`. `nodes` is the number of all nodes, and `homes` is the number of homes of each key.
     pub(crate) fn open(path: &Path, me: usize, nodes: usize, homes: usize) -> io::Result<Self> {
         let (journal, records) = Journal::open::<(String, V)>(path)?;
         let mut replica = Self {
@@ -105,7 +105,7 @@ impl<V: Merge> Replica<V> {
         Ok(self.differing(with, theirs))
     }
 
-    /// Adds hints for entries that this node has.
+    /// Adds hints. This node must already have the entries that the hints refer to.
     pub(crate) fn remind(&mut self, hints: impl IntoIterator<Item = Hint>) {
         self.hints.extend(hints);
     }

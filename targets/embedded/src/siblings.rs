@@ -73,8 +73,9 @@ impl Siblings {
         }
     }
 
-    /// Adds a value that this node received, and removes the writes that the writing client has seen. The node must never forget
-    /// its own writes. Otherwise it would give two different writes the same number, and other nodes would lose one of the two.
+    /// Adds a value that `node` received from a client. Removes the writes in `known`, which that client has seen. A node must
+    /// never forget the writes that it received. Otherwise it would give two different writes the same number, and other nodes
+    /// would lose one of the two.
     pub(crate) fn write(&mut self, node: usize, value: Value, known: &Context) {
         let known = known.iter().map(|(node, count)| {
             let written = Written {
@@ -164,7 +165,7 @@ mod tests {
             next
         }
 
-        /// Merges the data of the next node into `node`.
+        /// Merges the data of node `node + 1` (modulo 3) into `node`.
         fn hear(&self, node: usize) -> Self {
             let mut next = self.clone();
             next.nodes[node].merge(&self.nodes[(node + 1) % 3]);

@@ -4,8 +4,9 @@ use serde::{Deserialize, Serialize};
 
 use crate::{replica::Merge, value::Value};
 
-/// A value with its stamp. The stamp is the time in microseconds on the clock of the node that received the value. Of two
-/// values, the one with the later time wins. If the times are equal, the value from the node with the higher index wins.
+/// A value with its stamp. The stamp is the time in microseconds on the clock of the node that received the client's
+/// write. Of two values, the one with the later time wins. If the times are equal, the value from the node with the higher index
+/// wins.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub(crate) struct Stamped {
     pub(crate) time: i64,

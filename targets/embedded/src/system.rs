@@ -32,7 +32,8 @@ const READY: Duration = Duration::from_secs(10);
 /// The configuration of a cluster.
 #[derive(Debug, Clone)]
 pub struct EmbeddedConfig {
-    /// The directory for the cluster's state. It must be empty or not exist yet. Only its owner can read it.
+    /// The directory for the cluster's state. It must be empty or not exist yet. If it does not exist, it is created so that only
+    /// its owner can read it.
     pub dir: PathBuf,
     /// The path of schism's own binary. Its subcommand `node embedded …` calls [`node_main`](crate::node_main).
     pub exe: PathBuf,
@@ -57,7 +58,7 @@ pub enum LaunchError {
         reason: io::Error,
     },
     /// The guard did not start.
-    #[error("embedded: the guard of the servers did not start: {0}")]
+    #[error("embedded: the servers' supervisor process (the guard) did not start: {0}")]
     Guard(String),
 }
 
@@ -224,7 +225,7 @@ fn start_guard(exe: &Path, dir: &Path) -> io::Result<(Child, std::process::Child
         .stdin(Stdio::null())
         .stdout(Stdio::piped())
         .stderr(fs::File::create(dir.join("guard.log"))?)
-        // Ctrl-C must only reach schism, which decides what happens to the cluster.
+        // A separate process group keeps Ctrl-C from reaching the guard. On Ctrl-C, schism decides what happens to the cluster.
         .process_group(0)
         .spawn()?;
     let stdout = child.stdout.take().expect("stdout is piped");
@@ -354,8 +355,8 @@ impl Processes for Embedded {
 }
 
 impl Primaries for Embedded {
-    /// Returns the current leaders. With consensus, a majority has confirmed the leader. In the other modes, each node reports
-    /// only its own belief, so there may be two leaders.
+    /// Returns the current leaders. In the consensus mode, a node counts as the leader only if a majority has confirmed it. In the
+    /// other modes, a node counts if it believes that it is the leader, so there may be two leaders.
     fn primaries(&self, _: &Cluster) -> Result<Vec<Node>, Error> {
         let each = self.ask_each("/admin/leads");
         let leaders = self.nodes.iter().zip(each);

@@ -16,7 +16,8 @@ use crate::{
     clients::{Acknowledging, Consumer, Fetching, Group, Joining, Owner, Unguarded, WithoutSwaps},
 };
 
-/// The timeout for connecting to a server. The kernel accepts connections, so connecting succeeds even if the server is paused.
+/// The timeout for connecting to a server. Connecting succeeds even if the server is paused, because the kernel accepts the
+/// connection on the server's behalf.
 const CONNECT: Duration = Duration::from_secs(2);
 
 /// A target that opens clients of an [`Embedded`] cluster. It does not keep the cluster alive.
@@ -36,7 +37,7 @@ impl Embedded {
 }
 
 impl Embedded {
-    /// Returns the store with the workloads that it serves.
+    /// Wraps the store in a `Service`, which lists the workloads that the store serves and what it promises for each.
     pub fn service(self) -> Service {
         let (target, mode, n) = (self.target(), self.mode(), self.nodes().len());
         let service = Service::new(self);

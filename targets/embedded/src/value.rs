@@ -25,8 +25,8 @@ impl Value {
     }
 }
 
-/// Parses a value. This is written by hand for speed: almost all values are numbers, and the derived code would first copy each
-/// value to try both variants.
+/// Parses a value. For speed, this implementation is not derived. Almost all values are numbers, and a derived implementation
+/// would first copy each value in order to try both variants.
 impl<'de> Deserialize<'de> for Value {
     fn deserialize<D: Deserializer<'de>>(from: D) -> Result<Self, D::Error> {
         struct Either;

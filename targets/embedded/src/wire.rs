@@ -34,7 +34,7 @@ pub(crate) struct Request {
     pub(crate) op: Op,
 }
 
-/// A call to the store: an operation on a key, or a command.
+/// A call to the store. It is either an operation on one register, or a command, such as a transaction or an insert into a set.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub(crate) enum Call {
@@ -57,7 +57,7 @@ impl Call {
             Self::Command(command) => command.needs_time(),
         }
     }
-    /// Parses an answer to this call from the wire.
+    /// Parses the HTTP status and body with which a node answered this call.
     pub(crate) fn answer(&self, status: u16, body: &[u8]) -> Answer {
         match self {
             Self::Register(request) => Answer::read(status, body, &request.op),
@@ -102,7 +102,7 @@ struct Body {
 }
 
 impl Answer {
-    /// Parses an answer about a register from the wire. An unreadable answer becomes [`Answer::Lost`], since it proves nothing.
+    /// Parses the HTTP answer to a register operation. An unreadable answer proves nothing, so it becomes [`Answer::Lost`].
     pub(crate) fn read(status: u16, body: &[u8], op: &Op) -> Self {
         #[derive(Deserialize)]
         struct Found {
@@ -119,7 +119,7 @@ impl Answer {
         }
     }
 
-    /// Parses an answer to a command from the wire.
+    /// Parses the HTTP answer to a command.
     pub(crate) fn of_command(status: u16, body: &[u8]) -> Self {
         match (status, str::from_utf8(body)) {
             (200, Ok(json)) => Self::Json(json.to_owned()),

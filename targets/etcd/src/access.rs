@@ -10,7 +10,7 @@ use crate::{CLIENT_PORT, errors::GatewayError, gateway::Gateway, system::leads_i
 /// The information that clients need to reach the members. All clients share it.
 #[derive(Debug, Clone)]
 pub(crate) struct Access {
-    /// The members that have a client port of their own. All other members serve clients at [`CLIENT_PORT`].
+    /// The members whose client port was given explicitly. All other members serve clients at [`CLIENT_PORT`].
     servers: Arc<[Server]>,
     /// The prefix of the keys of all workloads.
     pub(crate) space: Arc<str>,
@@ -42,7 +42,8 @@ impl Access {
         Gateway::new(&node.address, self.port(node))
     }
 
-    /// Sends the same request to all these members at the same time. Blocks, but waits at most a second for each answer.
+    /// Sends the same request to all these members at the same time. Blocks the calling thread. Each request times out after
+    /// a second.
     pub(crate) fn ask_all(
         &self,
         nodes: &[Node],

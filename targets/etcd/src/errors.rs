@@ -1,9 +1,9 @@
 //! Decides whether a call that ended with an error may have changed something.
 //!
-//! A change certainly did not happen if there was no connection, or if etcd refused it before applying it. After any other
-//! error, the change may have happened: etcd can commit a proposal after its client has given up. The list of refusals contains
-//! only messages whose meaning was checked in etcd's source code. The comments in the list name source files of etcd 3.4, under
-//! `etcdserver/`.
+//! A change certainly did not happen if there was no connection, or if etcd refused the change without applying it. After any
+//! other error, the change may have happened: etcd can commit a proposal after its client has given up. The function `judge` lists
+//! the refusals. It lists only messages whose meaning was checked in etcd's source code. The comments in `judge` name source files
+//! of etcd 3.4, under `etcdserver/`.
 
 use Certainty::{DidNotHappen, MayHaveHappened};
 use kit::{Certainty, NO_CONNECTION};
@@ -38,7 +38,7 @@ pub enum GatewayError {
 /// An error of a call. A call may need several requests.
 #[derive(Debug, thiserror::Error)]
 pub enum EtcdError {
-    /// The main request of the call failed: either the read or the change itself.
+    /// The main request of the call failed. That is the request which reads or changes the data that the call is about.
     #[error(transparent)]
     Request(#[from] GatewayError),
     /// A request before the main request failed, so nothing was changed.
@@ -52,7 +52,7 @@ pub enum EtcdError {
     Compacted(i64),
 }
 
-/// The message from etcd if a lease has ended.
+/// The message with which etcd refuses a request for a lease that has ended.
 const LEASE_NOT_FOUND: &str = "etcdserver: requested lease not found";
 
 /// Decides from etcd's error message whether a change may have happened. Also returns the class of the error for

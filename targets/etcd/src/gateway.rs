@@ -1,6 +1,6 @@
-//! A client of etcd's HTTP/JSON gateway (`/v3/…`, etcd documentation, "gRPC gateway"). Most requests have one answer. Others are
-//! answered by a stream of messages, one per line. An error is an object with the fields `error`, `code` (the gRPC code) and
-//! `message`.
+//! A client of etcd's HTTP/JSON gateway, which serves the paths under `/v3/` (see "gRPC gateway" in etcd's documentation). Most
+//! requests have one answer. The other requests are answered by a stream of messages, one per line. An error is an object with
+//! the fields `error`, `code` (the gRPC code) and `message`.
 
 use std::time::Duration;
 
@@ -25,7 +25,7 @@ pub struct Gateway {
 #[derive(Debug)]
 pub struct Messages {
     response: reqwest::Response,
-    /// The bytes after the last complete line.
+    /// The bytes that have arrived, but have not yet been returned as a message.
     rest: Vec<u8>,
 }
 
@@ -92,7 +92,7 @@ impl Gateway {
 }
 
 impl Messages {
-    /// Waits for the next message. If the caller stops waiting, no message is lost.
+    /// Waits for the next message. The caller may cancel the wait by dropping the future, without losing a message.
     pub async fn next(&mut self) -> Result<Value, GatewayError> {
         let line = loop {
             if let Some(end) = self.rest.iter().position(|byte| *byte == b'\n') {

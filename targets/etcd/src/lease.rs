@@ -7,8 +7,8 @@ use serde_json::json;
 
 use crate::{client::EtcdClient, errors::GatewayError, requests::number};
 
-/// The lifetime of a lease that is not renewed. etcd counts it in whole seconds, and the minimum is one and a half election
-/// timeouts.
+/// The lifetime of a lease that is not renewed. etcd counts lifetimes in whole seconds. The shortest lifetime that etcd grants
+/// is 1.5 times its election timeout.
 pub const LEASE: Duration = Duration::from_secs(2);
 
 impl EtcdClient {

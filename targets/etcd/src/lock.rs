@@ -1,6 +1,6 @@
 //! The lock workload on etcd. A lock is a key with a lease. The client that creates the key has the lock, and the revision that
-//! created the key is the fencing token. Each write under a lock renews its lease. A client that does not write for longer than
-//! [`LEASE`](crate::LEASE) loses the lock without being notified.
+//! created the key is the fencing token. The client renews the lease before each write under the lock. If it makes no write for
+//! longer than [`LEASE`](crate::LEASE), it loses the lock without being notified.
 //!
 //! The resource that a lock protects is another key, which holds a list of tokens. The resource does not know about leases. If a
 //! client continues after its lock has passed to another client, only tokens can protect the resource: a write is refused if the

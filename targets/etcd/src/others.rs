@@ -1,5 +1,5 @@
-//! Lets a run test etcd members that schism did not start. All keys of the run have the same prefix, and these keys are removed
-//! at the end of the run.
+//! Lets schism test etcd members that it did not start. All keys of a run have the same prefix, and these keys are removed at the
+//! end of the run.
 
 use control::{Cluster, Error, Primaries};
 use kit::{Attachment, Node};
@@ -34,7 +34,7 @@ impl Attachment for Others {
     }
 
     fn stays(error: &str) -> bool {
-        // etcd returns this message if a login has no user name.
+        // etcd returns this message if a login has no user name. The error is permanent, so waiting cannot help.
         error.contains("user name is empty")
     }
 

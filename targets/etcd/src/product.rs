@@ -27,7 +27,7 @@ impl kit::Product for Product {
 
     const OPTIONS: &'static [(&'static str, &'static str)] = &[(
         "serializable",
-        "reads from a member's own state, which may be stale",
+        "whether reads come from a member's own state, which may be stale",
     )];
 
     const ATTACHES: bool = true;
@@ -60,7 +60,7 @@ impl kit::Product for Product {
     }
 }
 
-/// Returns the workloads that the system serves, and the guarantee that it gives for each.
+/// Returns a service that lists the workloads that etcd serves, and the guarantees that etcd gives for them.
 fn serving(
     system: impl System + 'static,
     access: Access,

@@ -93,7 +93,7 @@ pub(crate) fn txn(conditions: &[Value], then: &[Value], otherwise: &[Value]) -> 
     })
 }
 
-/// Returns the result of a transaction.
+/// Parses the answer to a transaction.
 pub(crate) fn decided(answer: &Value) -> Result<Decided, GatewayError> {
     let responses = answer.get("responses").and_then(Value::as_array);
     let reads = responses.into_iter().flatten();

@@ -1,4 +1,5 @@
-//! The set workload on etcd. Each element is stored as a key of its own, which ends in `SET/ELEMENT`.
+//! The set workload on etcd. Each element is stored as a separate etcd key. That key ends in `SET/ELEMENT`: the name of the set,
+//! a slash, and the element.
 
 use kit::{Key, Set};
 

@@ -28,8 +28,8 @@ pub(crate) fn peer_url(node: &Node) -> String {
     format!("http://{}:{PEER_PORT}", node.address)
 }
 
-/// Returns the version in the output of `etcd --version` if that version is older than 3.4. Older versions lack options and
-/// API paths that schism uses.
+/// Parses `said`, the output of `etcd --version`. Returns the version if it is older than 3.4, and `None` otherwise. Versions
+/// before 3.4 lack options and API paths that schism uses.
 fn too_old(said: &str) -> Option<&str> {
     let version = said.lines().next()?.strip_prefix("etcd Version: ")?;
     let mut numbers = version
@@ -76,7 +76,7 @@ impl Etcd {
     }
 
     /// Returns the daemon of a member. `cluster` is the initial state of the cluster (`new` or `existing`), and `members` lists
-    /// all members of the cluster. etcd ignores both arguments if the member already has data.
+    /// all members of the cluster. etcd ignores `cluster` and `members` if the member already has data.
     pub(crate) fn started_as(&self, node: &Node, cluster: &str, members: &str) -> Daemon {
         let client = format!("http://{}:{CLIENT_PORT}", node.address);
         let (name, own) = (node.name.as_str(), peer_url(node));
@@ -101,8 +101,9 @@ impl Etcd {
             cluster,
             "--initial-cluster-token",
             "schism",
-            // These two times are half of etcd's defaults. Faults last only seconds, so a new leader should be elected within one
-            // second. Such short times work because the nodes are close to each other.
+            // The heartbeat interval and the election timeout (in milliseconds) are half of etcd's defaults. Faults last only
+            // seconds, so a new leader should be elected within one second. Such low values work because the latency between the
+            // nodes is low.
             "--heartbeat-interval",
             "50",
             "--election-timeout",

@@ -17,12 +17,14 @@ const CREATED: Duration = Duration::from_secs(120);
 /// A script that creates a node's accounts in the directory `$2`, along with the key that identifies the node to its peers. If all
 /// nodes pay from one shared account, the script reads that account's key from standard input. Otherwise, the input is empty.
 /// The script prints the address of the account that seals, the address of the account that pays, and the node's public key.
+///
+/// `Program::script` defines the shell function `program`. It finds geth in the directory `$1`, and sets `$geth` to its path.
 const CREATE: &str = r#"
 program "$1" && umask 077 && mkdir -p "$2" && cd "$2" && cat >wallet || exit 1
 export HOME="$2"
 random() { od -An -v -tx1 -N "$1" /dev/urandom | tr -d ' \n'; }
 rm -rf keystore && random 16 >password && random 32 >nodekey || exit 1
-# Prints the address of an account that is new ($1 is `new`) or that belongs to the key in the file $2 ($1 is `import`).
+# `account new` creates an account, and `account import FILE` imports the key in FILE. Both print the address of the account.
 account() {
   if ! said=$("$geth" account "$1" --datadir data --keystore keystore --lightkdf --password password ${2:+"$2"} 2>&1); then
     printf '%s\n' "$said" | tail -n 3 >&2

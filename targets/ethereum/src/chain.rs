@@ -90,7 +90,7 @@ impl Chain {
         }
     }
 
-    /// Reads the blocks that the node has, but this chain lacks.
+    /// Updates this chain to match the node's chain. Reads the node's latest block, and those of its ancestors that are missing here.
     pub(crate) async fn follow(&mut self, node: &Rpc) -> Result<(), RpcError> {
         let known = self.known.clone();
         let mut oldest = known.read(node, "eth_getBlockByNumber", "latest").await?;

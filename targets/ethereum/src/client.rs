@@ -42,7 +42,7 @@ pub struct EthereumClient {
 }
 
 impl Clients {
-    /// Opens a client, which reads the chain of its node.
+    /// Opens a client of `node`. Reads the node's chain before it returns.
     pub(crate) async fn open(self, node: Node) -> Result<Via<EthereumClient>, String> {
         let rpc = self.access.rpc(&node)?.clone();
         let payer = self.access.payer(&node)?;

@@ -50,7 +50,8 @@ pub(crate) fn genesis(all: &[Identity], begins: SystemTime) -> String {
         "timestamp": format!("{begins:#x}"),
         "difficulty": "1",
         "gasLimit": "30000000",
-        // The field holds 32 unused bytes, the signers, and 65 bytes for a signature. The genesis block has zeros as its signature.
+        // The field has three parts: 32 unused bytes, then the addresses of the signers, then 65 bytes for a signature. In the
+        // genesis block, the signature is all zeros.
         "extraData": format!("0x{}{}{}", "0".repeat(64), signers.concat(), "0".repeat(130)),
         "alloc": balances,
     });

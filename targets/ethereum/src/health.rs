@@ -16,7 +16,7 @@ pub(crate) struct View {
     marked: Option<String>,
 }
 
-/// Asks a node for its chain, and for the hash of the block with the number `mark`.
+/// Asks a node for its number of peers, the number of its last block, and the hash of the block with the number `mark`.
 pub(crate) async fn look(node: &Rpc, mark: Option<usize>) -> Result<View, RpcError> {
     let size = |told: u128| usize::try_from(told).map_err(|_| RpcError::strange(told));
     let marked = match mark {
@@ -35,8 +35,9 @@ pub(crate) async fn look(node: &Rpc, mark: Option<usize>) -> Result<View, RpcErr
 }
 
 /// A repeated check that the chain grows on every node. The first check records the height of the longest chain as the *mark*. The
-/// nodes agree once they all have the same block at the mark, and enough blocks after it. The later blocks are required because a
-/// node that abandons a fork drops the fork's payments from its chain. These payments need time to be included again and confirmed.
+/// nodes agree once they all have the same block at the mark, and enough blocks after it. The blocks after the mark are needed
+/// because a node that abandons a fork drops the fork's payments from its chain. These payments need time to be included again and
+/// confirmed.
 #[derive(Debug)]
 pub(crate) struct Growth {
     /// The number of the block that the nodes must have in common.
@@ -55,7 +56,7 @@ impl Growth {
         }
     }
 
-    /// Checks what the nodes say. Returns what is still wrong.
+    /// Checks the views of all nodes. If the nodes do not agree yet, returns an error that says why.
     pub(crate) fn check(&mut self, views: &[(Node, View)]) -> Result<(), String> {
         let others = views.len().saturating_sub(1);
         if let Some((node, view)) = views.iter().find(|(_, view)| view.peers < others) {

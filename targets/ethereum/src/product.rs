@@ -31,7 +31,7 @@ impl kit::Product for Product {
         ),
         (
             "gcmode",
-            "what a node writes to its disk for each block: archive (all balances, too) or full (geth's default)",
+            "what a node writes to its disk for each block: archive (the block and all balances) or full (geth's default)",
         ),
         (
             "binaries",

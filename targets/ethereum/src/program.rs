@@ -4,8 +4,8 @@ use std::time::Duration;
 
 use control::Command;
 
-/// The last version of geth that produces (seals) blocks by itself. Later ones need a second program for that, a consensus
-/// client.
+/// The last version of geth that produces (seals) blocks by itself. Later versions produce blocks only together with a second
+/// program, a consensus client.
 const VERSION: &str = "1.13.15";
 /// The directory in which each node keeps the versions of geth that schism has built.
 const KEPT: &str = "/opt/schism-ethereum";
@@ -31,8 +31,8 @@ impl Program {
         Self((!binaries.is_empty()).then(|| binaries.to_owned()))
     }
 
-    /// Creates a command from a shell script. The script can call `program "$1"`, and then use `$geth`. It receives `args` as
-    /// `$2`, `$3` and so on.
+    /// Creates a command from a shell script. The script receives the directory of geth as `$1`, and `args` as `$2`, `$3` and
+    /// so on. It can call `program "$1"`, and then use `$geth`.
     pub(crate) fn script(&self, script: &str, args: &[&str]) -> Command {
         let built = || format!("{KEPT}/{VERSION}");
         let directory = self.0.clone().unwrap_or_else(built);

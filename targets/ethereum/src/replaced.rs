@@ -1,6 +1,6 @@
 //! Finds out how many blocks the nodes have replaced in chain reorganizations (reorgs). If a node learns of a chain that
 //! outweighs its own, it replaces its last blocks with those of the heavier chain. A payment has one confirmation for each block
-//! after its own. So if a node drops n blocks, each payment in those blocks had fewer than n confirmations.
+//! that follows the block with the payment. So if a node drops n blocks, each payment in them had fewer than n confirmations.
 
 use std::sync::{Mutex, PoisonError};
 
@@ -24,8 +24,8 @@ struct Drops {
 }
 
 impl Replaced {
-    /// Reads the reorgs from the logs of the nodes. Call this method once before the clients make any payment, because the reorgs
-    /// that it finds the first time are not counted. If a node cannot be reached, its earlier numbers are kept.
+    /// Reads the reorgs from the logs of the nodes. The reorgs that the first call finds are not counted, so make the first
+    /// call before the clients send any payment. If a later call cannot reach a node, that node's earlier numbers are kept.
     pub(crate) fn read(&self, cluster: &Cluster, nodes: &[Node], log: &str) {
         let ask = Command::script(DROPPED, [log]).root().idempotent();
         let said = cluster.on_each(nodes, |_, remote| remote.run(&ask));

@@ -93,7 +93,7 @@ impl Rpc {
     }
 }
 
-/// Returns the result in an answer, or the error.
+/// Parses the body of an answer, and returns the result or the error that it contains.
 fn read(body: &str) -> Result<Value, RpcError> {
     let mut answer: Value = serde_json::from_str(body).map_err(|_| RpcError::strange(body))?;
     if let Some(message) = answer["error"]["message"].as_str() {

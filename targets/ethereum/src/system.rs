@@ -1,4 +1,5 @@
-//! Runs a private Ethereum chain, with geth on each node. The nodes take turns to seal blocks, and each has the whole chain.
+//! Runs a private Ethereum chain, with geth on each node. The nodes take turns to seal (create and sign) blocks. Each node has the
+//! whole chain.
 
 use std::{
     sync::Arc,
@@ -30,8 +31,8 @@ const PID_FILE: &str = "/run/schism-ethereum.pid";
 const TOLD: Duration = Duration::from_secs(3);
 
 /// The shortest and the longest time between the start of the nodes and the first block that they seal. All nodes must be
-/// connected by then. If several nodes seal this block before they are connected, each keeps its own block, and waits for the
-/// others forever (go-ethereum, issue 18402).
+/// connected to each other before this block is due. If several nodes seal the block before they are connected, each of these
+/// nodes keeps its own block, and waits for the others forever (go-ethereum, issue 18402).
 const QUIET: [Duration; 2] = [Duration::from_secs(10), Duration::from_secs(40)];
 
 /// Writes the genesis block of the chain, and the settings of the network.
@@ -152,8 +153,9 @@ impl System for Ethereum {
         })
     }
 
-    /// Returns the time that a recovery may take. A node notices after up to 30 seconds that a connection is dead. After a failed
-    /// attempt, it waits 35 seconds before it connects to the same node again (geth, p2p/server.go and p2p/dial.go).
+    /// Returns the time that a recovery may take. A node needs up to 30 seconds to notice that a connection is dead. After a failed
+    /// attempt to connect to a peer, the node waits 35 seconds before it tries that peer again (geth, p2p/server.go and
+    /// p2p/dial.go).
     fn recovers_within(&self) -> Duration {
         Duration::from_secs(60)
     }

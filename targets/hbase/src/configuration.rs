@@ -21,11 +21,11 @@ const SHARED: &[(&str, &str)] = &[
     // Rebalance every 10 seconds instead of every 5 minutes, so that a restarted server soon gets regions again. Otherwise, later
     // faults would hit servers that have no regions.
     ("hbase.balancer.period", "10000"),
-    // Look for work every second instead of every ten, so that the cluster starts quickly.
+    // The servers' threads look for work every second instead of every ten seconds, so that the cluster starts quickly.
     ("hbase.server.thread.wakefrequency", "1000"),
     ("hbase.master.wait.on.regionservers.timeout", "1000"),
     ("hbase.master.wait.on.regionservers.interval", "500"),
-    // If the NameNode is down, wait for it for up to a minute, just as when it is still starting.
+    // Treat a NameNode that is down like one that is still starting: wait for it. The wait lasts up to a minute.
     ("dfs.client.retry.policy.enabled", "true"),
     ("dfs.client.retry.policy.spec", "500,120"),
     // Retry if a block could not be read. schism's HDFS target turns these retries off for its own clients.
@@ -55,7 +55,7 @@ const CLIENT: &[(&str, &str)] = &[
 
 /// The settings of HDFS that HBase needs. They restore the defaults of HDFS, which schism's HDFS target overrides. With these
 /// settings, a restarted NameNode waits until the DataNodes have reported their blocks. Otherwise, the NameNode would believe that
-/// a write-ahead log is empty, because a log that is still open exists only on the DataNodes.
+/// a write-ahead log is empty. The reason is that only the DataNodes know the content of a log that is still open.
 pub(crate) const WAITING: &[(&str, &str)] = &[
     ("dfs.namenode.safemode.threshold-pct", "0.999f"),
     ("dfs.namenode.safemode.min.datanodes", "0"),

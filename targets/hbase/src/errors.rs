@@ -45,7 +45,8 @@ pub const ROWS: &[Row] = &[
     Row::new(Unconnected, DidNotHappen, NO_CONNECTION, NOT_SENT),
     Row::new(Unanswered, MayHaveHappened, "connection-lost", LATE),
     Row::new(Strange, MayHaveHappened, "strange-answer", UNKNOWN),
-    // A region server that cannot connect to HDFS during a change also reports a `ConnectException`, but with another message.
+    // This row also matches the start of the message. A region server that cannot connect to HDFS during a change reports a
+    // `ConnectException` too, with a different message. That change may have happened, so it must not match.
     Row::new(
         Thrown("ConnectException: Call to address="),
         DidNotHappen,
@@ -96,7 +97,7 @@ pub const ROWS: &[Row] = &[
     ),
 ];
 
-/// Returns the error of a request that changes something.
+/// Converts the error of a request that changes data. `ROWS` decides whether the change may have happened.
 pub(crate) fn of_change(error: &RestError) -> CallError {
     let (certainty, class) = judge(error);
     CallError {
@@ -106,7 +107,7 @@ pub(crate) fn of_change(error: &RestError) -> CallError {
     }
 }
 
-/// Returns the error of a call that only reads.
+/// Converts the error of a read-only request. Such a request cannot have changed any data.
 pub(crate) fn before_change(error: &RestError) -> CallError {
     CallError::unsent(judge(error).1, error.to_string())
 }

@@ -9,8 +9,8 @@ use crate::{
     rows::Row,
 };
 
-/// Checks that the master lists a live region server on each of these nodes. A server stays on that list for a few seconds after
-/// it dies.
+/// Checks that the master lists a live region server on each of these nodes. The check can miss a server that has just died,
+/// because the master keeps listing a dead server for a few seconds.
 pub(crate) async fn of_region_servers(rest: &Rest, nodes: &[Node]) -> Result<(), String> {
     let status = rest.get("/status/cluster").await;
     let status = status.and_then(|answer| answer.json());

@@ -19,11 +19,11 @@ impl kit::Product for Product {
     const OPTIONS: &'static [(&'static str, &'static str)] = &[
         (
             "hsync",
-            "whether data is on disk when HBase relies on it (hbase.wal.hsync, dfs.datanode.synconclose); off by default in HBase",
+            "whether data is synced to disk before it is acknowledged (hbase.wal.hsync, dfs.datanode.synconclose); off by default in HBase",
         ),
         (
             "binaries",
-            "the directory with another version's jars; without it Maven fetches HBase",
+            "the directory with another version's jars; if unset, Maven fetches HBase",
         ),
     ];
 

@@ -15,7 +15,7 @@ use crate::configuration::REST;
 /// The time limit for opening a connection. Without the limit, a client would wait a long time for a node that is cut off, because
 /// such a node does not even refuse connections.
 const CONNECT: Duration = Duration::from_secs(1);
-/// The time limit for an answer. A REST server gives up after two seconds.
+/// The time limit for an answer. It is longer than the two seconds for which a REST server itself waits for HBase.
 const ANSWER: Duration = Duration::from_secs(3);
 /// The time limit for the creation of a table.
 const CREATED: Duration = Duration::from_secs(60);
@@ -172,8 +172,8 @@ impl Rest {
     }
 }
 
-/// Returns the exception that ended a request: its class without the package, and its message. The answer contains a stack trace,
-/// in which the first exception may only wrap another one.
+/// Returns the exception that ended a request: its class without the package, and its message. The answer contains a stack trace.
+/// Its first exception is sometimes just a wrapper around the real cause, so the classes in `WRAPPERS` are skipped.
 fn exception(body: &str) -> Option<&str> {
     let mut classes = body.match_indices("Exception: ").filter_map(|(at, _)| {
         let before = &body[..at];

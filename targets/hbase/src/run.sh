@@ -1,6 +1,7 @@
 # Defines how to run the HBase servers of a node. The script supervise.sh of the HDFS target is appended to this file, and starts
-# the servers. `$jars` is the class path of HBase. The arguments are the directory of the jars, the directories of HBase and HDFS,
-# the names of the HBase servers, and the command that runs the HDFS server.
+# the servers. Code from targets/kit/src/maven.rs is put before this file, and sets `$jars` to the class path of HBase.
+# The arguments are: $1 the directory of the jars, $2 the directory of HBase, $3 the directory of HDFS, and $4 the names of the
+# HBase servers. The remaining arguments are the command that runs the HDFS server.
 home=$2 hdfs=$3 servers=$4
 shift 4
 cd "$home" || exit 1

@@ -80,7 +80,7 @@ impl Hbase {
         kit::await_healthy("HBase", &self.nodes[0], LOG, within, well, runs)
     }
 
-    /// Checks that all DataNodes and region servers are there.
+    /// Checks that the cluster has all its DataNodes and region servers.
     fn complete(&self) -> Result<(), String> {
         self.hdfs.healthy()?;
         let rest = self.rest.at(&self.nodes[0]);
@@ -156,7 +156,7 @@ impl Daemons for Hbase {
 }
 
 impl DataFiles for Hbase {
-    /// Returns the directories of HDFS, and that of ZooKeeper on the first node.
+    /// Returns the node's HDFS directories. For the first node, also returns the directory of ZooKeeper.
     fn directories(&self, node: &Node) -> Vec<String> {
         let mut directories = self.hdfs.directories(node);
         if self.is_first(node) {

@@ -1,7 +1,8 @@
 //! The common parts of systems that keep their data in HDFS, such as HBase and Spark. On each node, one daemon runs both the HDFS
 //! server and the system's own servers, so that faults hit all of them.
 
-/// The last part of the daemon's shell script. `supervise.sh` says what the earlier part must define.
+/// The last part of the daemon's shell script. Each system supplies the first part, which must define the variable `servers` and
+/// the function `server` (see the comment at the top of `supervise.sh`).
 pub const SUPERVISE: &str = include_str!("supervise.sh");
 
 /// Generates the methods of `impl control::System` that are the same for all systems built on HDFS. The implementing type needs

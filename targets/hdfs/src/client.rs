@@ -35,11 +35,12 @@ pub struct HdfsClient {
     files: Arc<AtomicU64>,
     /// The folders that are known to exist.
     folders: BTreeSet<String>,
-    /// For each folder with numbered files, the first number that may be free.
+    /// For each folder with numbered files, the number that the client tries first for its next file. Another client may already
+    /// have taken that number.
     pub(crate) free: BTreeMap<String, i64>,
     /// The logs that the client reads.
     pub(crate) logs: Vec<Key>,
-    /// The offset of the next message, for each log that the client ever read.
+    /// The offset of the next message to read, for each log that the client has ever read.
     pub(crate) next: BTreeMap<Key, i64>,
 }
 
@@ -108,7 +109,7 @@ impl HdfsClient {
         Ok(path)
     }
 
-    /// Writes a file with this text to a folder in one step. If there is a file with the same name, it is replaced.
+    /// Atomically creates the file `name` in `folder`, with the content `text`. Replaces any existing file of that name.
     pub async fn put(
         &mut self,
         folder: &str,

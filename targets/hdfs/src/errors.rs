@@ -25,6 +25,7 @@ pub enum Why {
 /// An error, and whether the failed call may have taken effect.
 pub type Row = kit::ErrorRow<Why>;
 
+// The sources that the rows of `ROWS` cite.
 const NOT_SENT: &str = "reqwest, Error::is_connect: the request was not sent";
 const LATE: &str = "namenode/FSNamesystem.java, renameTo: a change is made and then written to the log, whether or not the client waits";
 const ACCEPTED: &str = "RFC 9110, section 15: a status that WebHDFS does not document cannot prove that nothing happened";
@@ -36,7 +37,8 @@ const STARTING: &str = "namenode/web/resources/NamenodeWebHdfsMethods.java, getR
 const RENAMING: &str =
     "namenode/FSDirRenameOp.java, unprotectedRenameTo: both names are checked before the change";
 
-/// The errors of a request that changes something. After an exception that is not in this table, the change may have happened.
+/// The errors of the request that makes a change visible. If this request ends with an exception that is not in the table, the
+/// change may have happened.
 pub const ROWS: &[Row] = &[
     Row::new(Unconnected, DidNotHappen, NO_CONNECTION, NOT_SENT),
     Row::new(Unanswered, MayHaveHappened, "connection-lost", LATE),

@@ -15,7 +15,7 @@ use crate::{
 
 /// The maximum number of messages that one poll returns from each log.
 const MOST: i64 = 20;
-/// The time after which a poll stops reading more messages of a log. Each message takes two requests. Without this limit, a
+/// The time limit for reading the messages of one log in one poll. Each message takes two requests. Without this limit, a
 /// consumer that is far behind would time out on a slow cluster, and restart at the same offset again and again.
 const READING: Duration = Duration::from_millis(200);
 
@@ -58,7 +58,7 @@ impl Log for HdfsClient {
 }
 
 impl HdfsClient {
-    /// Returns the messages of a log from this offset on, and the offset after them.
+    /// Returns a batch of a log's messages that starts at the offset `first`, and the offset at which the next batch starts.
     async fn messages(&self, log: &Key, first: i64) -> Result<(Vec<Record>, i64), CallError> {
         let folder = folder(log);
         let mut records = Vec::new();

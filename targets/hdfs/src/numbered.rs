@@ -1,6 +1,6 @@
-//! Creates files with the names 0, 1, 2 and so on. A client renames its new file to the first number that is free. HDFS refuses
-//! the rename if another client has already taken the number, so each number is used only once. Delta Lake commits to its tables
-//! in the same way.
+//! Creates files with the names 0, 1, 2 and so on. A client writes its file under a temporary name, and then renames it to the
+//! first free number. HDFS refuses the rename if another client has already taken the number, so each number is used only once.
+//! Delta Lake commits to its tables in the same way.
 
 use kit::CallError;
 

@@ -32,7 +32,7 @@ impl kit::Product for Product {
         ),
         (
             "binaries",
-            "the directory with another version's jars; without it Maven fetches HDFS",
+            "the directory with another version's jars; if unset, Maven fetches HDFS",
         ),
     ];
 

@@ -30,7 +30,7 @@ impl Registers for HdfsClient {
     }
 }
 
-/// A client that only reads and writes registers. There is no compare-and-set, because HDFS cannot replace a file on the
+/// A register client that offers reads and writes, but no compare-and-set. The reason is that HDFS cannot replace a file on the
 /// condition that the file has a certain content.
 pub(crate) struct Plain(pub(crate) Via<HdfsClient>);
 

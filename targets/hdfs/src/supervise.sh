@@ -1,4 +1,4 @@
-# Runs an HDFS server, and supervises other servers on the same node that depend on HDFS, such as those of HBase. The arguments are
+# Runs an HDFS server, and supervises the node's other servers, such as those of HBase. They depend on HDFS. The arguments are
 # the command line of the HDFS server. `$servers` has the names of the other servers. This file is appended to a script that
 # defines the function `server NAME`, which runs one of the other servers.
 

@@ -18,13 +18,14 @@ const DATANODE: u16 = 9864;
 const HOME: &str = "/var/lib/schism-hdfs";
 const LOG: &str = "/var/log/schism-hdfs.log";
 const PID_FILE: &str = "/run/schism-hdfs.pid";
-/// The time within which a cluster must start. On a busy machine, Java needs half a minute.
+/// The time within which a cluster must start. On a busy machine, starting the JVM of a server can take half a minute.
 const STARTED: Duration = Duration::from_secs(180);
 /// The time within which the NameNode must answer.
 const TOLD: Duration = Duration::from_secs(3);
 
-/// The script that creates the directory of a node. It reads the configuration from its standard input. It also creates the
-/// folders for the servers' web pages. The jars do not contain these folders, and the servers do not start without them.
+/// The script that creates the server's directory, `$1`, and writes the configuration files into it. The text of `hdfs-site.xml`
+/// comes from standard input, and the text of `log4j.properties` from `$2`. The script also creates the folders for the servers'
+/// web pages. The jars do not contain these folders, and the servers do not start without them.
 const PREPARE: &str = r#"
 mkdir -p "$1/data" "$1/webapps/hdfs" "$1/webapps/datanode" && cat >"$1/hdfs-site.xml" && cp "$1/hdfs-site.xml" "$1/core-site.xml" &&
   printf %s "$2" >"$1/log4j.properties""#;
@@ -88,7 +89,8 @@ impl Hdfs {
             .stdin(text)
     }
 
-    /// Returns a check that writes and reads some new files. Once it succeeds, the DataNodes answer quickly enough for clients.
+    /// Returns a check that writes and reads some new files. A successful check shows that the DataNodes now answer quickly
+    /// enough for clients.
     pub fn trials(&self) -> impl FnMut() -> Result<(), String> {
         let mut tries = 0;
         move || {
@@ -229,7 +231,7 @@ impl DataFiles for Hdfs {
 }
 
 impl Primaries for Hdfs {
-    /// Returns the node of the NameNode, if it answers.
+    /// Returns the node on which the NameNode runs. Returns no node if the NameNode does not answer, or is not active.
     fn primaries(&self, _: &Cluster) -> Result<Vec<Node>, Error> {
         let leads = kit::block_on(kit::within(TOLD, health::leads(&self.web)));
         let first = self.nodes.first().filter(|_| leads == Ok(true));

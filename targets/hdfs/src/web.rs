@@ -162,7 +162,7 @@ impl Web {
     ) -> Result<(), WebError> {
         let how = match overwrite {
             true => "OVERWRITE",
-            // Without any option, HDFS would not say why it refuses.
+            // Send `NONE` instead of omitting `renameoptions`. Without that parameter, HDFS would not say why it refuses a rename.
             false => "NONE",
         };
         let asked = format!("op=RENAME&destination={to}&renameoptions={how}");

@@ -16,7 +16,7 @@ import java.util.regex.Pattern;
 /** A folder that is reached over WebHDFS, because Storm's jars include no HDFS client. */
 public record Folder(String namenode, String path) implements Serializable {
   private static final Pattern NAME = Pattern.compile("\"pathSuffix\":\"([^\"]*)\"");
-  /** The time that a task spends on each record. It gives faults a chance to hit the task. */
+  /** The time that a task spends on each record. This delay gives faults a chance to hit the task. */
   private static final Duration WORK = Duration.ofMillis(100);
   /** Whether this process has worked on a record. A static flag is enough, because each process serves only one job. */
   private static volatile boolean begun;
@@ -88,7 +88,7 @@ public record Folder(String namenode, String path) implements Serializable {
     if (json != null) {
       byte[] body = json.getBytes(StandardCharsets.UTF_8);
       request.setDoOutput(true);
-      // With a known length, Java does not send the request again after an error.
+      // Declare the length of the body in advance. This keeps Java from sending the request again after an error.
       request.setFixedLengthStreamingMode(body.length);
       request.setRequestProperty("Content-Type", "application/json");
       request.getOutputStream().write(body);

@@ -53,7 +53,10 @@ abstract class Launcher {
     }
   }
 
-  /** Takes the next step for a job. Returns whether the job has ended. */
+  /**
+   * Takes the next step for a job. Returns whether the job has ended. The names of the files in the job's folder show its
+   * progress. A job is ready for submission once its records are there, in the file `input` or `early` (see `Folder.source`).
+   */
   private boolean advance(Folder job) throws Exception {
     List<String> marks = job.names();
     if (marks.contains(SUCCEEDED) || marks.contains(FAILED)) return true;

@@ -68,7 +68,10 @@ public class OnMapReduce extends Launcher {
     return status == FinalApplicationStatus.SUCCEEDED ? SUCCEEDED : FAILED;
   }
 
-  /** The task that counts each of its records once. */
+  /**
+   * The map task. It emits the count 1 for each of its records. The variant `direct` has no reducers, so there the task itself
+   * writes a file to the output folder for each record.
+   */
   public static class Count extends Mapper<Object, Text, Text, IntWritable> {
     protected void map(Object offset, Text record, Context task) throws IOException, InterruptedException {
       Folder job = new Folder(task.getConfiguration().get(NAMENODE), task.getConfiguration().get(FOLDER));

@@ -57,8 +57,8 @@ public class OnSpark extends Launcher {
   }
 
   /**
-   * Returns the state of the job, based on its `done` mark and the master's list of active drivers. `id` is ignored, because a
-   * driver that restarts elsewhere gets a new ID.
+   * Returns the state of the job, based on its `done` mark and the master's list of active drivers. `id`, the ID that `submit`
+   * returned for the driver, is ignored, because a driver that restarts elsewhere gets a new ID.
    */
   String state(Folder job, String id) throws IOException {
     JsonNode cluster = ask("GET", ":8080/json/", null);

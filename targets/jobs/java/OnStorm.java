@@ -1,4 +1,5 @@
-// Runs record-counting jobs on Apache Storm. Each job is a topology, which is removed when Storm has acknowledged all records.
+// Runs jobs that count records on Apache Storm. Each job is a topology (Storm's term for a graph of tasks). The topology is
+// removed when Storm has acknowledged all records.
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.HashSet;
@@ -54,7 +55,7 @@ public class OnStorm extends Launcher {
     return job.name();
   }
 
-  /** Never returns FAILED, because Storm keeps restarting the workers of a topology. */
+  /** Returns the state of a job. The state is never FAILED, because Storm keeps restarting the workers of a topology. */
   String state(Folder job, String id) throws Exception {
     if (!job.names().contains("done")) return RUNNING;
     removeTopologies();
@@ -82,7 +83,8 @@ public class OnStorm extends Launcher {
     private SpoutOutputCollector out;
     /**
      * Milliseconds to wait after sending the last record, before the job is marked as done. The wait is needed only without
-     * ackers: Storm then acknowledges a record as soon as it is sent, possibly before it is counted.
+     * ackers, the Storm tasks that track whether each record was processed. Without them, Storm acknowledges a record as soon as
+     * it is sent, possibly before it is counted.
      */
     private long grace;
     private long lastSent;

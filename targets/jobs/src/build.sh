@@ -1,5 +1,6 @@
-# Compiles the Java files in the directory $2 into job.jar, and symlinks all jars of the system under test into one folder. The
-# script runs the compiler as a Java module, because Debian's Java has that module even if the javac command is missing.
+# Builds job.jar from the Java files in the directory $2, and symlinks all jars of the system under test into $2/jars. `$jars` is
+# the class path of that system; `JavaServer::script` sets it. This script runs the compiler as a Java module, because Debian's
+# Java has that module even if the javac command is missing.
 cd "$2" && mkdir -p classes data jars tmp || exit 1
 [ -n "$jars" ] && (IFS=: && ln -sf $jars jars/) || exit 1
 unset JAVA_TOOL_OPTIONS

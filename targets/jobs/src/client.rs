@@ -4,11 +4,11 @@
 //! | entry | written by | meaning |
 //! |---|---|---|
 //! | `input` | the client | the records, one per line; the job is submitted once this file exists |
-//! | `early` | the client | the same records, written before the run to start the first job, whose tasks then wait for `input` |
+//! | `early` | the client | a copy of the records; starts the first job ahead of the run, but its tasks wait for `input` |
 //! | `submitting`, `id-…` | the launcher | the launcher is handing the job to the system, or has done so |
 //! | `running` | a task | the work on the records has begun |
 //! | `output/part-…` | the job | lines that each hold a record and its count; valid once `output/_SUCCESS` exists |
-//! | `output/RECORD@…` | a task | a file that the task creates as a side effect, to count `RECORD` once |
+//! | `output/RECORD@…` | a task | a side effect: a task creates one such empty folder each time it processes `RECORD` |
 //! | `done` | the job | Spark or Storm has told the job that all its work is done |
 //! | `succeeded`, `failed` | the launcher | the job has ended with this result |
 
@@ -33,7 +33,7 @@ impl Session for JobClient {
 }
 
 impl Job for JobClient {
-    /// Starts the first job before the run. Returns an error until one of the job's tasks has begun, so the caller keeps retrying.
+    /// Starts the first job ahead of the run. Returns an error until one of the job's tasks has begun, so the caller keeps retrying.
     async fn warm_up(&mut self, job: &Key, records: u32) -> Result<(), CallError> {
         let entries = self.0.names(&folder(job)).await?;
         if !has(&entries, "early") {

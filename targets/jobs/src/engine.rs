@@ -23,7 +23,7 @@ pub(crate) struct Engine {
     /// The name of the target.
     pub(crate) name: &'static str,
     pub(crate) jars: Jars,
-    /// The name and the source of the Java class with the launcher and the job.
+    /// The name and the source code of a Java class. The class contains the job, and the launcher that submits the job.
     pub(crate) class: (&'static str, &'static str),
     /// A script that defines the shell function `server NAME`, which runs a server. `run.sh` lists the variables that the
     /// script can use.
@@ -42,7 +42,7 @@ pub(crate) struct Place<'a> {
     pub(crate) master: &'a str,
     /// The directory of the system on every node.
     pub(crate) home: &'a str,
-    /// The log of the node.
+    /// The path of the node's log file.
     pub(crate) log: &'a str,
 }
 
@@ -61,7 +61,7 @@ pub(crate) const HDFS_CLIENT: &[(&str, &str)] = &[
     ("dfs.blocksize", "1048576"),
     ("ipc.client.connect.timeout", "3000"),
     ("ipc.client.connect.max.retries.on.timeouts", "3"),
-    // Use version 1, because version 2 publishes the files of each task before the job is done.
+    // Use version 1 of the algorithm that commits output. Version 2 publishes the files of each task before the job is done.
     ("mapreduce.fileoutputcommitter.algorithm.version", "1"),
 ];
 

@@ -2,7 +2,8 @@
 //! records. The job's input and output are in HDFS.
 //!
 //! A client submits a job by putting its input into HDFS (`client.rs`). A launcher on the first node sees the input, and hands the
-//! job to the system (`java/`). `system.rs` runs the servers, and each system has a file with its own settings.
+//! job to the system (`java/`). `system.rs` runs the servers. The settings that are specific to one system are in `spark.rs`,
+//! `mapreduce.rs` and `storm.rs`.
 
 mod client;
 mod engine;

@@ -80,8 +80,8 @@ const SHARED: &[(&str, &str)] = &[
         "false",
     ),
     // Short timeouts detect dead nodes and tasks in seconds instead of ten minutes. The timeout for an application master must
-    // stay above ten seconds. An application master may still commit for up to ten seconds after the ResourceManager's last
-    // answer, and must not be replaced during that time.
+    // stay above ten seconds. For up to ten seconds after the ResourceManager's last answer, an application master is still
+    // allowed to commit output, so it must not be replaced during that time.
     ("yarn.nm.liveness-monitor.expiry-interval-ms", "12000"),
     ("yarn.am.liveness-monitor.expiry-interval-ms", "40000"),
     (
@@ -140,7 +140,8 @@ fn files(
     ];
     let own = own.each_ref().map(|(name, value)| (*name, value.as_str()));
     let settings = hdfs::xml(&[&own, SHARED, HDFS_CLIENT].concat());
-    // Each part of Hadoop loads its defaults and then its own file, so write all settings to every file.
+    // Each part of Hadoop loads its defaults and then its own configuration file. Write all settings to every file, so that they
+    // override the defaults of every part.
     let names = [
         "core-site.xml",
         "hdfs-site.xml",

@@ -9,7 +9,7 @@ pub enum Output {
     /// The job commits its files when it finishes, and readers wait for the file `_SUCCESS`.
     #[default]
     Committed,
-    /// Each task writes its records by itself, as if to a database.
+    /// Each task publishes its own records directly, like a task that writes to a database.
     Direct,
 }
 

@@ -1,6 +1,9 @@
-# The first part of a node's start script for a job engine, such as Spark. Argument 1 is the directory with the engine's jars, and
-# arguments 2 to 7 set the variables below. The remaining arguments are the command that runs the HDFS server. `$address` is the
-# address of this node, and `$first` is the address of the first node.
+# The first part of the script that starts a job engine, such as Spark, on a node. system.rs appends the other parts, which use the
+# variables and the function that are defined here.
+#
+# Argument 1 is the directory with the engine's jars. Arguments 2 to 7 are the working directory, the names of the engine's servers
+# on this node, the address of this node, the address of the first node, the variant of the job, and the log file. The remaining
+# arguments are the command that runs the HDFS server.
 home=$2 servers=$3 address=$4 first=$5 variant=$6
 export NODE_LOG="$7"
 shift 7

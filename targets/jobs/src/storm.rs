@@ -61,6 +61,8 @@ static ENGINE: Engine = Engine {
 
 /// The script that runs the servers. ZooKeeper needs no separate installation, because Storm's jars include it. A supervisor
 /// looks for the jars of its workers in `lib-worker`, so the script makes that path a link to `jars`.
+///
+/// `run.sh` defines the variables that the script uses, and the shell function `class`, which runs a Java class.
 const SERVERS: &str = r#"
 ln -sfn jars lib-worker
 storm() { class "-Dstorm.home=$home" "-Dstorm.log.dir=$home/logs" "$@"; }

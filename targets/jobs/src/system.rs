@@ -1,6 +1,6 @@
-//! Runs a job engine (Spark, MapReduce or Storm), and the HDFS that stores its data. The first node has the NameNode, the master
-//! and the launcher, which submits the jobs. Every other node has a DataNode and a worker. A fault hits all servers of a node,
-//! together with the drivers and tasks that they have started.
+//! Runs a job engine (Spark, MapReduce or Storm), and the HDFS that stores its data. The first node runs the NameNode, the engine's
+//! master and a launcher. The launcher submits the jobs. Every other node runs a DataNode and a worker. A fault hits all servers
+//! of a node, and also the job processes (drivers and tasks) that these servers have started.
 
 use std::time::Duration;
 
@@ -173,7 +173,7 @@ impl Daemons for JobCluster {
 }
 
 impl DataFiles for JobCluster {
-    /// Returns the directories of HDFS, which has the input and the output of all jobs.
+    /// Returns the data directories of HDFS, because HDFS stores the input and the output of all jobs.
     fn directories(&self, node: &Node) -> Vec<String> {
         self.hdfs.directories(node)
     }

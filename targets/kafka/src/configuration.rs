@@ -88,8 +88,8 @@ pub(crate) fn text(node: &Node, all: &[Node], options: &Options, data: &str) -> 
     ] {
         text.push_str(&format!("{topics}.replication.factor={replicas}\n"));
     }
-    // The internal topics for transactions and share groups keep schism's default minimum of in-sync replicas, even if the user
-    // chose another minimum for the run's topics.
+    // The internal topics for transactions and for share groups (Kafka's queues) keep schism's default minimum of in-sync replicas,
+    // even if the user chose another minimum for the run's topics.
     let (_, safe) = Options::default().replicas_on(all.len());
     text.push_str(&format!(
         "min.insync.replicas={in_sync}\ntransaction.state.log.min.isr={safe}\nshare.coordinator.state.topic.min.isr={safe}\n"

@@ -32,7 +32,7 @@ impl Access {
         }
     }
 
-    /// Opens a connection. The server on this node is the only bootstrap server. It tells the client which servers exist and which
+    /// Opens a connection. The server on `node` is the only bootstrap server. It tells the client which servers exist and which
     /// of them lead the partitions. The client then sends its messages to these leaders.
     pub(crate) async fn open(&self, node: &Node) -> Result<Connection, String> {
         let server = self.servers.get(&node.name).ok_or("no such node")?;

@@ -23,6 +23,7 @@ pub enum Why {
 /// An error, and whether the failed call may have taken effect.
 pub type Row = kit::ErrorRow<Why>;
 
+// The sources that the rows of `ROWS` cite. `krafka` is the driver (the client library); the other files are Kafka's own.
 const UNSENT: &str = "krafka, producer/mod.rs, enqueue: it fails only before a message is queued";
 const UNACKNOWLEDGED: &str = "cluster/Partition.scala, checkEnoughReplicasReachOffset: a leader that is replaced while it waits for \
     the others answers NOT_LEADER_OR_FOLLOWER, and its successor may have what it wrote";
@@ -79,7 +80,7 @@ pub(crate) fn of_change(error: &KrafkaError) -> CallError {
     }
 }
 
-/// Creates the error for a read-only call.
+/// Creates the error for a read-only call. Such a call has no effect, so it counts as unsent even if it reached a server.
 pub(crate) fn of_read(error: &KrafkaError) -> CallError {
     CallError::unsent("no-answer", kit::causes(error))
 }

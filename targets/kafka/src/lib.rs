@@ -1,4 +1,5 @@
-//! Tests Kafka. Schism either starts one or more servers over SSH, or connects to servers that are already running.
+//! The crate that lets schism test Kafka. Schism either starts one or more servers over SSH, or connects to servers that are
+//! already running.
 //!
 //! - [`Product`] is the entry point of `schism run kafka`, and [`Options`] are its settings.
 //! - [`Kafka`] manages the servers on their nodes: it installs, starts and kills them, finds the leader, and collects logs.

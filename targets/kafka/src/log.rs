@@ -88,8 +88,8 @@ impl KafkaClient {
         Ok(topics)
     }
 
-    /// Returns the next messages of the logs that this client consumes. If the client is in a consumer group, the group does not
-    /// learn that the messages were consumed.
+    /// Returns the next messages of the logs that this client consumes. Does not tell the client's consumer group, if there is
+    /// one, that the messages were consumed.
     pub(crate) async fn receive(&mut self) -> Result<Vec<ConsumerRecord>, CallError> {
         let received = match &self.member {
             Some(member) => member.receive().await,
@@ -129,8 +129,8 @@ pub(crate) fn number(record: &ConsumerRecord) -> Result<i64, CallError> {
     })
 }
 
-/// A client for the log workload. This wrapper reports at run time whether the settings allow transactions, which the constant
-/// [`Log::LACKS`] cannot do.
+/// A client for the log workload. This wrapper reports at run time whether the settings allow transactions. [`Log::LACKS`]
+/// cannot report that, because it is a constant.
 pub(crate) struct LogClient(pub(crate) Via<KafkaClient>);
 
 impl Client<ops::Log> for LogClient {

@@ -64,8 +64,8 @@ impl Member {
         })
     }
 
-    /// Returns the next messages, in order within each topic. Their offsets are only committed at the start of the next call. So
-    /// if the member dies before that call, another member gets these messages again, and none is skipped.
+    /// Returns the next messages, in order within each topic. Their offsets are not committed until the next `poll` starts. So
+    /// if the member dies before then, another member gets these messages again, and no message is skipped.
     pub(crate) async fn poll(&mut self) -> Result<Vec<ConsumerRecord>, KrafkaError> {
         self.commit().await;
         let records = self.receive().await?;
@@ -91,8 +91,8 @@ impl Member {
         polled.unwrap_or(Err(why))
     }
 
-    /// Commits the offsets of the messages that earlier calls of `poll` returned. If the commit fails, the next call retries it.
-    /// Until a commit succeeds, another member may receive the same messages.
+    /// Commits the offsets of the messages that earlier calls of `poll` returned. If the commit fails, the next call of this
+    /// method retries it. Until a commit succeeds, another member may receive the same messages.
     pub(crate) async fn commit(&mut self) {
         if self.ahead {
             let committed = timeout(COMMITTED, self.consumer.commit()).await;

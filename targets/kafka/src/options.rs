@@ -12,8 +12,8 @@ const MOST: usize = 3;
 pub struct Options {
     /// The replicas that must have a message before it is acknowledged.
     pub acks: Acks,
-    /// The number of replicas that must have a message with `acks=all` (`min.insync.replicas`). If the cluster has fewer servers
-    /// than this number, every server must have the message.
+    /// The minimum number of replicas that must have a message before it is acknowledged (`min.insync.replicas`). Applies only if
+    /// `acks` is `all`. If the cluster has fewer servers than this number, every server must have the message.
     pub min_insync_replicas: u8,
     /// The messages that consumers receive (`isolation.level`).
     pub isolation_level: Isolation,

@@ -1,5 +1,5 @@
-//! Lets a run test Kafka servers that schism did not start. The names of all topics and consumer groups of the run have the same
-//! prefix. These topics and groups are removed at the end of the run.
+//! Support for testing Kafka servers that schism did not start. All topics and consumer groups that a run creates have names with
+//! the same prefix. These topics and groups are removed at the end of the run.
 
 use std::{collections::HashMap, sync::Arc, time::Duration};
 
@@ -21,7 +21,7 @@ const PAUSE: Duration = Duration::from_millis(500);
 /// A handle to Kafka servers that schism did not start.
 pub(crate) struct Others {
     pub(crate) access: Arc<Access>,
-    /// The prefix of the run's topic and group names. It is also the name of the group that consumes queues.
+    /// The prefix of the run's topic and group names. The group that consumes queues has just this prefix as its name.
     pub(crate) space: String,
 }
 
@@ -86,7 +86,7 @@ impl Others {
     }
 }
 
-/// Removes a group. Waits until its members have left it.
+/// Removes a consumer group. If the group still has members, retries until they have left.
 async fn remove_group(admin: &AdminClient, group: &str) -> Result<(), String> {
     loop {
         let options = DeleteConsumerGroupsOptions::default();

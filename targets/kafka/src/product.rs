@@ -33,7 +33,7 @@ impl kit::Product for Product {
         ),
         (
             "min_insync_replicas",
-            "how many replicas must have a message with acks=all: 1 to 3",
+            "with acks=all, how many replicas must have a message: 1 to 3",
         ),
         (
             "isolation_level",
@@ -49,7 +49,7 @@ impl kit::Product for Product {
         ),
         (
             "binaries",
-            "the directory with another version's jars; without it Maven fetches Kafka",
+            "the directory with another version's jars; if unset, Maven fetches Kafka",
         ),
         (
             "mechanism",
@@ -122,7 +122,7 @@ impl kit::Product for Product {
     }
 }
 
-/// Returns the workloads that Kafka supports with the options in `clients`, and the caveats of these options.
+/// Returns the service for a system. The options in `clients` decide which workloads the service offers, and which caveats it has.
 fn serving(system: impl System + 'static, clients: Clients) -> Service {
     let options = clients.options.clone();
     let log = clients.clone();

@@ -1,5 +1,6 @@
 //! The queue workload on Kafka, with one topic for each queue. All clients belong to one share group, and divide the messages
-//! among themselves. The server gives each message to one client at a time, until a client acknowledges the message.
+//! among themselves. The server gives each message to one client at a time, and delivers it again if that client does not
+//! acknowledge it.
 
 use std::{
     collections::BTreeMap,
@@ -22,7 +23,7 @@ use crate::{
     log::number,
 };
 
-/// The time that a client waits for messages that other clients have taken, but not acknowledged.
+/// How long a dequeue keeps trying if other clients have taken all remaining messages but have not acknowledged them yet.
 const PATIENCE: Duration = Duration::from_secs(2);
 /// The time limit for taking the test message before the workload begins. A cluster needs some time to create its first group.
 const FIRST: Duration = Duration::from_secs(15);
@@ -87,8 +88,8 @@ impl Queue for KafkaClient {
     }
 
     /// Takes a message. If anything fails before the acknowledgement is sent, the message stays in the queue. Returns `None`
-    /// only if all messages of the queue were acknowledged. A message that was taken but not acknowledged may come back: if the
-    /// client that took it is gone, Kafka delivers the message again.
+    /// only if all messages of the queue were acknowledged. It is not enough that all were taken, because Kafka delivers an
+    /// unacknowledged message again if the client that took it is gone.
     async fn dequeue(&mut self, queue: &Key) -> Result<Option<i64>, CallError> {
         let topic = self.topic(format_args!("queue-{queue}"));
         self.ensure(&topic).await?;

@@ -34,13 +34,14 @@ impl Reader {
         }
     }
 
-    /// Starts to read these topics, each from its beginning if `from_start` is set, and otherwise from the last position.
+    /// Starts to read these topics. If `from_start` is set, each topic is read from its beginning. Otherwise, the client continues
+    /// where it stopped reading that topic.
     pub(crate) fn assign(&mut self, topics: Vec<String>, from_start: bool) {
         if from_start {
             self.next.retain(|topic, _| !topics.contains(topic));
         }
         self.topics = topics;
-        // Drop the old consumer. Messages that were on their way to it must not count as new ones.
+        // Drop the old consumer. It may still receive messages that it requested earlier, and the next poll must not return these.
         self.consumer = None;
     }
 

@@ -16,7 +16,7 @@ use crate::{
     errors::{of_read, unsent},
 };
 
-/// The names of topics that exist. All clients of a run share this list.
+/// The names of the topics that `ensure` has created, or found to exist already. All clients of a run share this list.
 #[derive(Debug, Default)]
 pub(crate) struct Made(Mutex<BTreeSet<String>>);
 

@@ -1,12 +1,12 @@
 //! Runs the transactions of the log workload on Kafka. As in Jepsen's workload `kafka`, the steps of a transaction send messages
 //! and poll for messages.
 //!
-//! Either all messages of a transaction are committed, or none. The same applies to the client's position in the logs. If the
-//! client is a member of a consumer group, it commits the offsets of the polled messages as part of the transaction. After an
-//! abort, the client receives the polled messages again.
+//! Either all messages of a transaction are committed, or none. Likewise, the client's position in the logs advances only if the
+//! transaction commits. If the client is a member of a consumer group, it commits the offsets of the polled messages as part of the
+//! transaction. After an abort, the client receives the polled messages again.
 //!
-//! Some transactions are aborted on purpose. Their messages are in the logs, but a consumer that asks for committed messages must
-//! not receive them.
+//! Some transactions are aborted on purpose. Their messages are in the logs, but a consumer with the isolation level
+//! `read_committed` must not receive them.
 
 use std::{collections::BTreeMap, sync::atomic::Ordering, time::Duration};
 
@@ -78,7 +78,7 @@ impl KafkaClient {
         if let Some(member) = &mut self.member {
             member.commit().await;
         }
-        // A producer is only reused if its last transaction has certainly ended.
+        // A producer is reused only if its last transaction has certainly ended.
         let producer = match self.transactions.take() {
             Some(producer) => producer,
             None => self.transactional().await?,

@@ -1,5 +1,5 @@
-//! A database system whose servers are run by other people, and not by schism. Schism only sends requests to these servers. At
-//! the end of a run, it removes the data that the run created there.
+//! A database system whose servers are run by other people. Schism sends requests to these servers, but never installs, starts or
+//! stops them. At the end of a run, it removes the data that the run created there.
 
 use std::{
     sync::atomic::{AtomicBool, Ordering},
@@ -12,7 +12,7 @@ use crate::{Server, block_on, within};
 
 /// The time limit for a server's answer.
 const ANSWER: Duration = Duration::from_secs(5);
-/// How long to wait for the first server's first answer. The wait is short, because the server should already be running.
+/// The time limit for a health check while the server has never answered. It is short, because the server should be running already.
 const FIRST: Duration = Duration::from_secs(10);
 /// The time limit for removing the data of a run.
 const REMOVAL: Duration = Duration::from_secs(60);
@@ -27,7 +27,7 @@ pub trait Attachment: Send + Sync + 'static {
     fn stays(error: &str) -> bool;
     /// Removes all data that the run created.
     fn remove(&self, node: &Node) -> impl Future<Output = Result<(), String>>;
-    /// Names the data that the run created, in case a user must remove it by hand.
+    /// Describes the data that the run created. If the removal fails, this text tells the user what to remove by hand.
     fn made(&self) -> String;
     /// Returns the interface for finding the leader, if the system has a leader and the servers report it.
     fn primaries(&self) -> Option<&dyn Primaries> {

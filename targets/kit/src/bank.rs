@@ -56,8 +56,8 @@ impl<S: Bank> Client<ops::Bank> for Via<S> {
 }
 
 impl<S: Bank> Speaks<Banks> for Via<S> {
-    /// The first call of the run waits until every replica has the accounts. A replica without the accounts would appear to have
-    /// lost all the money.
+    /// Before the first call of the run, schism waits until every replica has the accounts. A replica without the accounts would
+    /// appear to have lost all the money.
     const AWAITS_REPLICAS: bool = true;
 
     async fn lags(&mut self, settings: &BankSettings) -> bool {

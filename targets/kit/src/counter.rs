@@ -23,7 +23,7 @@ pub trait Counter: Session {
     fn create(&mut self) -> impl Future<Output = Result<(), Self::Error>> + Send {
         async { Ok(()) }
     }
-    /// Adds an amount, which may be negative. Returns the sum if the database reports it.
+    /// Adds an amount, which may be negative. Returns the counter's new value if the database reports it.
     fn add(
         &mut self,
         counter: &Key,

@@ -16,8 +16,8 @@ use crate::{
 
 /// A client that can submit jobs and read their output.
 pub trait Job: Session {
-    /// Starts the processes of the first job before the run, so that faults hit the job's tasks and not its start-up. The job
-    /// must not count anything until it is submitted. By default, does nothing.
+    /// Starts the processes of the first job. This happens before the run begins, so that faults hit the job's tasks and not its
+    /// start-up. The job must not count anything until it is submitted. By default, this method does nothing.
     fn warm_up(
         &mut self,
         _job: &Key,

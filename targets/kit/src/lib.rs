@@ -4,8 +4,10 @@
 //!
 //! The author of a target must answer one question that the other crates cannot answer: *what does this error say about the
 //! call?* A call that was refused before it was sent certainly did not happen. A call whose answer was lost may have happened, or
-//! may still happen. [`Certainty`] distinguishes these two cases. A target returns it from a single required method,
-//! `classify`. A wrong [`Certainty::DidNotHappen`] makes a correct database look broken. An unnecessary
+//! may still happen. [`Certainty`] distinguishes these two cases. Every target must implement the method `classify`, which
+//! returns the `Certainty` of an error.
+//!
+//! A wrong [`Certainty::DidNotHappen`] makes a correct database look broken. An unnecessary
 //! [`Certainty::MayHaveHappened`] only makes the check slower. If in doubt, choose `MayHaveHappened`.
 //!
 //! ```

@@ -29,15 +29,15 @@ pub trait Lock: Session {
     ) -> impl Future<Output = Result<Option<i64>, Self::Error>> + Send;
     /// Releases a lock that this client acquired, and returns whether the client still had it.
     fn release(&mut self, lock: &Key) -> impl Future<Output = Result<bool, Self::Error>> + Send;
-    /// Appends this token to the resource of a lock, and returns whether it was written. If `fenced`, the resource refuses the
-    /// write if it already holds a larger token.
+    /// Appends `token` to the resource that a lock protects, and returns whether the token was written. If `fenced` is set, a
+    /// resource that already holds a larger token refuses the write.
     fn write(
         &mut self,
         lock: &Key,
         token: i64,
         fenced: bool,
     ) -> impl Future<Output = Result<bool, Self::Error>> + Send;
-    /// Reads the tokens in the resource of a lock, in the order in which they were written.
+    /// Reads the tokens from the resource that a lock protects, in the order in which they were written.
     fn tokens(&mut self, lock: &Key) -> impl Future<Output = Result<Vec<i64>, Self::Error>> + Send;
 }
 

@@ -36,7 +36,7 @@ pub trait Log: Session {
         logs: &[Key],
         from_start: bool,
     ) -> impl Future<Output = Result<(), Self::Error>> + Send;
-    /// Consumes from now on whichever of these logs the system assigns to this client.
+    /// Subscribes to these logs. From now on, the system decides which of them this client consumes.
     fn subscribe(&mut self, _logs: &[Key]) -> impl Future<Output = Result<(), Self::Error>> + Send {
         async { Ok(()) }
     }

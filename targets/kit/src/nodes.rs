@@ -70,8 +70,8 @@ pub fn await_healthy(
     unreachable!("the deadline passes before the counter runs out")
 }
 
-/// Kills the daemons of all nodes, and removes the files that they wrote, including their logs. At the end of a run, the logs are
-/// downloaded before they are removed.
+/// Kills the daemons of all nodes, and removes the files that they wrote, including their logs. At the end of a run, schism
+/// downloads the logs before it calls this function.
 pub fn clear(cluster: &Cluster, daemons: &impl Daemons, nodes: &[Node]) -> Result<(), Error> {
     cluster.on_all(nodes, |node, remote| {
         let daemon = daemons.daemon(node);
@@ -89,8 +89,8 @@ pub fn clear(cluster: &Cluster, daemons: &impl Daemons, nodes: &[Node]) -> Resul
 /// Prints the last lines of a log, without the lines of Java's stack traces.
 const LAST: &str = r#"grep -v '^[[:space:]]*at ' "$1" | tail -n 5"#;
 
-/// Checks that the daemons of all nodes run. If a daemon has ended, returns an error with the last lines of its log. Waiting would
-/// not help, because nothing restarts the daemon.
+/// Checks that the daemons of all nodes run. If a daemon has ended, returns an error with the last lines of its log. There is no
+/// point in waiting for such a daemon, because nothing restarts it.
 pub fn all_run(cluster: &Cluster, daemons: &impl Daemons, nodes: &[Node]) -> Result<(), Error> {
     for node in nodes {
         let daemon = daemons.daemon(node);

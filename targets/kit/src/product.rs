@@ -23,16 +23,16 @@ pub trait Product: Send + Sync + 'static {
     /// `("workload", "queue")` or `("run.time", "2m")`.
     const DEFAULTS: &'static [(&'static str, &'static str)] = &[];
 
-    /// Returns the system on these nodes, with the workloads that it serves. Does nothing on the nodes yet. An error describes
-    /// what is wrong with the options. Schism also calls this function without any nodes, to find out which workloads the system
-    /// serves.
+    /// Returns a `Service` that can run the system on `nodes`, and that lists the workloads which the system serves. This function
+    /// does nothing on the nodes yet. An error describes what is wrong with the options. Schism also calls this function with an
+    /// empty `nodes`, to find out which workloads the system serves.
     fn service(options: Self::Options, nodes: Vec<Node>) -> Result<Service, String>;
 
     /// Whether schism can test servers of this system that other people run: `--at HOST:PORT`.
     const ATTACHES: bool = false;
 
-    /// Returns the system on servers that other people run. The system's `start` does nothing to the servers, and its `stop`
-    /// only removes the data of the run. An error describes what is wrong with the options.
+    /// Returns a `Service` for testing servers that other people run. Starting this service does nothing to the servers. Stopping
+    /// it removes the data of the run, and does nothing else. An error describes what is wrong with the options.
     fn attached(_options: Self::Options, _servers: Servers) -> Result<Service, String> {
         Err(format!("{} does not support --at", Self::NAME))
     }

@@ -17,7 +17,7 @@ use crate::{
 
 /// A client that can add messages to queues and remove them.
 pub trait Queue: Session {
-    /// Creates the objects that queues need.
+    /// Creates whatever the system needs to store queues, such as a table. By default, does nothing.
     fn create(&mut self) -> impl Future<Output = Result<(), Self::Error>> + Send {
         async { Ok(()) }
     }

@@ -33,8 +33,9 @@ pub trait Registers: Session {
     }
 }
 
-/// A client that serves only the register workload. If a client also serves other workloads, implement [`Registers`] instead, so
-/// that its errors are classified in one place.
+/// The interface to implement for a client that serves no workload other than the register workload. For a client that serves
+/// several workloads, implement [`Registers`] instead, so that the client's errors are classified in one place. Such a client gets
+/// this trait automatically.
 pub trait Register: Send + 'static {
     /// Creates the objects that registers need, such as a table.
     fn create(&mut self) -> impl Future<Output = Result<(), Self::Error>> + Send {

@@ -18,7 +18,7 @@ use crate::{
     session::{changed, only, prepared, read},
 };
 
-/// A client that can insert a row into an empty group.
+/// A client that can insert a row into an empty group. A group consists of all rows with the same key.
 pub trait Groups: Session {
     /// Creates the objects that groups need, such as two tables.
     fn create(&mut self) -> impl Future<Output = Result<(), Self::Error>> + Send {

@@ -71,7 +71,8 @@ impl<W: Workload> Opening<W> {
         (self.prepare)(node.clone(), settings.clone()).await
     }
 
-    /// Waits until the prepared data has reached these nodes, if the workload needs this; see [`Speaks::lags`].
+    /// Waits until the prepared data has reached these nodes, but at most for `CATCHING_UP`; see [`Speaks::lags`]. Returns
+    /// immediately unless `Speaks::AWAITS_REPLICAS` is true for the workload.
     pub async fn await_replicas(&self, nodes: &[Node], settings: &W::Settings) {
         let each = nodes
             .iter()

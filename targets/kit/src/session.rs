@@ -16,15 +16,15 @@ pub trait Session: Send + 'static {
     /// Returns whether a call that ended with this error may have taken effect. Also returns a short name for this class of
     /// errors, such as `timeout` or `refused`. For read-only calls, only the name is used.
     fn classify(error: &Self::Error) -> (Certainty, &'static str);
-    /// Returns the position of the last answer in the database's own order of changes, such as a revision, an offset or a commit
-    /// time. The position is recorded as evidence. By default, there is none.
+    /// Returns the position that came with the most recent answer, such as a revision, an offset or a commit time. It places the
+    /// answer in the database's own order of changes, and is recorded as evidence. By default, returns `None`.
     fn revision(&self) -> Option<i64> {
         None
     }
 }
 
 /// A wrapper for types that implement a client trait of this crate, such as [`Bank`](crate::Bank). The runner, which makes the
-/// calls of a run, can only use wrapped clients.
+/// calls of a run, cannot use such a type without this wrapper.
 #[derive(Debug)]
 pub struct Via<T>(pub T);
 
@@ -34,9 +34,9 @@ pub trait Speaks<W: Workload>: Client<W::Op> {
     /// Whether the first call must wait until every node shows what [`prepare`](Self::prepare) has created.
     const AWAITS_REPLICAS: bool = false;
 
-    /// Creates the objects that the calls need, such as tables or accounts. If the target does not support some of the
-    /// workload's functions, returns those functions. A run calls this method on a single node, before the workload starts. If the
-    /// method fails, the run tries again on the next node.
+    /// Creates the objects that the calls need, such as tables or accounts. Returns the functions of the workload that the target
+    /// does not support, if any. A run calls this method on a single node, before the workload starts. If the method fails, the run
+    /// tries again on the next node.
     fn prepare(
         &mut self,
         _settings: &W::Settings,

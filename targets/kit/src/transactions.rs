@@ -11,7 +11,7 @@ use crate::{
     session::{changed, prepared, read},
 };
 
-/// A client that can run transactions over lists, or over registers, of integers.
+/// A client that can run transactions. Each key holds either a list of integers or a single integer (a register).
 pub trait Transactions: Session {
     /// Creates the objects that transactions need, such as tables.
     fn create(&mut self) -> impl Future<Output = Result<(), Self::Error>> + Send {

@@ -1,4 +1,4 @@
-//! The interface of a client for the workload in which clients ask for unique ids.
+//! The interface that a client implements to support the unique-ids workload. In this workload, every call asks for a new id.
 
 use std::future::Future;
 

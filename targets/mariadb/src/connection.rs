@@ -34,7 +34,7 @@ impl Access {
             .pass(password)
             .prefer_socket(false)
             .tcp_nodelay(true)
-            // With this setting, the server also counts the rows that an update found but did not change.
+            // With this setting, the number of affected rows includes the rows that an update matched but did not change.
             .client_found_rows(true)
             // Without these values, the driver would ask the server for them at every connection.
             .max_allowed_packet(Some(16 << 20))
@@ -57,7 +57,7 @@ impl Access {
         // The server may be MySQL, which lacks some of these settings. Send each setting in a separate statement, so that a
         // rejected setting does not affect the rest.
         let wishes = [
-            // Without this limit, a client that was cut off would keep its locks for as long as the server waits for it.
+            // Without this limit, a client that was cut off would keep its locks until the server closes the connection.
             "SET SESSION idle_transaction_timeout = 5".to_owned(),
             "SET SESSION innodb_lock_wait_timeout = 3".to_owned(),
             format!(

@@ -1,7 +1,7 @@
 //! MariaDB's client for the write-skew workload. Each transaction inserts a row into a group of rows, but only if the group is
 //! empty. Write skew occurs if two transactions both find the group empty and then both insert a row.
 //!
-//! In the SQL statements, `~` stands for the name of the database.
+//! A row is stored in the table `even` or `odd`, depending on its ID. In the SQL statements, `~` stands for the name of the database.
 
 use kit::{CallError, Groups, Key};
 

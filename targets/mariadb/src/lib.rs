@@ -1,5 +1,5 @@
-//! Tests MariaDB. schism can start a single server or a Galera cluster over SSH. It can also connect to existing servers, which
-//! may run MariaDB or MySQL, since both use the same protocol.
+//! The target that lets schism test MariaDB. Over SSH, schism can start either a single server or a Galera cluster. It can also
+//! connect to existing servers. These may run MariaDB or MySQL, since both use the same protocol.
 //!
 //! - [`Product`] is the entry point of `schism run mariadb`, and [`Options`] are its settings.
 //! - [`Mariadb`] manages the servers on their nodes: it installs, starts and kills them, and collects logs.

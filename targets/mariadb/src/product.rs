@@ -60,7 +60,7 @@ impl kit::Product for Product {
         Ok(match options.flush {
             Flush::Commit => service,
             Flush::Second | Flush::Lazy => service.with_caveat(
-                "commits reach the disk after they are acknowledged: the last second may be lost, as MariaDB documents",
+                "commits reach the disk after they are acknowledged: those of the last second may be lost, as MariaDB documents",
             ),
         })
     }
@@ -122,7 +122,7 @@ fn promise(options: &Options, cluster: bool) -> &'static str {
 }
 
 /// Returns the workloads that the system serves, and the guarantee that it gives for each with these settings. The isolation
-/// level only matters for calls with several statements, because a single statement is atomic at every level.
+/// level matters only for calls with several statements, because a single statement is atomic at every level.
 fn serving(
     system: impl System + 'static,
     access: Arc<Access>,

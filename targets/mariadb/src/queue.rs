@@ -1,5 +1,6 @@
 //! The queue workload on MariaDB, with one row for each message. Clients take messages with `SKIP LOCKED`, as job queues on
-//! MariaDB do. Servers before MariaDB 10.6 and MySQL 8.0 do not support `SKIP LOCKED`, so their clients wait for each other.
+//! MariaDB do. Servers before MariaDB 10.6 and MySQL 8.0 do not support `SKIP LOCKED`. On those servers, a client waits if
+//! another client has locked the first message.
 //!
 //! In the SQL statements, `~` stands for the name of the database.
 

@@ -10,7 +10,8 @@ use mysql_async::prelude::Queryable as _;
 
 use crate::{connection::Access, errors::words};
 
-/// The time to wait before a node is told to continue or is restarted. Nodes normally find each other within eight seconds.
+/// The time to wait before telling a node to continue, and before restarting individual nodes. Nodes normally find each other
+/// within eight seconds.
 const PATIENCE: Duration = Duration::from_secs(15);
 /// The time to wait before the whole cluster is restarted. A node that has just been started does not answer until it has met
 /// another node, and it needs up to ten seconds to read its data.
@@ -76,7 +77,7 @@ pub(crate) fn tell_to_continue(access: &Access, node: &Node) {
         let go_on = "SET GLOBAL wsrep_provider_options = 'pc.bootstrap=YES'";
         connection.query_drop(go_on).await.map_err(|e| words(&e))
     });
-    // The next check shows whether the node continued.
+    // Ignore an error. The next call of `Patient::look` shows whether the node continued.
     let _ = kit::block_on(go_on);
 }
 
@@ -91,8 +92,8 @@ fn repair<E>(answers: Vec<(Node, Result<State, E>)>) -> Option<(Repair, Duration
         return (!left.is_empty()).then_some((Repair::Restart(left), PATIENCE));
     }
     // In a cluster of three or more nodes, tolerate one silent node, because a starting node does not answer until another node
-    // has sent it the data. Ignoring the silent node loses nothing. At least two nodes took part in the last commit, and both have
-    // all commits. Only one node is silent, so at least one of the two has answered.
+    // has sent it a copy of the database. Ignoring the silent node loses no commit, for this reason: at least two nodes took part
+    // in the last commit, and each node that did so has all commits. Only one node is silent, so at least one such node has answered.
     let enough = answers.len() == nodes || nodes > 2 && answers.len() == nodes - 1;
     let waiting = answers.iter().filter_map(|(node, state)| match state {
         State::Waits(commit) => Some((*commit, node)),

@@ -53,8 +53,11 @@ position() {
 "#;
 
 /// Runs a server. If there is no data, the script creates it first. In a cluster, a killed node looks up its last commit before
-/// it starts again. Without this step, the node would have to copy all data from another node. The cluster could then not
-/// recover if all nodes were killed at once.
+/// it starts again. Without this step, the node would have to copy all data from another node. That is impossible if all nodes
+/// were killed at once, so the cluster would never recover.
+///
+/// The file `founded` records that the first node has already created the cluster. The file `found-again` tells a node to create
+/// the cluster anew from its own data.
 const RUN: &str = r#"
 if [ ! -d "$data/mysql" ]; then
   { mariadb-install-db $files --auth-root-authentication-method=socket --skip-test-db &&
@@ -121,8 +124,8 @@ impl Mariadb {
     }
 
     /// Starts a node. In a cluster, waits until the node has joined the nodes that were started before it. The wait is needed
-    /// because two nodes that join at once can disturb each other by copying the data from the same donor. If the node exits,
-    /// this function starts it again, as an init system would.
+    /// because two nodes that join at once can disturb each other by copying the data from the same member of the cluster. If the
+    /// node exits, this function starts it again, as an init system would.
     fn join(&self, cluster: &Cluster, node: &Node, nodes: &[Node]) -> Result<(), Error> {
         const TRIES: u32 = 3;
         const JOINED: Duration = Duration::from_secs(60);

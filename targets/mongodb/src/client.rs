@@ -1,4 +1,4 @@
-//! A MongoDB client with one session on the replica set. The calls of each workload are in a separate file.
+//! A MongoDB client with one session on the replica set. Each workload has its own file, which implements its calls.
 
 use std::sync::Arc;
 
@@ -80,7 +80,7 @@ impl MongodbClient {
         }
     }
 
-    /// Creates a collection and reads from it. This fails if the server does not support the reads that the options require.
+    /// Creates a collection and reads from it. The read fails if the server does not support the configured kind of read.
     pub(crate) async fn make_readable(&mut self, name: &str) -> Result<(), CallError> {
         self.make(name).await?;
         self.find(name, &Key::Int(0)).await.map(drop)

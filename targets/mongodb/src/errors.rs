@@ -112,7 +112,7 @@ pub(crate) fn of_commit(error: &Error) -> CallError {
     made
 }
 
-/// Converts the error of a read, or of a transaction that was not committed. Such a call has no effect.
+/// Converts the error of a read, or of a transaction whose commit was never sent. Such a call has no effect.
 pub(crate) fn without_effect(error: &Error) -> CallError {
     CallError::unsent(look_up(error).1, words(error))
 }

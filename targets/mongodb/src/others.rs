@@ -8,7 +8,7 @@ use mongodb::bson::{Document, doc};
 
 use crate::{Options, client::is_command, connection::Access, errors::words};
 
-/// The error code Unauthorized, for clients that have not logged in.
+/// The error code Unauthorized, which MongoDB returns to a client that has not logged in.
 const UNAUTHORIZED: i32 = 13;
 const WHO: &str = "log in with --set target.user=NAME --set 'target.password=${env:NAME}'";
 
@@ -26,7 +26,7 @@ impl Attachment for Others {
         let admin = self.access.own(node)?;
         let said = admin.run_command(doc! { "buildInfo": 1 }).await;
         let said = said.map_err(|e| words(&e))?;
-        // `buildInfo` needs no login, but `listDatabases` does. So a missing login is noticed here.
+        // `buildInfo` works without a login. So also send `listDatabases`, which fails if a required login is missing.
         let allowed = admin.run_command(doc! { "listDatabases": 1, "nameOnly": true });
         allowed
             .await

@@ -1,4 +1,4 @@
-//! The queue workload on MongoDB, with one document for each message. The client that takes a message removes its document. If
+//! The queue workload on MongoDB, with one document for each message. A client takes a message by deleting that document. If
 //! the client then dies, the message is lost.
 
 use kit::{CallError, Key, Queue};

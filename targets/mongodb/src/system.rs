@@ -21,13 +21,13 @@ const PID_FILE: &str = "/run/schism-mongodb.pid";
 const MEMBER: &str = "__system";
 /// The time within which a server must answer.
 const ANSWER: Duration = Duration::from_secs(2);
-/// The time limit for all servers to answer, so that the replica set can be formed.
+/// The time limit for forming the replica set. This includes the wait until all servers answer.
 const BEGIN: Duration = Duration::from_secs(120);
 
 /// The script that finds the `mongod` binary, downloads it if necessary, and runs it.
 const SERVER: &str = include_str!("server.sh");
 
-/// Creates the directory of a node. The script gets the members' shared key on its standard input.
+/// The script that creates the directory of a node. It reads the members' shared key from its standard input and stores it there.
 const PREPARE: &str = r#"umask 077; mkdir -p "$1/data" && cat >"$1/key""#;
 
 /// MongoDB servers, one on each node.

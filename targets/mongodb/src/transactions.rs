@@ -30,8 +30,8 @@ impl MongodbClient {
         begun.await.map_err(|e| without_effect(&e))
     }
 
-    /// Ends a transaction: commits it if all went well, and aborts it if not. The results of its reads can only be trusted after
-    /// the commit.
+    /// Ends a transaction. `done` is the result of its steps: commits the transaction if `done` is `Ok`, and aborts it otherwise.
+    /// The results of the transaction's reads cannot be trusted until the commit has succeeded.
     pub(crate) async fn end<T>(&mut self, done: Result<T, CallError>) -> Result<T, CallError> {
         match done {
             Ok(value) => {

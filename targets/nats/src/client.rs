@@ -1,4 +1,4 @@
-//! A NATS client with one connection to the server of its node. The calls of each workload are in a separate file.
+//! A NATS client with one connection to the server of its node. Each workload has its own file, which implements its calls.
 
 use std::{collections::BTreeSet, sync::Arc, time::Duration};
 
@@ -85,8 +85,9 @@ impl NatsClient {
         self.stream.create(&link).await.map_err(Ended::of_change)
     }
 
-    /// Waits for an answer about the client's stream. If the stream is gone, creates it again, as applications do when they
-    /// start, but still returns the error. The new stream has none of the old messages.
+    /// Waits for an answer about the client's stream. If the answer is the error that the stream is gone, creates the stream
+    /// again and then returns that error. An application would likewise create a missing stream when it starts. The new stream
+    /// has none of the old messages.
     pub(crate) async fn found<T>(
         &mut self,
         answer: impl Future<Output = Result<T, Ended>>,
@@ -99,7 +100,8 @@ impl NatsClient {
         answer
     }
 
-    /// Writes a message to the stream, and returns its sequence number.
+    /// Writes a message to the stream, and returns the message's sequence number. If `after` is given, the write succeeds only
+    /// if the subject's last message has that sequence number.
     pub(crate) async fn publish(
         &mut self,
         subject: String,

@@ -9,7 +9,7 @@ const ROUTES: u16 = 6222;
 /// The user name for clients and servers.
 pub(crate) const USER: &str = "schism";
 
-/// Returns the configuration of the server on a node, with its data in `data`.
+/// Returns the configuration of the server on a node. The server keeps its data in the directory `data`.
 pub(crate) fn text(
     node: &Node,
     all: &[Node],

@@ -84,7 +84,7 @@ pub(crate) struct Link {
 }
 
 impl Link {
-    /// Returns whether the connection is lost, so that nothing can be sent.
+    /// Returns whether the connection is lost. If it is, nothing can be sent.
     pub(crate) fn is_lost(&self) -> bool {
         self.ended.borrow().is_some() || self.client.connection_state() != State::Connected
     }

@@ -38,7 +38,8 @@ pub(crate) async fn look(link: &Link, replicas: usize) -> Result<(), String> {
     Ok(())
 }
 
-/// Returns the name of the server that leads the clients' stream. Falls back to the probe stream if there is no other stream.
+/// Returns the name of the server that leads the stream that the clients use. If only the probe stream exists, returns the leader
+/// of the probe stream.
 pub(crate) async fn leader(link: &Link) -> Result<String, String> {
     let streams = link.streams().await.map_err(words)?;
     let probe = |name: &&String| name.ends_with(PROBE);

@@ -36,8 +36,8 @@ impl Link {
         read(&answer.payload)
     }
 
-    /// Writes a message to the stream of a subject, and returns the message's sequence number. With `after`, the write succeeds
-    /// only if the last message of the subject has the sequence number `after`.
+    /// Writes a message to the stream of a subject, and returns the message's sequence number. If `after` is given, the write
+    /// succeeds only if the last message of the subject has the sequence number `after`.
     pub(crate) async fn publish(
         &self,
         subject: String,
@@ -148,7 +148,7 @@ fn number(answer: &Value, field: &str) -> Result<i64, Ended> {
     number.ok_or_else(|| Ended::new(Unanswered, format!("the answer has no {field}: {answer}")))
 }
 
-/// Reads the number in a message.
+/// Parses the payload of a message as an integer. Clients write only integers.
 fn value(data: &[u8]) -> Result<i64, Ended> {
     let text = String::from_utf8_lossy(data);
     let read = text.parse();

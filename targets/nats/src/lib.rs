@@ -1,4 +1,5 @@
-//! Tests NATS with JetStream. schism either starts one server or a cluster over SSH, or uses servers that someone else runs.
+//! Tests NATS with JetStream. schism can start a single server or a cluster over SSH. It can also use servers that are already
+//! running.
 //!
 //! - [`Product`] is the entry point of `schism run nats`, and [`Options`] are its settings.
 //! - [`Nats`] manages the servers on their nodes: it installs, starts and kills the servers, finds the leader, and collects logs.

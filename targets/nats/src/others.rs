@@ -11,7 +11,7 @@ use crate::{connection::Access, errors::Ended, streams::is_in};
 /// A handle to NATS servers that schism did not start.
 pub(crate) struct Others {
     pub(crate) access: Arc<Access>,
-    /// The prefix of all names of streams.
+    /// The prefix of every stream name in this run.
     pub(crate) space: String,
 }
 
@@ -26,6 +26,7 @@ impl Attachment for Others {
     }
 
     fn stays(error: &str) -> bool {
+        // The first two words lack their initial letter, so that they match both "A" and "a".
         let told = ["uthorization", "uthentication", "TLS", "tls"];
         told.iter().any(|sign| error.contains(sign))
     }

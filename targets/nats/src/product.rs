@@ -20,7 +20,7 @@ impl kit::Product for Product {
     const OPTIONS: &'static [(&'static str, &'static str)] = &[
         (
             "sync_interval",
-            "when a message reaches the disk: always (before it is acknowledged), or a duration; the default is always, if the server supports it",
+            "when a message reaches the disk: always (before it is acknowledged), or a duration; the default is `always` if the server supports it",
         ),
         (
             "replicas",

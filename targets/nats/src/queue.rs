@@ -1,5 +1,6 @@
-//! The queue workload on NATS, with one subject for each queue, all in one work-queue stream. Each queue has a consumer. Clients
-//! take one message at a time, and wait until the server confirms their acknowledgement.
+//! The queue workload on NATS, with one subject for each queue, all in one work-queue stream. Each queue has a *consumer*: an
+//! object on the server that tracks deliveries and acknowledgements. A client takes one message at a time from the consumer,
+//! acknowledges the message, and waits until the server confirms the acknowledgement.
 
 use std::time::{Duration, Instant};
 
@@ -12,6 +13,7 @@ use crate::{NatsClient, client::read, connection::Link, errors::Ended};
 const ACKNOWLEDGED: Duration = Duration::from_secs(1);
 /// The time that a client waits for messages that other clients have taken, but not acknowledged.
 const PATIENCE: Duration = Duration::from_secs(2);
+/// The pause between two attempts to take a message during that wait.
 const PAUSE: Duration = Duration::from_millis(50);
 
 impl Queue for NatsClient {

@@ -1,5 +1,5 @@
-//! The register workload on NATS. Each register is a key in a single key-value bucket. The leader of the bucket's stream
-//! answers reads without asking the other servers.
+//! The register workload on NATS. Each register is a key in a single key-value bucket. NATS stores the bucket in a stream, which
+//! is a replicated log of messages. The leader of this stream answers reads without asking the other servers.
 
 use kit::{CallError, Key, Registers};
 

@@ -1,5 +1,5 @@
-//! The set workload on NATS, with one subject for each element. To read a set, a client asks the server for the subjects in the
-//! stream.
+//! The set workload on NATS. To add an element, a client publishes a message to a JetStream stream, under a subject (a topic name)
+//! that ends in `SET.ELEMENT`. To read a set, a client asks the server which of the set's subjects occur in the stream.
 
 use kit::{CallError, Key, Set};
 use serde_json::json;

@@ -22,7 +22,7 @@ pub(crate) struct Stream {
 
 impl Stream {
     /// Describes the stream of a workload. The stream is named `{space}_{workload}`, or `KV_{space}_{workload}` if it is a
-    /// key-value bucket. `space` is the name prefix that all of these streams share.
+    /// key-value bucket. `space` is the name prefix that the streams of all workloads share.
     pub(crate) fn of(workload: &str, space: &str, replicas: usize) -> Self {
         let name = format!("{space}_{workload}");
         let (name, prefix, more) = match workload {

@@ -86,7 +86,7 @@ impl Nats {
             .idempotent()
     }
 
-    /// Checks on each node whether all streams have all their replicas.
+    /// Asks each node whether all streams have all their replicas.
     fn healthy(&self) -> Result<(), String> {
         let replicas = self.options.replicas_on(self.nodes.len());
         let look = async |node: &Node| health::look(&self.access.open(node).await?, replicas).await;

@@ -9,10 +9,10 @@ use crate::{
 };
 
 /// Runs the statement `$3` and prints the result. The connection parameters `$2` select the server, which is reached through a
-/// Unix socket or over the network.
+/// Unix socket or over the network. `$1` is the directory that contains the password file.
 const ASK: &str = r#"PGPASSFILE="$1/pgpass" psql -X -At -v ON_ERROR_STOP=1 -d "user=postgres dbname=postgres connect_timeout=2 $2" -c "$3""#;
 
-/// Prints the path of the program that a server runs.
+/// Prints the path of the program that a server runs. `$1` is the server's PID file.
 const RUNNING: &str = r#"read -r pid start <"$1" && readlink "/proc/$pid/exe""#;
 
 impl Postgres {
@@ -66,8 +66,9 @@ impl Administration for Postgres {
         &["psql"]
     }
 
-    /// Returns a command that makes a standby the primary, as PostgreSQL's documentation describes. The old primary shuts down,
-    /// and sends the rest of its log to the standbys. Then the new primary is promoted, and the old one follows it.
+    /// Returns a command that makes a standby the primary, as PostgreSQL's documentation describes. The old primary is shut down
+    /// cleanly, so it sends the rest of its log to the standbys before it exits. Then the standby `to` is promoted, and the old
+    /// primary restarts as a standby.
     fn move_leader(&self, from: &Node, to: &Node) -> Option<Command> {
         let names = |leader: &Node| {
             let names = [HOME.to_owned(), leader.address.clone()];

@@ -59,7 +59,7 @@ impl Bank for PostgresClient {
 }
 
 impl PostgresClient {
-    /// Transfers an amount. The database computes the new balances.
+    /// Transfers an amount, and lets the database compute the new balances. Returns `false` if `from` has too little money.
     async fn add_and_take(&self, from: i64, to: i64, amount: i64) -> Result<bool, PostgresError> {
         let take = "UPDATE ~.accounts SET balance = balance - $2 WHERE id = $1 AND balance >= $2";
         let values: [Value<'_>; 2] = [(&from, Type::INT8), (&amount, Type::INT8)];
@@ -72,7 +72,8 @@ impl PostgresClient {
         Ok(true)
     }
 
-    /// Transfers an amount. The client reads both balances, and writes the new balances that it computed.
+    /// Transfers an amount. The client reads both balances, computes the new ones, and writes them. Returns `false` if `from` has
+    /// too little money.
     async fn read_and_move(&self, from: i64, to: i64, amount: i64) -> Result<bool, PostgresError> {
         let mut balances = [0; 2];
         for (balance, account) in balances.iter_mut().zip([from, to]) {

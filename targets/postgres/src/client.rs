@@ -100,7 +100,7 @@ impl PostgresClient {
         Ok(self.standby.as_ref().expect("opened above"))
     }
 
-    /// Returns the connection for transactions that only read.
+    /// Returns the connection for read-only transactions.
     pub(crate) async fn reading(&mut self) -> Result<&Connection, PostgresError> {
         match self.options.standby_reads {
             true => self.standby().await,
@@ -108,7 +108,7 @@ impl PostgresClient {
         }
     }
 
-    /// Completes a statement: replaces `~` with the schema, and `@` with the column that clients use to find rows.
+    /// Fills in the placeholders of a statement: replaces `~` with the schema, and `@` with the column that clients use to find rows.
     pub(crate) fn sql(&self, text: &str) -> String {
         let text = text.replace('~', &self.space);
         text.replace('@', self.options.find_by.column())
@@ -209,7 +209,7 @@ impl PostgresClient {
         &connection.expect("a transaction was begun").client
     }
 
-    /// Ends a transaction: commits it if all went well, and rolls it back if not.
+    /// Ends a transaction: commits it if `done` is `Ok`, and rolls it back otherwise.
     pub(crate) async fn end<T>(&self, done: Result<T, PostgresError>) -> Result<T, PostgresError> {
         match done {
             Ok(value) => {

@@ -100,7 +100,7 @@ impl PostgresError {
     pub(crate) fn before_commit(error: &tokio_postgres::Error) -> Self {
         let class = match error.code() {
             Some(code) if !ends_session(error) => look_up(code.code()).1,
-            // After an error of this class, schism opens a new connection.
+            // The class `NO_CONNECTION` makes schism open a new connection.
             _ => NO_CONNECTION,
         };
         Self {

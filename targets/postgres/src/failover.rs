@@ -26,7 +26,7 @@ const BEAT: Duration = Duration::from_millis(250);
 /// The time for which the process of a primary must be gone before the primary is replaced.
 const PATIENCE: Duration = Duration::from_secs(1);
 
-/// Writes the address of the primary to a file on a node.
+/// The script that writes the address of the primary (`$2`) to the file `leader` in the directory `$1`.
 pub(crate) const NAME_LEADER: &str = r#"printf '%s' "$2" >"$1/leader.new" && chown --reference="$1" "$1/leader.new" && mv "$1/leader.new" "$1/leader""#;
 
 /// A thread that watches the primary until this value is dropped.
@@ -77,8 +77,8 @@ struct Watch {
     cluster: Cluster,
     nodes: Vec<Node>,
     access: Arc<Access>,
-    /// The description of the first node's server process. It serves for the other nodes too, because this module needs only
-    /// commands that are the same on all nodes.
+    /// The description of the first node's server process. It is used for the other nodes too, because the commands that this
+    /// module needs are the same on all nodes.
     daemon: Daemon,
     needed: usize,
     leader: Node,

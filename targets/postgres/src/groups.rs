@@ -1,7 +1,8 @@
 //! The write-skew workload on PostgreSQL, with groups of rows. Each group is allowed to contain at most one row. Write skew
 //! happens if two transactions both find a group empty, and both insert a row.
 //!
-//! In the SQL statements, `~` stands for the schema.
+//! Rows with an even id are stored in the table `even`, and the others in `odd`. A group is empty if neither table has a row of
+//! that group. In the SQL statements, `~` stands for the schema.
 
 use kit::{Groups, Key};
 use tokio_postgres::types::Type;

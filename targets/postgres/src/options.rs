@@ -23,8 +23,9 @@ pub struct Options {
     /// The directory on the nodes that contains PostgreSQL's programs. If the setting is empty, the programs from the operating
     /// system's package are used.
     pub binaries: String,
-    /// The directory on the nodes that has the programs of another version. If it is set, the fault `maintenance` upgrades
-    /// servers to this version, and back, while the other servers continue to serve.
+    /// The directory on the nodes that contains the programs of a second PostgreSQL version. If the setting is not empty, the
+    /// fault `maintenance` can upgrade a server to the second version, and later return it to the original version. The other
+    /// servers continue to serve meanwhile.
     pub upgrade: String,
     /// The database to use on a server that schism did not start. If the setting is empty, `PGDATABASE` is used. If that
     /// variable is not set, the database has the same name as the user.

@@ -1,5 +1,5 @@
-//! Lets a run use existing servers, which schism does not start or manage. They may run PostgreSQL or another database that speaks
-//! the PostgreSQL protocol. A run keeps all its data in one schema, which is removed at the end of the run.
+//! Lets a run use existing servers, which schism does not start or manage. A server may be PostgreSQL or another database that
+//! speaks the PostgreSQL protocol. A run keeps all its data in one schema, which is removed at the end of the run.
 
 use std::sync::Arc;
 
@@ -41,7 +41,7 @@ impl Attachment for Others {
 
     fn stays(error: &str) -> bool {
         // Retrying does not fix these errors. SQLSTATE class 28 means invalid authorization, and class 3D means that there is no
-        // such database. Errors about missing certificates and passwords have no code, so they are recognised by their text.
+        // such database. Errors about TLS, a certificate or a missing password have no SQLSTATE, so they are recognised by text.
         let told = ["[28", "[3D", "certificate", "TLS", "password"];
         told.iter().any(|sign| error.contains(sign))
     }

@@ -48,7 +48,7 @@ impl kit::Product for Product {
         ),
         (
             "standby_reads",
-            "reads go to the client's own node, which may be behind",
+            "whether reads go to the client's own node, which may lag behind the primary",
         ),
         (
             "replication",
@@ -56,7 +56,7 @@ impl kit::Product for Product {
         ),
         (
             "failover",
-            "a standby takes over when the primary's process is gone",
+            "whether a standby takes over when the primary's process is gone",
         ),
         (
             "binaries",
@@ -134,7 +134,7 @@ impl kit::Product for Product {
 }
 
 /// Returns the workloads that the system serves, and the guarantee that it gives for each with these settings. The isolation
-/// level only matters for calls with several statements, because a single statement is atomic at every level.
+/// level matters only for calls with several statements, because a single statement is atomic at every level.
 pub(crate) fn serving(
     system: impl System + 'static,
     access: Arc<Access>,
@@ -194,7 +194,7 @@ pub(crate) fn serving(
     };
     match (options.writes, options.isolation) {
         (Writes::ReadThenUpdate, Isolation::ReadCommitted) => service.with_caveat(
-            "clients read, compute and write back, which read committed does not protect: updates may be lost, as documented",
+            "clients read, compute and write back, which is not safe at read committed: updates may be lost, as documented",
         ),
         _ => service,
     }

@@ -1,5 +1,5 @@
 //! The queue workload on PostgreSQL, with one row for each message. Clients take messages with `SKIP LOCKED`, as job queues on
-//! PostgreSQL do.
+//! PostgreSQL do. In the SQL statements, the client replaces `~` with the name of the run's schema.
 
 use kit::{Key, Queue};
 use tokio_postgres::types::Type;

@@ -1,6 +1,7 @@
 //! The register workload on PostgreSQL, with one row for each register.
 //!
-//! In the SQL statements, `~` stands for the schema, and `@` for the column by which clients look up rows.
+//! In the SQL statements, `~` stands for the schema, and `@` for the column by which clients look up rows. That column is either
+//! the primary key `id` or the secondary key `sk`. Both hold the key of the register.
 
 use kit::{Key, Registers};
 use tokio_postgres::types::Type;

@@ -31,6 +31,8 @@ pub(crate) const PID_FILE: &str = "/run/schism-postgres.pid";
 
 /// Defines the shell function `binaries`, which sets `bin` to the directory of PostgreSQL's programs. Its argument is the
 /// directory that the user named. If the argument is empty, the function finds the newest version that is installed.
+///
+/// Also sets `user` to the account that runs PostgreSQL, and defines `as_user`, which runs a command under that account.
 const BINARIES: &str = r#"
 binaries() {
   if [ -n "$1" ]; then
@@ -49,6 +51,7 @@ as_user() { setpriv --reuid "$user" --regid "$(id -g "$user")" --init-groups "$@
 "#;
 
 /// Installs Debian's package if PostgreSQL is missing, and keeps the package from creating and starting a cluster of its own.
+/// The shell functions `quietly` and `temporary` come from `kit::QUIETLY`.
 const INSTALL: &str = r#"
 setpriv --help 2>&1 | grep -q reuid || { echo "schism needs setpriv from util-linux to start PostgreSQL: install it on this node" >&2; exit 1; }
 binaries "$1" && exit 0
@@ -251,8 +254,8 @@ impl System for Postgres {
         Ok(())
     }
 
-    /// Returns the time that a recovery may take. The time is long because a standby must copy the primary again if it has
-    /// lost its data or fallen too far behind.
+    /// Returns the time that a recovery may take. The time is long because a standby that has lost its data or fallen too far
+    /// behind must copy all of the primary's data again.
     fn recovers_within(&self) -> Duration {
         Duration::from_secs(30)
     }

@@ -166,8 +166,8 @@ impl PostgresClient {
         }
     }
 
-    /// Updates a row, or inserts it if there is none. If another transaction inserts the same row first, the insert fails. With
-    /// savepoints, only the failed insert is undone, and the row is then updated.
+    /// Updates a row, or inserts it if there is none. If another transaction inserts the same row first, the insert fails. If the
+    /// option `savepoints` is on, the transaction survives this failure: it undoes the insert, and then updates the row.
     async fn update_or_insert(
         &self,
         update: &str,

@@ -29,7 +29,7 @@ pub(crate) struct Client {
 }
 
 impl Client {
-    /// Connects to the router of the cluster in this directory.
+    /// Connects to the router as a client of `node`. `dir` is the cluster's directory, which holds the router's socket.
     pub(crate) fn open(dir: &Path, node: &str) -> Result<Self, String> {
         let connect = || {
             let stream = at_socket(dir, |path| std::os::unix::net::UnixStream::connect(path))?;

@@ -95,7 +95,7 @@ impl Network {
         self.late(seed, number)
     }
 
-    /// Returns whether a message that just arrived at a node is dropped. Adds one to the count of every fault that drops it.
+    /// Returns whether a message that just arrived at a node is dropped. Every fault that drops the message counts it in `dropped`.
     pub(crate) fn drops(&mut self, from: &str, to: &str) -> bool {
         let mut any = false;
         for ((node, _), effect) in &mut self.effects {

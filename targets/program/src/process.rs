@@ -3,9 +3,9 @@
 //! The program may be a script that starts other programs. So it gets a process group of its own, and signals go to the whole
 //! group.
 //!
-//! The *router* starts the nodes and forwards their messages. It is the parent of each group's first process. When the first
-//! process has ended, the router kills the rest of the group, and only then calls `wait`. The kernel cannot reuse the group's ID
-//! before that `wait`, so the signal cannot hit an unrelated group.
+//! The *router* starts the nodes and forwards their messages. A group's *first process* is the user's program itself, and is a child
+//! of the router. When the first process has ended, the router kills the rest of the group, and only then calls `wait` for the first
+//! process. The kernel cannot reuse the group's ID before that `wait`, so the kill signal cannot hit an unrelated group.
 
 use std::{
     fs::{self, File},
@@ -47,8 +47,8 @@ pub(crate) struct Process {
 }
 
 impl Process {
-    /// Starts the program of a node. `life` distinguishes the events of this process from the events of earlier processes of the
-    /// node.
+    /// Starts the program of a node. `life` is a number that changes each time the node is started. Events carry this number, so
+    /// that the router can tell the events of this process from those of the node's earlier processes.
     pub(crate) fn start(
         words: &[String],
         home: &Path,

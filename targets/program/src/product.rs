@@ -89,7 +89,7 @@ impl kit::Product for Product {
         ),
     ];
 
-    /// Returns a service that only describes the target. It cannot start anything.
+    /// Returns a service that describes the target but cannot start anything.
     fn service(options: Options, nodes: Vec<Node>) -> Result<Service, String> {
         let names = nodes.into_iter().map(|node| node.name);
         let program = Program::described(&[options.program], names.collect());
@@ -150,7 +150,7 @@ impl Options {
         Ok(words.chain(arguments.iter().cloned()).collect())
     }
 
-    /// Returns the name of the program without its folder, for the names of runs.
+    /// Returns the program's file name without the folder and the extension. The result is used in the names of runs.
     fn short(&self) -> Option<String> {
         let words = shlex::split(&self.program).unwrap_or_default();
         // Skip interpreters and flags: in `python3 node.py`, the second word names the program.

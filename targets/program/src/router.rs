@@ -8,7 +8,7 @@
 //!                     lin-kv, seq-kv, lww-kv, lin-tso
 //! ```
 //!
-//! One thread owns the whole state and handles one [`Event`] after the other. The other threads only read from and write to
+//! One thread owns the whole state and handles one [`Event`] after the other. The other threads do nothing but I/O with
 //! programs and connections. Messages wait in a queue until the [`Network`] lets them arrive.
 //!
 //! Clients and the other `schism node program` subcommands connect to the router's socket and send lines. A line with a JSON object
@@ -47,7 +47,8 @@ const TAKE: Duration = Duration::from_secs(1);
 /// The largest number of distinct mistakes that the router records. A mistake is, for example, a malformed message from a program.
 const COMPLAINTS: usize = 20;
 
-/// Something that the router has to react to.
+/// Something that the router has to react to. `life` tells the successive processes of a node apart, so that the router can
+/// ignore the events of an earlier process.
 #[derive(Debug)]
 pub(crate) enum Event {
     /// A program wrote a line.
@@ -74,7 +75,7 @@ struct Connection {
     stream: UnixStream,
     /// The client's name in messages to nodes, such as `c0`.
     name: String,
-    /// The requests that have no answer yet: the index of the node, and the `msg_id` of the request.
+    /// The requests that have no answer yet, each as a pair: (index of the node that was asked, `msg_id` of the request).
     open: BTreeSet<(usize, i64)>,
 }
 

@@ -19,7 +19,7 @@ pub struct Messages {
     all: Vec<Passed<Sent>>,
 }
 
-/// A message in the record.
+/// A message as it is recorded in the file `messages.jsonl`. The contents of that file are called the record.
 #[derive(Debug, Clone, Deserialize)]
 struct Sent {
     src: String,
@@ -45,8 +45,8 @@ pub struct Telling<'a> {
 }
 
 impl Messages {
-    /// Reads the record in the directory of a run. A run has this record only if it tests a user's own node program. Skips
-    /// lines that were not written completely.
+    /// Reads the recorded messages from the directory of a run, and skips lines that were not written completely. Messages are
+    /// recorded only in runs that test a user's own node program.
     pub fn read(run: &Path, zero: i64) -> Self {
         let nodes = fs::read_dir(run.join("nodes")).into_iter().flatten();
         let files = nodes.flatten().map(|node| node.path().join(MESSAGES));
@@ -170,7 +170,7 @@ impl Messages {
     }
 }
 
-/// Returns whether a body contains a value anywhere, except in the fields with the IDs of messages.
+/// Returns whether `value` occurs anywhere in a body. Ignores the fields `msg_id` and `in_reply_to`, which hold message IDs.
 fn has(body: &Body, value: i64) -> bool {
     fn within(at: &Value, value: i64) -> bool {
         match at {

@@ -37,7 +37,7 @@ pub struct ProgramConfig {
     pub program: Vec<String>,
     /// The names of the nodes.
     pub nodes: Vec<String>,
-    /// The seed of the network's decisions.
+    /// The seed for the random choices of the simulated network, such as which messages are lost.
     pub seed: u64,
     /// The average time that a message between nodes takes.
     pub latency: Duration,
@@ -146,7 +146,7 @@ fn start_router(exe: &Path, dir: &Path) -> io::Result<(Child, Option<ChildStdin>
         .stdin(Stdio::piped())
         .stdout(Stdio::piped())
         .stderr(fs::File::create(&log)?)
-        // Ctrl-C must reach only schism, which decides what happens to the nodes.
+        // Give the router its own process group, so that Ctrl-C reaches only schism. Schism then decides what happens to the nodes.
         .process_group(0)
         .spawn()?;
     let hold = child.stdin.take();

@@ -11,7 +11,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::message::Message;
 
-/// The name of the file with the record.
+/// The name of the file that lists the messages. This whole list is called the record.
 pub(crate) const MESSAGES: &str = "messages.jsonl";
 
 /// The fate of a message.

@@ -98,7 +98,7 @@ impl RabbitmqClient {
         Ok(())
     }
 
-    /// Writes a message to a queue, and waits until the server has taken responsibility for it.
+    /// Writes a message to a queue, and waits until the server has taken responsibility for the message.
     pub(crate) async fn publish(&self, queue: &str, message: i64) -> Result<(), CallError> {
         if !self.channel.status().connected() {
             return Err(CallError::unsent(NO_CONNECTION, "the channel is closed"));

@@ -15,7 +15,7 @@ case {rabbit:is_running() andalso Listens, rabbit_node_monitor:partitions()} of
 end.
 "#;
 
-/// An expression that creates mirrors of all classic queues on all nodes. New mirrors copy the existing messages.
+/// An expression that gives each classic queue a mirror on every node. New mirrors copy the existing messages.
 pub(crate) const MIRROR: &str = r#"
 rabbit_policy:parse_set(<<"/">>, <<"mirrored">>, <<".*">>, <<"{\"ha-mode\":\"all\",\"ha-sync-mode\":\"automatic\"}">>,
   <<"0">>, <<"queues">>, <<"schism">>).

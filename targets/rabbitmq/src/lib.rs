@@ -1,4 +1,4 @@
-//! Tests RabbitMQ. schism either starts one server or a cluster over SSH, or connects to servers that are already running.
+//! Tests RabbitMQ. Over SSH, schism can start a single server or a cluster. It can also connect to servers that are already running.
 //!
 //! - [`Product`] is the entry point of `schism run rabbitmq`, and [`Options`] are its settings.
 //! - [`Rabbitmq`] manages the servers on their nodes: it installs, starts and kills them, finds the leaders, and collects logs.

@@ -29,12 +29,13 @@ const OFFSET: &str = "x-stream-offset";
 const AHEAD: u16 = 200;
 /// The time for which a poll waits for the first message.
 const WAIT: Duration = Duration::from_millis(100);
+/// The pause between two checks for messages while a poll waits.
 const PAUSE: Duration = Duration::from_millis(5);
 /// The time within which a server must start to deliver a log.
 const BEGINS: Duration = Duration::from_secs(2);
 
-/// A client that remembers the position up to which it has read. It reconnects by itself, because a new client would not know
-/// the position.
+/// A client that remembers how far it has read each log. After an error, it reconnects by itself. If schism replaced it with a
+/// new client instead, these positions would be lost.
 pub(crate) struct Reader {
     clients: Clients,
     node: Node,

@@ -26,7 +26,7 @@ pub enum Queues {
 }
 
 impl Queues {
-    /// Returns the name of the type in a configuration.
+    /// Returns the name that schism's configuration uses for this type.
     pub(crate) const fn word(self) -> &'static str {
         match self {
             Self::Quorum => "quorum",
@@ -58,7 +58,7 @@ pub enum PartitionHandling {
 }
 
 impl PartitionHandling {
-    /// Returns the name of this behaviour in a configuration.
+    /// Returns the name that schism's configuration uses for this behaviour.
     pub(crate) const fn word(self) -> &'static str {
         match self {
             Self::PauseMinority => "pause-minority",

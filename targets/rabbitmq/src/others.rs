@@ -18,8 +18,8 @@ pub(crate) struct Others {
     pub(crate) space: String,
 }
 
-/// The number of names of each kind (`queue.N` and `log.N`) that the cleanup tries after a run was killed. The actual names are
-/// unknown in that case. The limit is generous: few runs have more than ten queues or ten logs.
+/// The number of queue names to guess for each pattern (`queue.N` and `log.N`). If a run was killed, the names of its queues are
+/// unknown, so the cleanup must guess them. The limit is generous: few runs have more than ten queues or ten logs.
 const MOST: u32 = 1000;
 
 impl Others {

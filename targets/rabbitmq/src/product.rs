@@ -105,7 +105,8 @@ fn caveat(options: &Options) -> Option<&'static str> {
     }
 }
 
-/// Returns the workloads that the system serves, and the guarantee that it gives for each.
+/// Builds the `Service`: the system, with clients for the workloads `queue` and `log`. For `queue`, the service promises
+/// at-least-once delivery.
 fn serving(
     system: impl System + 'static,
     access: Arc<Access>,

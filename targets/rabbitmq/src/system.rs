@@ -100,7 +100,7 @@ impl Rabbitmq {
         self.nodes.len() > 1
     }
 
-    /// Sends an Erlang expression to a node, and returns its value.
+    /// Sends an Erlang expression to a node, and returns the value of the expression.
     fn ask(&self, cluster: &Cluster, node: &Node, expression: &str) -> Result<String, String> {
         let seconds = ANSWER.as_secs().to_string();
         let ask = Command::script(ASK, [HOME.to_owned(), seconds, PEERS.to_string()]);
@@ -151,7 +151,8 @@ impl System for Rabbitmq {
         cluster.on_all(cluster.nodes(), |_, remote| remote.run(&install))
     }
 
-    /// Starts all nodes, and waits until they are healthy. Only then can the policy for mirrored queues be set.
+    /// Starts all nodes, and waits until they are healthy. For mirrored queues, also sets the mirroring policy. This step comes
+    /// last, because it needs healthy nodes.
     fn start(&self, cluster: &Cluster) -> Result<(), Error> {
         kit::clear(cluster, self, &self.nodes)?;
         let configuration = configuration::text(&self.nodes, &self.password, &self.options);

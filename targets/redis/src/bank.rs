@@ -1,4 +1,5 @@
-//! The bank workload on Redis, with one hash for all accounts. Each transfer is a Lua script, which Redis runs atomically.
+//! The bank workload on Redis. All accounts are fields of a single Redis hash. Each transfer is a Lua script, which Redis runs
+//! atomically.
 
 use std::collections::BTreeMap;
 

@@ -33,8 +33,8 @@ pub struct RedisClient {
     pub(crate) workload: &'static str,
     pub(crate) space: Arc<str>,
     lines: Lines,
-    /// The locks that the client acquired, each with the random value that the client stored in it. If Redis has a different
-    /// value for a lock, the lock belongs to another client.
+    /// The locks that the client acquired. Each maps to the random value that the client stored under the lock's Redis key. If
+    /// that key now has a different value, the lock belongs to another client.
     pub(crate) locks: BTreeMap<Key, String>,
     /// The position up to which the client has read logs.
     pub(crate) position: Position,
@@ -73,7 +73,7 @@ impl RedisClient {
         format!("{}:{kind}:{key}", self.space)
     }
 
-    /// Runs a command that only reads this key.
+    /// Runs a read-only command on the server that has `key`.
     pub(crate) async fn read<T: FromRedisValue>(
         &mut self,
         key: &str,

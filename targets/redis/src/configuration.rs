@@ -10,8 +10,8 @@ use crate::{
 /// The line that separates the configuration of the server from that of its sentinel.
 const SENTINEL: &str = "--- sentinel";
 
-/// Returns the configuration of the server on a node, with its data in `home`. If the node also runs a sentinel, the sentinel's
-/// configuration is appended.
+/// Returns the configuration of the server on a node. The server keeps its data under `home`. If the node also runs a sentinel,
+/// the sentinel's configuration is appended.
 pub(crate) fn text(
     node: &Node,
     all: &[Node],

@@ -26,7 +26,7 @@ pub(crate) const PRIMARY: &str = "schism";
 pub(crate) enum Guide {
     /// No source is needed: a client uses the server of its own node.
     Nobody,
-    /// The sentinel of the client's node, which knows the primary.
+    /// The sentinel on the client's node. A sentinel knows which server is the primary.
     Sentinel,
     /// The Redis Cluster server on the client's node. It knows which server holds each key.
     Cluster,

@@ -1,4 +1,4 @@
-//! The counter workload on Redis, with one number for each counter.
+//! The counter workload on Redis. Each counter is stored as an integer under its own Redis key.
 
 use kit::{CallError, Counter, Key};
 use redis::Cmd;

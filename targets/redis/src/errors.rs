@@ -65,10 +65,10 @@ pub(crate) fn of_change(failure: Failure) -> CallError {
     }
 }
 
-/// Converts the error of a call that only reads.
+/// Converts the error of a read-only call.
 pub(crate) fn of_read(failure: Failure) -> CallError {
     match failure {
-        // An error without a code means that the connection was lost. The class `NO_CONNECTION` makes schism open a new one.
+        // An error without a code means that the connection was lost. The class `NO_CONNECTION` makes schism reconnect.
         Failure::Asked(error) if error.code().is_none() => {
             CallError::unsent(NO_CONNECTION, error.to_string())
         }

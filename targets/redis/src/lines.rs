@@ -19,7 +19,7 @@ const TRIES: u8 = 3;
 pub(crate) enum Question<'a> {
     /// One command.
     One(&'a Cmd),
-    /// Several commands, in order or as a transaction.
+    /// A pipeline of several commands. The pipeline may be a transaction.
     Several(&'a Pipeline),
 }
 
@@ -36,6 +36,7 @@ pub(crate) struct Lines {
     access: Arc<Access>,
     /// The node that tells the client which servers are primaries.
     node: Node,
+    /// The ranges of hash slots, each with the primary that serves it. Empty if they must be looked up again.
     shares: Vec<Share>,
     open: BTreeMap<Place, MultiplexedConnection>,
 }

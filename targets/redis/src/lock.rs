@@ -16,12 +16,12 @@ use crate::RedisClient;
 /// The lifetime of a lock.
 pub(crate) const LEASE: Duration = Duration::from_secs(2);
 
-/// Creates a lock if it is free, and increases the counter. Both must happen in one step. Otherwise a client could pause after
-/// creating the lock, lose it to another client, and then get a larger token than the new owner.
+/// Acquires a lock if it is free, and increases the token counter. Both must happen in one step. Otherwise a client could pause
+/// after acquiring the lock, lose it to another client, and then get a larger token than the new owner.
 const TAKE: &str = "if not redis.call('SET', KEYS[1], ARGV[1], 'NX', 'PX', ARGV[2]) then return 0 end \
     return redis.call('INCR', KEYS[2])";
 
-/// Removes a lock if it still has this value.
+/// Removes the key of a lock if the key still holds the caller's random value, `ARGV[1]`.
 const GIVE_BACK: &str =
     "if redis.call('GET', KEYS[1]) == ARGV[1] then return redis.call('DEL', KEYS[1]) end return 0";
 

@@ -57,7 +57,7 @@ impl Attachment for Others {
                 scan.arg("COUNT").arg(1000);
                 let found = scan.query_async(&mut connection).await;
                 let (next, names): (u64, Vec<String>) = found.map_err(words)?;
-                // In a Redis Cluster, one command can only remove keys of one slot. So each key is removed by its own command.
+                // In a Redis Cluster, all keys of a command must be in the same hash slot. So each key is removed by its own command.
                 let mut remove = pipe();
                 for name in &names {
                     remove.del(name).ignore();

@@ -40,7 +40,7 @@ impl kit::Product for Product {
         ),
         (
             "min_replicas",
-            "the number of replicas that a primary needs to accept writes",
+            "the number of replicas that a primary needs before it accepts writes",
         ),
         (
             "streams",
@@ -84,7 +84,7 @@ impl kit::Product for Product {
                     .to_owned(),
             );
         }
-        // `redis-cli` reads its password from the same variable.
+        // `REDISCLI_AUTH` is the variable from which `redis-cli` reads its password.
         let said = std::env::var("REDISCLI_AUTH")
             .ok()
             .filter(|text| !text.is_empty());

@@ -20,7 +20,7 @@ const GROUP: &str = "schism";
 const CONSUMER: &str = "client";
 /// The time after which a message without an acknowledgement is given to another client.
 const ACKNOWLEDGED: Duration = Duration::from_secs(1);
-/// The time that a client waits for messages that other clients have taken, but not acknowledged.
+/// The longest time that a dequeue waits while other clients hold messages that they have not acknowledged yet.
 const PATIENCE: Duration = Duration::from_secs(2);
 const PAUSE: Duration = Duration::from_millis(50);
 

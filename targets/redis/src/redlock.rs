@@ -2,11 +2,12 @@
 //! acquired the lock on a majority of the servers, and the lock has not expired there yet. Source: "Distributed Locks with
 //! Redis", in the documentation of Redis.
 //!
-//! Redlock itself has no fencing tokens. Here, each server counts how often it has granted the lock, and the largest count is the
-//! token. Before the client uses the token, a majority of the servers must raise their counts to the token. Any two majorities
-//! overlap, so the next owner gets the lock from at least one of these servers, and therefore gets a larger token.
+//! Redlock itself has no fencing tokens. Here, each server counts how often it has granted the lock, and returns this count with
+//! each grant. The client takes the largest count that it receives as its token. Before the client uses the token, a majority of
+//! the servers must raise their counts to the token. Any two majorities overlap, so at least one server with a raised count grants
+//! the lock to the next owner. The next owner therefore gets a larger token.
 //!
-//! The resources that locks protect are on the first server.
+//! Each lock protects a resource. All of these resources are stored on the first server.
 
 use std::time::{Duration, Instant};
 
@@ -37,7 +38,7 @@ const RAISE: &str = "if tonumber(redis.call('GET', KEYS[1]) or 0) < tonumber(ARG
 pub(crate) struct Redlock {
     clients: Clients,
     servers: Vec<One>,
-    /// The client for the resources that locks protect.
+    /// The client of the first server, which stores the protected resources.
     resource: Option<RedisClient>,
     locks: Vec<(Key, String)>,
 }

@@ -51,7 +51,7 @@ pub(crate) fn shares(said: &str) -> Vec<Share> {
         let share = |word: &str| {
             let (first, last) = word.split_once('-').unwrap_or((word, word));
             // A migrating slot has an extra entry in brackets, such as `[5461->-e7d1]`. That entry does not parse and is skipped.
-            // The slot's owner still lists the slot among its ordinary ones.
+            // Nothing is lost, because the owner's line also lists the slot in the ordinary form.
             let slots = first.parse().ok()?..=last.parse().ok()?;
             let primary = primary.clone();
             Some(Share { slots, primary })

@@ -1,6 +1,6 @@
-//! Runs Redis on its nodes. There may be one server, a primary with replicas, a Redis Cluster, or several independent servers.
-//! With a primary and replicas, each node also runs a sentinel. If the primary is lost, a majority of the sentinels promotes a
-//! replica.
+//! Runs Redis on its nodes, in one of four arrangements: a single server; a primary with replicas; a Redis Cluster; or several
+//! independent servers. With a primary and replicas, each node also runs a sentinel. If the primary is lost, a majority of the
+//! sentinels promotes a replica.
 
 use std::{
     net::{SocketAddr, ToSocketAddrs},
@@ -32,8 +32,9 @@ const PID_FILE: &str = "/run/schism-redis.pid";
 /// The time within which a server must answer.
 const ANSWER: Duration = Duration::from_secs(2);
 
-/// Creates the directory of a node. The script reads the configurations of the server and of its sentinel from its standard
-/// input. Each of the two programs rewrites its own configuration file when the primary changes.
+/// Creates the directory `$1` on a node, with one configuration file for the server and one for the sentinel. Both configurations
+/// come from standard input, separated by `--- sentinel`. When the primary changes, the server and the sentinel each rewrite their
+/// own file.
 const PREPARE: &str = r#"
 umask 077
 mkdir -p "$1/data" && cd "$1" && all=$(cat) || exit 1
@@ -44,8 +45,8 @@ case $all in
 esac
 "#;
 
-/// Runs a server. If there is a sentinel, it runs as a child process of the server, so that both end together. If the
-/// sentinel of an earlier server is still running, the script kills it first.
+/// Runs a server. The sentinel, if there is one, runs as a child process of the server, so that both end together. If the
+/// sentinel of an earlier server is still running, the script first kills that old sentinel.
 const RUN: &str = r#"
 cd "$1" || exit 1
 if [ -s sentinel.conf ]; then
@@ -65,7 +66,7 @@ said=$(timeout 60 redis-cli --cluster create "$@" --cluster-replicas "$replicas"
 printf '%s\n' "$said" | tail -n 5 >&2
 exit 1
 "#;
-/// The longest wait for all servers to answer, before they are joined into a cluster.
+/// The time limit for all servers to start answering. They can be joined into a cluster only after that.
 const START: Duration = Duration::from_secs(60);
 
 /// Replaces the host name of a node by its IPv4 address, if it has one. Sentinels and clusters refuse host names.

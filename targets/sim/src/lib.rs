@@ -1,6 +1,7 @@
-//! Simulates systems to test the checkers. Honest systems keep their promises, and broken systems have one named bug each. In the
-//! history of an honest store, a checker must find exactly the anomalies that the store's isolation level allows in theory. In the
-//! history of a broken store, the checker must find the bug and report it under the right name.
+//! Simulated systems, whose histories are used to test the checkers. Honest systems keep their promises, and broken systems have
+//! one named bug each. Some of the systems are transactional stores. In the history of an honest store, a checker must find
+//! exactly the anomalies that the store's isolation level allows in theory. In the history of a broken store, the checker must
+//! find the bug and report it under the right name.
 //!
 //! The simulation is pure and deterministic: it has virtual time and no threads, and the same seed gives the same history. It
 //! simulates concurrency: a scheduler interleaves the steps of many clients' calls, loses answers, and crashes the system.

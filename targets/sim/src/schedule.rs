@@ -3,9 +3,9 @@
 //! call, a call takes a step, or the system does background work.
 //!
 //! A client that gives up waiting for an answer records the outcome `info`, which means unknown. The system may then drop the
-//! call, or keep working on the call so that it takes effect much later. The call may also have taken effect already, with only
-//! its answer lost. A crash ends all open calls, and no client learns which of these calls took effect. If the system refuses a
-//! call, the client records `fail`.
+//! call, or keep working on it. In the second case, the call may take effect much later. The call may also have taken effect
+//! already, with only its answer lost. A crash ends all open calls, and no client learns which of these calls took effect. If the
+//! system refuses a call, the client records `fail`.
 
 use history::{Event, Index, Moment, Nanos, NodeId, Nodes, Operation, Outcome, Process, Reason};
 use rand::{RngExt, SeedableRng};
@@ -19,9 +19,9 @@ pub struct Load {
     pub ops: usize,
     /// The number of clients that call at the same time.
     pub concurrency: u32,
-    /// The probability that a client gives up waiting at a step of its call, in thousandths.
+    /// The probability, at each step of a call, that the client gives up waiting for the answer. In thousandths.
     pub lost: u32,
-    /// The probability that the system crashes at a moment, in ten-thousandths.
+    /// The probability, at each moment, that the system crashes. In ten-thousandths.
     pub crashes: u32,
 }
 
@@ -222,7 +222,7 @@ impl<O: Operation> Simulation<'_, O> {
         self.record(process, Moment::Complete(outcome));
     }
 
-    /// Returns a process that was never used. After a call with an unknown outcome, a process is never used again.
+    /// Returns an unused process number. A client needs a new number after each of its calls that ends with an unknown outcome.
     fn fresh(&self) -> Process {
         let last = self.clients.iter().map(|c| c.process.0).max();
         Process(last.map_or(0, |p| p + 1))

@@ -1,5 +1,5 @@
-//! Turns a [`Service`] into a simulated [`System`]. A service is simpler to write: it answers each call in one or more stages,
-//! and [`Served`] keeps the state of each call between the stages.
+//! Turns a [`Service`] into a simulated [`System`]. A service is simpler to write than a system. The service answers each call in
+//! one or more stages, and [`Served`] keeps the state of each call between the stages.
 
 use std::collections::BTreeMap;
 

@@ -168,7 +168,7 @@ fn history(store: &Simulated<Txn>, seed: u64) -> History<Txn> {
     History::new(nodes(), events).expect("well formed")
 }
 
-/// Returns the anomalies in many runs, each with the first seed that showed it.
+/// Runs the store once for each seed below `seeds`. Returns every anomaly that was found, with the first seed that showed it.
 fn shown(store: &Simulated<Txn>, seeds: u64) -> Vec<(Anomaly, u64)> {
     let judge = |seed| {
         let checker = Isolation::expecting(Level::StrictSerializable);
@@ -205,7 +205,7 @@ fn shown_within(
         .collect()
 }
 
-/// Returns whether this anomaly is required of the store in runs with lists, but not in runs with registers. With registers, the
+/// Returns whether the store must show this anomaly in runs with lists, but need not in runs with registers. With registers, the
 /// anomaly may be invisible: a register forgets its earlier values, so the order of its versions is seldom known.
 ///
 /// G-single (a cycle with a single anti-dependency) is invisible in this way if the store preserves causal order or session

@@ -17,7 +17,7 @@ use schism_sim::{
     locks, nodes, queues, registers, sets, snapshots, tables, unique_ids,
 };
 
-/// Returns the codes of all findings in many runs, and the number of runs that passed.
+/// Runs the system with many seeds, and checks each run. Returns the codes of all findings, and the number of runs that passed.
 fn codes<O: Operation>(system: &Simulated<O>, checker: &dyn Checker<O>) -> (BTreeSet<String>, u64) {
     let (mut codes, mut passed) = (BTreeSet::new(), 0);
     for seed in 0..cases(200) {
@@ -48,8 +48,8 @@ fn besides(name: &str) -> &'static [&'static str] {
         ],
         // Two clients can both replace the same old value. To the checker, a later read may then seem to return an older value.
         "compare-then-set" => &["lost-update", "non-linearizable", "non-monotonic-read"],
-        // This is a regular register (Lamport 1986): a read never misses an acknowledged write. But if two reads happen during a
-        // write, the first may see the write and the second may miss it.
+        // This is what Lamport (1986) calls a "regular" register: a read never misses an acknowledged write. But if two reads happen
+        // during a write, the first may see the write and the second may miss it.
         "no-write-back" => &["non-linearizable"],
         "forgotten-token" => &["fencing-token-reused"],
         // A node that enters the same term twice can also vote twice in that term.
@@ -60,7 +60,7 @@ fn besides(name: &str) -> &'static [&'static str] {
     }
 }
 
-/// Judges the runs of each system with the checker for the property that the system promises.
+/// Judges the runs of each system. `checker` takes the name of the property that a system promises, and returns the checker to use.
 fn judged<O: Operation>(systems: Vec<Simulated<O>>, checker: impl Fn(&str) -> Box<dyn Checker<O>>) {
     for system in systems {
         match system.promise {

@@ -1,4 +1,4 @@
-//! An SQS client with a connection to one node. The calls of the workload are in a separate file.
+//! An SQS client with a connection to one node. The calls of the workload are in `queue.rs`.
 
 use std::sync::Arc;
 

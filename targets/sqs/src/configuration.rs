@@ -6,8 +6,8 @@ use crate::{Storage, system::PORT};
 
 /// Returns the configuration of the server on a node. The server keeps its files in the directory `data`.
 pub(crate) fn text(node: &Node, storage: Storage, data: &str) -> String {
-    // Without `messages-storage` or `queues-storage`, the server forgets its queues when it ends. `queues-storage` saves the
-    // queues, but not their messages.
+    // If neither `messages-storage` nor `queues-storage` is enabled, the server forgets its queues when it ends. `queues-storage`
+    // saves the queues, but not their messages.
     let kept = match storage {
         Storage::Disk => messages(data, ";WRITE_DELAY=0"),
         // 500 ms is the default write delay of H2, the database in which ElasticMQ stores messages. The URL must still state

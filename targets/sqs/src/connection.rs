@@ -41,7 +41,7 @@ pub(crate) struct Access {
 #[derive(Clone)]
 struct Encryption {
     connector: SslConnector,
-    /// Whether the certificate must have the name of the server.
+    /// Whether the server's certificate must match the server's host name or address.
     verified: bool,
 }
 
@@ -189,7 +189,7 @@ impl Link {
 /// Returns the content of an answer, or the error in it.
 fn read(status: StatusCode, body: &[u8]) -> Result<Value, SqsError> {
     let answer: Option<Value> = match body {
-        // This is the answer to actions that return nothing.
+        // An action that returns nothing is answered with an empty body.
         b"" => Some(Value::Null),
         body => serde_json::from_slice(body).ok(),
     };
@@ -211,7 +211,7 @@ fn read(status: StatusCode, body: &[u8]) -> Result<Value, SqsError> {
     })
 }
 
-/// Returns the settings for encrypted connections, or `None` if they are not encrypted.
+/// Returns the settings for encrypted connections, or `None` if TLS is off.
 fn encryption(tls: &Tls) -> Result<Option<Encryption>, String> {
     let mut builder = SslConnector::builder(SslMethod::tls()).map_err(|e| e.to_string())?;
     match tls {

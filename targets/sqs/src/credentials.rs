@@ -28,7 +28,8 @@ pub(crate) fn signer(
 ) -> Result<Option<Signer>, String> {
     let said = |name| variable(name).filter(|text| !text.is_empty());
     let (id, secret, token) = match (&login.user, &login.password) {
-        // Ignore the environment, including its session token, because it may have the credentials of somebody else.
+        // The run has credentials of its own. Ignore those in the environment, including the session token, because they may
+        // belong to somebody else.
         (Some(id), Some(secret)) => (Some(id.clone()), Some(secret.clone()), None),
         (None, None) => (
             said("AWS_ACCESS_KEY_ID"),
@@ -61,7 +62,7 @@ pub(crate) fn signer(
     }))
 }
 
-/// Returns the region in the name of one of Amazon's servers, such as `sqs.eu-west-1.amazonaws.com`.
+/// Extracts the region from the host name of an Amazon server: `eu-west-1` from `sqs.eu-west-1.amazonaws.com`.
 fn region(host: &str) -> Option<String> {
     if !is_amazon(host) {
         return None;

@@ -14,8 +14,9 @@ use crate::{
 /// The time within which a client must connect.
 const CONNECTS: Duration = Duration::from_secs(3);
 
-/// A note for reports: FIFO queues lose their order when ElasticMQ restarts. The cause is in ElasticMQ's `toInternalMessage`
-/// (DBMessage.scala): a message that is loaded from the database is no longer marked as belonging to a FIFO queue.
+/// A note for reports: after a restart, ElasticMQ may deliver the messages of a FIFO queue out of order. The cause is in
+/// ElasticMQ's `toInternalMessage` (DBMessage.scala): a message that is loaded from the database is no longer marked as belonging
+/// to a FIFO queue.
 const RESTORED: &str = "ElasticMQ 1.7.1 does not keep the order of a FIFO queue when it restarts: a message that was in flight \
                         is delivered after later ones";
 
@@ -50,7 +51,7 @@ impl kit::Product for Product {
         ),
         (
             "binaries",
-            "the directory with another version's jars; without it Maven fetches ElasticMQ",
+            "the directory with another version's jars; if unset, Maven fetches ElasticMQ",
         ),
     ];
 
@@ -129,7 +130,7 @@ fn serving(
         let opening = clients.clone().open(node);
         async { opening.await.map(|client| Prepared(Via(client))) }
     };
-    // Amazon SQS Developer Guide, "Amazon SQS queue types" and "Exactly-once processing".
+    // The source for these promises is the Amazon SQS Developer Guide: "Amazon SQS queue types" and "Exactly-once processing".
     let promise = match (options.fifo, options.acknowledge) {
         (false, _) => "at-least-once",
         (true, Acknowledge::After) => "producer-order",

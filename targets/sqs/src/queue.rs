@@ -25,7 +25,7 @@ const PAUSE: Duration = Duration::from_millis(50);
 const RECEIVED: Duration = Duration::from_secs(3);
 /// The time limit for deleting a message.
 const DELETED: Duration = Duration::from_secs(1);
-/// The message group of all messages of a FIFO queue. There is no order between different groups.
+/// The message group in a FIFO queue. All messages share this one group, because SQS keeps no order between different groups.
 const GROUP: &str = "all";
 /// The attributes of a queue that count its visible, in-flight and delayed messages.
 const COUNTS: [&str; 3] = [

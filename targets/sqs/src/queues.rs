@@ -13,14 +13,14 @@ use serde_json::{Value, json};
 use crate::Options;
 
 /// The time that a server may need to restore a queue after a restart. ElasticMQ first starts to answer requests, then creates its
-/// queues, and then restores their messages. It allows five seconds for each of these steps (server/ElasticMQServer.scala, start;
-/// SqlQueuePersistenceActor.scala, createQueues).
+/// queues, and then restores their messages. In ElasticMQ, each of these steps has a timeout of five seconds
+/// (server/ElasticMQServer.scala, start; SqlQueuePersistenceActor.scala, createQueues).
 const RESTORED: Duration = Duration::from_secs(5);
 
 /// The queues of a run.
 #[derive(Debug)]
 pub(crate) struct Queues {
-    /// The prefix of all names of queues.
+    /// The prefix of every queue name in this run.
     pub(crate) space: String,
     pub(crate) fifo: bool,
     /// The number of seconds after which a message that was received but not deleted is delivered again.

@@ -92,7 +92,7 @@ mod tests {
     const TOKEN: &str = "AQoDYXdzEPT//////////wEXAMPLEtc764bNrC9SAPBSM22wDOk4x4HIZ8j4FZTwdQWLWsKWHGBuFqwAeMicRXmxfpSPfIeoIYRqTflfKD8YUuwthAx7mSEI/qkPpKPi/kMcGdQrmGdeehM4IC1NtBmUpp2wUE8phUZampKsburEDy0KPkyQDYwT7WZ0wq5VSXDvp75YU9HFvlRd8Tx6q6fE8YQcHNVXAkiY9q6d+xo0rKwT38xVqr7ZD0u0iPPkUL64lIZbqBAz+scqKmlzm8FDrypNC9Yjc8fPOLn9FX9KSYvKTr4rvx3iSIlTJabIQwj2ICCR/oLxBA==";
     const FORM: (&str, &str) = ("content-type", "application/x-www-form-urlencoded");
 
-    /// Tests three requests of the "Signature Version 4 Test Suite", which AWS published with their signatures.
+    /// Signs three requests from the "Signature Version 4 Test Suite", and compares the signatures with those that AWS published.
     #[test]
     fn signatures_are_those_of_the_published_test_suite() {
         for (name, token, headers, body, signed, signature) in [

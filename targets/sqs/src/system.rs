@@ -46,7 +46,7 @@ pub struct Elasticmq {
 }
 
 impl Elasticmq {
-    /// Returns the server on this node. Does nothing on the node yet. Fails if there is more than one node.
+    /// Returns the server for the single node in `nodes`. Does nothing on the node yet. Fails if there is more than one node.
     pub fn new(nodes: Vec<Node>, options: &Options) -> Result<Self, String> {
         if nodes.len() > 1 {
             return Err(

@@ -1,4 +1,5 @@
-//! A bank: clients move money between accounts and read all balances at once. The workload is based on Jepsen's `bank`.
+//! The bank workload, based on Jepsen's `bank`. A call either moves money between two accounts or reads the balances of all
+//! accounts.
 //!
 //! Half of all calls are reads, since only a read can show that money was lost or created. Amounts are small, so that few
 //! transfers are refused for lack of money.

@@ -1,5 +1,5 @@
-//! The broadcast workload: clients send messages to any node, and in the end every node must have all messages. It is modelled on
-//! the `broadcast` workload of Kyle Kingsbury's Maelstrom.
+//! The broadcast workload: clients send messages to any node, and in the end every node must have all messages. The workload is
+//! modelled on the `broadcast` workload of Kyle Kingsbury's Maelstrom.
 
 use checkers::{Everywhere, online};
 use generator::{GeneratorExt as _, from_fn};
@@ -42,8 +42,8 @@ impl Workload for Broadcasts {
         Ok(vec![Box::new(Everywhere)])
     }
 
-    /// Returns false, because a broadcast history from another tool looks the same as a set history. It is therefore judged as a
-    /// set history, unless the user names this workload.
+    /// Returns false, because a broadcast history from another tool looks the same as a set history. Such a history is therefore
+    /// judged as a set history, unless the user explicitly selects the broadcast workload.
     fn fits(_: &Shape) -> bool {
         false
     }

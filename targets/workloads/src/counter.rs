@@ -61,7 +61,7 @@ impl Workload for Counters {
 
     const NAME: &'static str = "counter";
     const ALSO: &'static [&'static str] = &["g-counter", "pn-counter"];
-    const ABOUT: &'static str = "reads of a counter lie between what was certainly and what was possibly added";
+    const ABOUT: &'static str = "reads of a counter lie between what was certainly added and what may have been added";
     const ASKS: &'static str = "Does the count include every increment that was confirmed, and no other?";
     const HARM: &'static str = "Stock, quotas or bills are wrong, and nobody can say by how much.";
     const FUNCTIONS: &'static [&'static str] = &["add", "read"];

@@ -20,7 +20,7 @@ impl Workload for Documents {
     const NAME: &'static str = "dirty-read";
     const ALSO: &'static [&'static str] = &["documents"];
     const ABOUT: &'static str = "no read sees a document whose write failed, and strong reads of all nodes agree";
-    const ASKS: &'static str = "Can I read what was never accepted, or miss what was?";
+    const ASKS: &'static str = "Can I read a write that was never accepted, or miss an accepted one?";
     const HARM: &'static str = "A search finds what does not exist, or different things on different nodes.";
     const FUNCTIONS: &'static [&'static str] = &["write", "read", "refresh", "strong-read"];
 

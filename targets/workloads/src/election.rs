@@ -1,5 +1,5 @@
-//! The workload for leader elections: clients ask the nodes which node is the leader, and in which term. The workload follows
-//! Ongaro & Ousterhout 2014, section 5 (election safety).
+//! The workload for leader elections: clients ask each node who the leader is, and for which term that leader was elected. The
+//! workload follows Ongaro & Ousterhout 2014, section 5 (election safety).
 
 use checkers::OneLeaderPerTerm;
 use generator::{GeneratorExt as _, repeat};

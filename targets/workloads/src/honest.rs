@@ -1,4 +1,4 @@
-//! Tests that run each workload on a correct system, one call at a time. The checkers of the workload must find no violation,
+//! Tests each workload by running it on a correct system, one call at a time. The checkers of the workload must find no violation,
 //! and must have enough calls for a verdict.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};

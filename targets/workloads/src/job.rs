@@ -17,7 +17,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::{Checks, Conditions, Load, Settings, Workload, last, reading::Assumed};
 
-/// The largest number of records in a job. It is limited, because every read stores the job's whole output in the history.
+/// The largest number of records in a job. A limit is needed because every read stores the job's whole output in the history.
 const RECORDS: u32 = 10_000;
 /// The number of reads per second at the end of a run, while the clients wait for unfinished jobs.
 const WAITING: f64 = 2.0;
@@ -112,7 +112,7 @@ fn call(job: i64, op: JobOp) -> JobCall {
 struct Progress {
     /// The number of the newest job. The first job has the number 1.
     newest: i64,
-    /// Whether the cluster refused the newest job. If so, the next job reuses its number.
+    /// Whether the cluster refused the newest job. If so, the next job gets the number of the refused one.
     refused: bool,
     /// The jobs that may still be waiting or running.
     unfinished: BTreeSet<i64>,

@@ -1,8 +1,8 @@
 //! Chooses the keys that calls use. Each key gets a random number of writes, and is then replaced by a new key.
 //!
-//! Some keys are replaced during a single fault, and others stay in use over several faults. Short-lived and long-lived keys each
-//! find bugs that the other kind misses. Some keys are much more popular than others (a Zipf distribution). As a result, many
-//! calls contend for the most popular key, while the other keys still get some calls.
+//! Some keys are in use for less time than one fault lasts, and others stay in use over several faults. Short-lived and long-lived
+//! keys each find bugs that the other kind misses. Some keys are much more popular than others (a Zipf distribution). As a result,
+//! many calls contend for the most popular key, while the other keys still get some calls.
 
 use std::sync::{
     Arc,
@@ -13,7 +13,8 @@ use generator::{Rng, Seed};
 use history::Key;
 use rand::RngExt as _;
 
-/// The upper limits for the random number of writes to a key. Each key gets one of these limits at random.
+/// The upper limits for the random number of writes to a key. Each key gets one of these limits at random. `Keys::most` caps
+/// the limit.
 const LIVES: [u32; 3] = [4, 16, u32::MAX];
 
 /// The keys that calls choose from.

@@ -1,9 +1,9 @@
 //! The calls that a workload makes after all faults were healed, to find out which data the system has kept.
 //!
-//! Each call must succeed once: on any client, or on every client if the workload needs this. Every client must make at least one
-//! call, because a node may never catch up with the others, and only a client of that node would notice. A failed call is retried
-//! after a pause, since a cluster that was just healed may need a moment. The number of attempts is limited, since the cluster may
-//! never recover.
+//! With `each_once`, each call must succeed on at least one client. With `until`, each call must succeed on every client. In both
+//! cases, every client must make at least one call: a node might never catch up with the others, and only a client of that node
+//! would notice. A failed call is retried after a pause, since a cluster that was just healed may need a moment. The number of
+//! attempts is limited, since the cluster might never recover.
 
 use std::{
     collections::{BTreeMap, VecDeque},
@@ -14,7 +14,7 @@ use generator::{Boxed, Context, Generator, Next, Worker, Workers};
 use history::{Event, Moment, Nanos, Operation, Outcome};
 
 /// The number of times that a failed call is retried on its assigned client. If all these retries fail, any client may make the
-/// call, and the count starts again.
+/// call, and the count starts again. A call that is open to all clients is given up after this number of retries.
 const TRIES: u32 = 12;
 /// The pause between two attempts.
 const PAUSE: Duration = Duration::from_millis(300);

@@ -1,4 +1,4 @@
-//! Workloads: the properties of a system that schism can test, such as "no money is lost". Each [`Workload`] has its own file.
+//! Defines the workloads. Each [`Workload`] tests one property of a system, such as "no money is lost", and has its own file.
 //! A workload defines the types of its calls and answers, which together are called its *operation*. A workload also defines the
 //! calls that clients make, the checkers that judge the answers, and the final calls that read what the system has kept.
 //!

@@ -1,5 +1,5 @@
-//! The lock workload: clients take a lock, write to the resource that it protects, and release the lock. The workload follows
-//! `lock` of Jepsen's etcd tests, and Martin Kleppmann, "How to do distributed locking", 2016.
+//! The lock workload: clients take a lock, write to the resource that it protects, and release the lock. It is based on the
+//! workload `lock` in Jepsen's etcd tests, and on Martin Kleppmann's article "How to do distributed locking", 2016.
 //!
 //! Now and then, a client takes a lock and waits several seconds before it writes, like a process that is paused or is collecting
 //! garbage. Most systems revoke the lock in the meantime and give it to another client.
@@ -88,7 +88,7 @@ impl Workload for Locks {
     const NAME: &'static str = "lock";
     const ALSO: &'static [&'static str] = &["mutex"];
     const ABOUT: &'static str = "no two clients hold a lock at the same time";
-    const ASKS: &'static str = "While I hold the lock, can somebody else do what it protects?";
+    const ASKS: &'static str = "While I hold the lock, can somebody else use what it protects?";
     const HARM: &'static str = "Two workers write the same file or ship the same order at once.";
     const FUNCTIONS: &'static [&'static str] = &["acquire", "release", "write", "write-unfenced", "read"];
     const SMALLER: &'static [&'static str] = &["keys"];
@@ -212,7 +212,8 @@ impl Generator<Protected> for Holder {
                     self.rests = Nanos(event.time.0 + self.pause.as_nanos() as u64);
                 }
             }
-            // The call failed, typically because another client holds the lock or has held it since this client acquired it.
+            // The call failed. Typically, either another client holds the lock now, or another client took the lock at some time
+            // after this client had acquired it.
             Moment::Complete(Outcome::Fail(_)) => {
                 self.writes = 0;
                 let pause = self.rng.random_range(0..PAUSE.as_nanos() as u64);

@@ -65,7 +65,7 @@ impl Numbers {
 }
 
 /// Reads a file and replaces its names by numbers. Call this after a normal import has failed. The numbers start at 1 if the file
-/// has no integer values.
+/// has no integer values. Otherwise they start at `i64::MIN`, far from the file's own integers.
 pub(crate) fn numbered<O: history::Operation>(
     path: &Path,
     places: Places,

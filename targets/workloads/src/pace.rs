@@ -121,7 +121,8 @@ impl<T: FromStr<Err = String>> de::Visitor<'_> for Written<T> {
     }
 }
 
-/// Lets configurations contain these types as text. The text is parsed by `FromStr` and written by `Display`.
+/// Implements serde's traits for the given types, so that their values appear as text in a configuration. The text is parsed by
+/// `FromStr` and written by `Display`.
 #[macro_export]
 macro_rules! as_text {
     ($($name:ident),*) => {$(

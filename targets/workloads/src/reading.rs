@@ -27,7 +27,7 @@ use crate::{
     shape::{Keyed, Shape, is_inspection},
 };
 
-/// Facts that the user states about a history because its file does not contain them.
+/// Facts about a history that its file does not contain. The user can state them with command-line options.
 #[derive(Debug, Clone, Copy, Default)]
 pub struct Reading {
     /// The initial value of each object.
@@ -146,7 +146,7 @@ pub struct Text<'a> {
 /// A function that turns the ops of another tool into calls.
 pub type Import<O> = fn(Text<'_>, &Reading) -> Result<(Imported<O>, Vec<String>), Error>;
 
-/// Opens a file; `None` if it is empty.
+/// Opens a file. Returns `None` if the file is empty.
 pub fn open(path: &Path) -> Result<Option<Source>, Error> {
     files::open(path).map_err(|e| Error::Asked(format!("cannot read {}: {e}", path.display())))
 }
@@ -299,7 +299,7 @@ pub fn registers(
     Ok((imported, told))
 }
 
-/// The end of a read and the value that it saw.
+/// The position in the history at which a read ended, and the value that the read returned.
 type Seen = (Index, Option<i64>);
 
 /// Infers the initial value of the registers from the early reads. A read is early if it ended before the first write to its
@@ -430,7 +430,7 @@ pub fn queues(text: Text<'_>, how: &Reading) -> Result<(Imported<Queue>, Vec<Str
     })
 }
 
-/// Reads a history of snapshots. The value of a write is a pair of a key and a value. The value of a read is a list of keys.
+/// Reads a history of snapshots. The argument of a write is a pair of a key and a value. The argument of a read is a list of keys.
 pub fn snapshots(text: Text<'_>, _: &Reading) -> Result<(Imported<Snapshot>, Vec<String>), Error> {
     if Shape::of(text.path)?.reads_sets() {
         return sets_of_writes(&text);
@@ -505,11 +505,12 @@ fn sets_of_writes(text: &Text<'_>) -> Result<(Imported<Snapshot>, Vec<String>), 
         })
     });
     let imported = foreign::history(ops, Keys::InValue).map_err(|e| complaint(text.path, e))?;
-    let told = "each read counts as a read of all values that are ever written".to_owned();
+    let told = "each read is treated as checking for every value that is ever written".to_owned();
     Ok((imported, vec![told]))
 }
 
-/// Converts the steps of Jepsen's long fork: `[[:w 30 1]]` becomes `[30 1]`, and `[[:r 30 nil] [:r 31 nil]]` becomes `[30 31]`.
+/// Converts an op of Jepsen's long-fork test, whose value is a list of steps, to an op of a snapshot history. The write
+/// `[[:w 30 1]]` becomes `[30 1]`. The read `[[:r 30 nil] [:r 31 nil]]` becomes `[30 31]`, and its answer keeps only the values.
 fn plain_snapshot(mut op: Foreign) -> Foreign {
     let step = |step: &Datum| match step.as_seq() {
         Some([name, key, value]) => {

@@ -5,8 +5,8 @@
 //! O(n log n), and each value identifies the write that it came from. [`Values::Small`] writes a few values again and again. This
 //! finds bugs that only show if a key gets an old value again (ABA), but the checker must then search for a legal order.
 //!
-//! A compare-and-set needs a guess of the key's current value. The generator remembers the last value that any client learned,
-//! so most guesses are right. A wrong guess ends as `fail`, which is not a violation.
+//! A compare-and-set needs a guess of the key's current value. For each key, the generator remembers the last value that a
+//! client read or wrote, so most guesses are right. A wrong guess ends as `fail`, which is not a violation.
 //!
 //! After the faults are healed, every worker reads every key: each acknowledged write must be visible on every node.
 
@@ -169,8 +169,8 @@ impl Workload for Registers {
         (alone, Some(why.to_owned()))
     }
 
-    /// Returns the checker for a property weaker than linearizability: a session guarantee, or 2-atomicity, which means that
-    /// every read returns one of the last two values.
+    /// Returns the checker for a property weaker than linearizability: either a session guarantee or 2-atomicity. A register is
+    /// 2-atomic if every read returns one of the last two values.
     fn checkers(_: &History<Register>, assumed: &Assumed, expect: &str) -> Checks<Register> {
         let guarantee = Guarantee::ALL.into_iter().find(|g| g.name() == expect);
         Ok(match guarantee {
@@ -203,9 +203,9 @@ impl Workload for Registers {
     }
 }
 
-/// Returns a second read that misses the last change in `part`, if that change was lost. A change counts as lost if it was
-/// neither observed nor replaced by any call. The proof needs the second read, because a single read that misses the change would
-/// only show a stale read.
+/// Looks at the last change in `part`. If that change was lost, returns a second read from `whole` that misses it. A change counts
+/// as lost if no call in `whole` observed or replaced it. The proof needs the second read, because a single read that misses the
+/// change would prove no more than a stale read.
 fn missed_again(whole: &History<Register>, part: &History<Register>) -> Option<Index> {
     let change = |span: &Span<Register>| match (span.call.op, &span.outcome) {
         (RegisterOp::Read, _) | (_, Outcome::Fail(_)) => None,
@@ -265,7 +265,7 @@ fn left(
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Values {
-    /// Values that are written to a key only once.
+    /// A new value for each write, so that no key gets the same value twice.
     #[default]
     Distinct,
     /// The values 0 to 4, again and again.

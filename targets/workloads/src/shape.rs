@@ -11,7 +11,7 @@ use crate::{Error, reading};
 
 /// The largest number of ops (lines of a history) to look at.
 const ENOUGH: usize = 5000;
-/// The largest number of elements of a list to look at.
+/// The number of elements at the start of a list that are searched for duplicates.
 const LONG: usize = 32;
 
 /// A summary of the first ops of a history.
@@ -32,7 +32,7 @@ pub struct Shape {
 struct Lists {
     /// Whether some list contains an element twice.
     repeat: bool,
-    /// Whether some list contains an element.
+    /// Whether some list is not empty.
     hold: bool,
 }
 
@@ -209,7 +209,7 @@ impl Shape {
         self.seen.is_empty()
     }
 
-    /// Returns whether reads return lists.
+    /// Returns whether reads return lists and no other kind of value. A list of maps counts as another kind.
     pub fn reads_lists(&self) -> bool {
         self.seen.iter().eq([&Seen::List])
     }
@@ -220,7 +220,7 @@ impl Shape {
         self.reads_lists() && !self.reads_name_keys && self.lists.hold && !self.lists.repeat
     }
 
-    /// Returns whether reads return lists of maps.
+    /// Returns whether some read returns a list of maps.
     pub fn reads_lists_of_maps(&self) -> bool {
         self.seen.contains(&Seen::ListOfMaps) && !self.reads_only_scalars()
     }
@@ -230,12 +230,12 @@ impl Shape {
         self.reads_name_keys
     }
 
-    /// Returns whether reads return maps.
+    /// Returns whether reads return maps and no other kind of value.
     pub fn reads_maps(&self) -> bool {
         self.seen.iter().eq([&Seen::Map])
     }
 
-    /// Returns whether reads return single values.
+    /// Returns whether reads return single values and no other kind of value.
     pub fn reads_only_scalars(&self) -> bool {
         self.seen.iter().eq([&Seen::Scalar])
     }
@@ -270,8 +270,8 @@ impl Shape {
     }
 }
 
-/// Returns whether an op only inspects the system, as in Jepsen's tests of Kafka. These ops only help people who read the
-/// history, and no checker judges them.
+/// Returns whether an op does nothing but inspect the system, as in Jepsen's tests of Kafka. Such ops are information for people
+/// who read the history. No checker judges them.
 pub(crate) fn is_inspection(op: &Foreign) -> bool {
     op.f.as_deref() == Some("debug-topic-partitions")
 }

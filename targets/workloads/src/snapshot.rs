@@ -1,5 +1,7 @@
-//! The snapshot workload: clients write each register once, and read several registers at a time. It finds two anomalies: *long
-//! fork* and *causal reverse*. The workload is modelled on Jepsen's `long-fork`, `causal-reverse` and `sequential`.
+//! The snapshot workload: each register is written only once, and each read covers several registers. The workload finds two
+//! anomalies. In a *long fork*, two reads disagree about the order of two writes. In a *causal reverse*, a read sees one write but
+//! misses another that had completed before that write began. The workload is modelled on Jepsen's `long-fork`, `causal-reverse`
+//! and `sequential`.
 
 use std::{collections::VecDeque, sync::{Arc, Mutex, PoisonError}};
 

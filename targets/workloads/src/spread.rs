@@ -1,4 +1,5 @@
-//! Generates calls for systems in which every node has a copy of a single object, such as a set, a counter, or a list of messages.
+//! Generates calls for systems that replicate one object to every node. The object can be a set, a counter or a list of messages,
+//! for example.
 //!
 //! Copies may lag behind, so the final reads must not come too early. Otherwise, a copy that is merely a second behind would
 //! seem to have lost data. Every client therefore reads until the copy on its node is complete. The client gives up if the copy
@@ -29,7 +30,8 @@ pub(crate) struct Sizes<O: Operation> {
     pub(crate) shrinks: bool,
 }
 
-/// Returns the calls of a run: first `calls`, and then reads until every copy is complete.
+/// Returns the calls of a run: first `calls`, and then the call `read`, repeated until every copy is complete. A client stops
+/// reading earlier if its copy stays unchanged for longer than `patience`, the system's recovery time limit.
 pub(crate) fn load<O: Operation>(
     calls: Boxed<O>,
     read: O::Call,
@@ -57,7 +59,7 @@ pub(crate) fn load<O: Operation>(
     }
 }
 
-/// The size of a complete copy, as far as it is known.
+/// The expected size of a complete copy, based on the answers received so far.
 #[derive(Debug, Clone, Default)]
 struct Whole(Arc<Mutex<i64>>);
 
@@ -194,8 +196,8 @@ mod tests {
         op: CounterOp::Read,
     };
 
-    /// Runs three clients whose copies are out of date during the first `late` final reads. Returns how many final reads they
-    /// make, and the last three answers.
+    /// Simulates the final reads of three clients. The first `late` of these reads, counted over all clients, see an outdated copy.
+    /// Returns the total number of final reads, and the last three answers.
     fn last(late: i64) -> (usize, Vec<i64>) {
         let add = from_fn(|_| {
             Some(CounterCall {

@@ -23,7 +23,7 @@ use crate::{Conditions, Load, Settings, workload::zero};
 
 /// The pause of a consumer after a poll that returned nothing.
 const PAUSE: Duration = Duration::from_millis(10);
-/// How long a consumer at the end of a run waits for a new message before it gives up.
+/// The time for which a consumer waits for a new message before giving up. This limit applies only to the final polls of a run.
 const QUIET: Duration = Duration::from_secs(5);
 /// At the end, one in this many clients reads all logs from the start.
 const READ_ALL: usize = 8;

@@ -22,7 +22,7 @@ pub struct TransactionSettings {
     /// The largest number of steps in a transaction. `rw-register` can exceed it by one, because it may add a read and a write
     /// together.
     pub steps: u32,
-    /// The largest number of writes to a key. After that, a fresh key takes its place.
+    /// The largest number of writes to a key. A key that has reached this number is replaced by a fresh key.
     pub writes: u32,
 }
 

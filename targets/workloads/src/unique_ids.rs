@@ -1,4 +1,4 @@
-//! The workload for unique ids: clients ask for new ids, and no id may be returned twice. It is modelled on Jepsen's
+//! The workload for unique ids: clients ask for new ids, and no id may be returned twice. The workload is modelled on Jepsen's
 //! `unique-ids`.
 
 use checkers::{Uniqueness, online};

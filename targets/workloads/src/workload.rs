@@ -91,7 +91,7 @@ pub trait Workload: Send + Sync + 'static {
         None
     }
 
-    /// Converts the ops of another tool into calls.
+    /// Converts the ops that another tool recorded into calls. Also returns notes for the user on how the file was interpreted.
     fn import(text: Text<'_>, how: &Reading) -> Result<(Imported<Self::Op>, Vec<String>), Error> {
         reading::others(text, how)
     }
@@ -106,8 +106,8 @@ pub trait Workload: Send + Sync + 'static {
         (part, None)
     }
 
-    /// Returns how long the final calls may wait for work that the system has not finished. This duration is added to their time
-    /// limit.
+    /// Returns how long the final calls may wait for work that the system has not finished. This duration is added to the time
+    /// limit of the final calls.
     fn waits_at_the_end(_conditions: &Conditions) -> Duration {
         Duration::ZERO
     }
@@ -131,7 +131,7 @@ pub trait Settings:
     }
 }
 
-/// The largest number of keys. It is limited, because every client reads all keys at the end.
+/// The largest number of keys. A limit is needed because every client reads all keys at the end.
 pub(crate) const KEYS: u32 = 100_000;
 
 /// Checks that none of these settings is zero, and that `keys` is at most `KEYS`. Returns the name of an invalid setting, and the
@@ -172,7 +172,7 @@ pub struct Conditions {
 pub struct Lacks(Arc<[String]>);
 
 impl Lacks {
-    /// Returns the set of these missing functions.
+    /// Creates the set from the names of the missing functions.
     pub fn these<S: Into<String>>(names: impl IntoIterator<Item = S>) -> Self {
         Self(names.into_iter().map(Into::into).collect())
     }

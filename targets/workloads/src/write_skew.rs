@@ -1,5 +1,5 @@
-//! The workload for write skew: two clients check whether a group of rows is empty, and each inserts a row if it is. The workload
-//! is modelled on Jepsen's `adya`, and looks for the anomaly G2 (Adya 1999).
+//! The workload for write skew: two clients check the same group of rows. Each client inserts a row if it finds the group empty.
+//! The workload is modelled on Jepsen's `adya`, and looks for the anomaly G2 (Adya 1999).
 
 use checkers::{GuardedInserts, SkewAllowed};
 use generator::{GeneratorExt as _, from_fn};

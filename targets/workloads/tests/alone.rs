@@ -31,8 +31,9 @@ fn does() -> impl Strategy<Value = Does> {
     ]
 }
 
-/// Returns a history of three processes that call one register. Each step names a process. The step ends the open call of
-/// that process, or begins a new call if none is open.
+/// Returns a history of three processes that call one register. Each step has a process, a kind of call, and a number. If the
+/// process has no open call, the step begins a call of that kind. Otherwise, the step ends the open call: as a failure if the
+/// number is 0, and as a success if not.
 fn history(steps: &[(u32, Does, u8)]) -> History<Register> {
     let mut written = 0;
     let mut open: [Option<RegisterReturn>; 3] = [const { None }; 3];

@@ -117,7 +117,7 @@ impl ZookeeperClient {
         Ok(())
     }
 
-    /// Makes the server catch up with the leader, if reads must see all earlier writes.
+    /// Makes the server catch up with the leader if the setting `sync` is on. The next read then sees all earlier writes.
     pub(crate) async fn catch_up(&mut self) -> Result<(), CallError> {
         match self.sync {
             true => self.must_catch_up().await,

@@ -9,9 +9,9 @@ pub const PEER_PORT: u16 = 2888;
 /// The port at which servers elect a leader.
 pub const ELECTION_PORT: u16 = 3888;
 
-/// Returns the text of `zoo.cfg`, which is the same on all nodes. A server is considered lost after two ticks of one second
-/// each. The timeout is short because faults last only seconds, and a lost leader should be replaced before the fault ends. Two
-/// seconds are still enough for servers that are close to each other.
+/// Returns the text of `zoo.cfg`, which is the same on all nodes. A server is considered lost if it is silent for two ticks.
+/// A tick is one second. The timeout is short because faults last only seconds, and a lost leader should be replaced before the
+/// fault ends. Two seconds are still enough for servers that are close to each other.
 pub(crate) fn text(nodes: &[Node], data: &str) -> String {
     let mut text = format!(
         "tickTime=1000\ninitLimit=10\nsyncLimit=2\ndataDir={data}\nclientPort={CLIENT_PORT}\nmaxClientCnxns=0\n\

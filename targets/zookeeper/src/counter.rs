@@ -1,5 +1,5 @@
-//! The counter workload on ZooKeeper, with one znode for each counter. To add, a client reads the number and writes the sum. The
-//! write is conditional: it succeeds only if no other client has changed the znode since the read.
+//! The counter workload on ZooKeeper, with one znode for each counter. A client adds an amount by reading the znode's number and
+//! writing back the sum. The write is conditional: it succeeds only if no other client has changed the znode since the read.
 
 use kit::{CallError, Counter, Key};
 use zookeeper_client::{CreateMode, Error};

@@ -4,7 +4,7 @@ use Certainty::{DidNotHappen, MayHaveHappened};
 use kit::{CallError, Certainty, NO_CONNECTION};
 use zookeeper_client::Error;
 
-/// An error that the server only returns if it has changed nothing.
+/// An error which proves that the server has changed nothing.
 #[derive(Debug)]
 pub struct Refusal {
     /// The error.
@@ -59,7 +59,7 @@ pub(crate) fn of_change(error: Error) -> CallError {
     }
 }
 
-/// Converts the error of a request that only reads, or that only prepares a change.
+/// Converts the error of a request that cannot make the call take effect: a read, or a step that prepares a later change.
 pub(crate) fn of_read(error: Error) -> CallError {
     // Any error other than a refusal gets the class `NO_CONNECTION`, which makes schism open a new session.
     let class = known(&error).map_or(NO_CONNECTION, |known| known.class);

@@ -1,6 +1,6 @@
 //! The lock workload on ZooKeeper. Each client that wants a lock creates a znode. The server gives the znode a sequence
-//! number, and deletes the znode when the client's session ends. The client with the lowest number holds the lock. The fencing
-//! token is the ID (`zxid`) of the change that created the holder's znode.
+//! number, and deletes the znode when the client's session ends. The client whose znode has the lowest number holds the lock.
+//! The fencing token is the ID (`zxid`) of the change that created the holder's znode.
 //!
 //! The ZooKeeper client library sends heartbeats, so an idle client keeps its locks. A client that loses its connection loses its
 //! locks after [`SESSION`](crate::connection::SESSION), and is not notified.
@@ -56,7 +56,7 @@ impl Lock for ZookeeperClient {
     }
 
     /// Adds the token to the list of written tokens. If the client's server lags behind, the client reads an old version of
-    /// the znode. The write is conditional on that version, so ZooKeeper refuses it.
+    /// the znode. The write is conditional on that version, so ZooKeeper refuses the write.
     async fn write(&mut self, lock: &Key, token: i64, fenced: bool) -> Result<bool, CallError> {
         let path = format!("{}/{lock}/tokens", self.space);
         let found = self.written(&path).await?;

@@ -9,7 +9,7 @@ use zookeeper_client::{Client, Error};
 
 use crate::connection::Access;
 
-/// The number of znodes that are removed at once.
+/// The largest number of znodes that are removed concurrently.
 const MANY: usize = 500;
 
 /// The connection settings for servers that schism did not start.
@@ -46,8 +46,8 @@ impl Attachment for Others {
     }
 }
 
-/// Removes a znode and everything in it. A request that a client has given up on may still arrive and create a znode
-/// during the removal. In that case, the removal starts again.
+/// Removes a znode and everything in it. A request can still reach the server after its client has stopped waiting for the answer.
+/// If such a request creates a znode during the removal, the removal starts again.
 async fn remove(session: &Client, root: &str) -> Result<(), Error> {
     loop {
         let mut all = vec![root.to_owned()];

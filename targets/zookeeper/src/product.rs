@@ -66,7 +66,8 @@ impl kit::Product for Product {
     }
 }
 
-/// Returns the workloads that the system serves, and the guarantee that it gives for each.
+/// Returns the workloads that the system serves, and the guarantee that it gives for each. `space` is the name under which the
+/// clients store all data of the run.
 fn serving(
     system: impl System + 'static,
     access: Arc<Access>,

@@ -1,5 +1,5 @@
 //! The queue workload on ZooKeeper, with one znode for each message. The server gives these znodes sequence numbers. A client
-//! dequeues a message by deleting its znode, which only one client can do.
+//! dequeues a message by deleting the message's znode. If several clients try to delete the same znode, only one succeeds.
 
 use kit::{CallError, Key, Queue};
 use zookeeper_client::{CreateMode, Error};

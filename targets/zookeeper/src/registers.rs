@@ -32,8 +32,8 @@ impl Registers for ZookeeperClient {
         written.map_err(of_change)
     }
 
-    /// Writes `to` if the value is `from`. If the client's server is behind, the client may read an old version of the znode. The
-    /// write is conditional on the version that was read, so after a stale read the write fails and changes nothing.
+    /// Writes `to` if the value is `from`. The client first reads the znode, and may get an old version if its server lags
+    /// behind the leader. The write is conditional on the version that was read. So after a stale read, it fails and changes nothing.
     async fn cas(&mut self, key: &Key, from: i64, to: i64) -> Result<Option<bool>, CallError> {
         let path = format!("{}/{key}", self.space);
         let version = match self.number(&path).await? {

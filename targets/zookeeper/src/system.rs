@@ -19,16 +19,18 @@ const PID_FILE: &str = "/run/schism-zookeeper.pid";
 /// The class path of the server. schism runs `java` directly, because Debian's packages install no command that starts the server.
 /// The library slf4j-simple writes the log to standard error.
 const CLASSES: &str = "/usr/share/java/zookeeper.jar:/usr/share/java/slf4j-simple.jar";
-/// A file of the package. If it exists, the package is installed.
+/// A file in Debian's package `zookeeper`. schism treats the package as installed if this file exists.
 const PROGRAM: &str = "/usr/share/zookeeper/bin/zkServer.sh";
 /// The time within which a server must report its status.
 const ANSWER: Duration = Duration::from_secs(1);
 
-/// Creates the directory of a node. The script reads the configuration from its standard input.
+/// A script that creates the directory $1 on a node, and stores its standard input there as ZooKeeper's configuration.
 const PREPARE: &str = r#"mkdir -p "$1" && cat >"$1/zoo.cfg""#;
 
-/// Runs a server. The script writes the server's number to `myid` at each start, because a fault may have removed this file along
-/// with the other data. It also limits the interval between a server's election messages to one second; the default is a minute.
+/// A script that runs a server. $1 is the server's directory, $2 is its number, and $3 is the class path.
+///
+/// The script writes the number to `myid` at each start, because a fault may have removed this file along with the other data. The
+/// script also limits the interval between the server's election messages to one second. ZooKeeper's default limit is a minute.
 const RUN: &str = r#"
 mkdir -p "$1/data" && echo "$2" >"$1/data/myid" || exit 1
 exec java -Xmx256m -XX:+UseSerialGC -XX:-UsePerfData -cp "$3" -Dzookeeper.fastleader.maxNotificationInterval=1000 \

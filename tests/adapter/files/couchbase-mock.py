@@ -25,12 +25,12 @@ UPDATE = re.compile(
     r"(?: WHERE (?P=of)\.(?P=field) = \$(?P<old>\d))? RETURNING RAW (?P=of)\.(?P=field)"
 )
 TIMEOUT = (1080, "Timeout 5s exceeded")
-# The errors after which a change may have happened: outside a transaction (False), and inside one (True).
+# The errors that leave open whether a change took effect. The dictionary's key says whether the change is in a transaction.
 OPEN = {
     False: [TIMEOUT, (12009, "DML Error, possible causes include CAS mismatch or concurrent modification")],
     True: [TIMEOUT, (17019, "Commit was ambiguous"), (17010, "Transaction timeout")],
 }
-# The errors after which a change has happened, but may not be visible yet. The second one is reported as a warning.
+# The errors that mean that a change is committed, but may not be visible yet. The second error is reported as a warning.
 COMMITTED = [(17018, "Failed post commit"), (17022, "Failed post commit")]
 
 documents, lock = {}, threading.Lock()  # each write stores a new tuple, whose identity serves as the CAS value
@@ -48,7 +48,10 @@ class Warned(list):
 
 
 def store(key, value, seen=None):
-    """Stores a value and returns True. If `seen` is given and the document has changed since, stores nothing and returns False."""
+    """Stores a value and returns True.
+
+    `seen` is the document as the caller read it. If `seen` is given and is no longer current, stores nothing and returns False.
+    """
     with lock:
         if seen is not None and documents.get(key) is not seen:
             return False
@@ -161,7 +164,7 @@ parser = argparse.ArgumentParser()
 parser.add_argument("--errors", type=float, default=0)
 parser.add_argument("--loses", type=float, default=0)
 options = parser.parse_args()
-http.server.ThreadingHTTPServer.request_queue_size = 128  # with the usual 5, connections would wait for seconds
+http.server.ThreadingHTTPServer.request_queue_size = 128  # with the default size of 5, connections would wait for seconds
 server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Service)
 print(server.server_port, flush=True)
 server.serve_forever()

@@ -1,4 +1,6 @@
-# Starts a Kubernetes cluster with one node, and points kubectl at it. `kubernetes.sh` sources this file inside its namespaces.
+# Starts a Kubernetes cluster with one node, and points kubectl at it. kubernetes.sh sources this file after it has entered the
+# test's private Linux namespaces. common.sh defines `needs` (requires programs), `serve` (starts a server in the background) and
+# `await` (repeats a command until it succeeds). It also sets $live to this folder. ../apart.sh sets $GROUP, the test's cgroup.
 needs kube-apiserver kube-controller-manager kube-scheduler kubelet kubectl containerd ctr runc etcd dnsmasq openssl /usr/lib/cni/bridge
 state=/run/kubernetes node=10.76.0.1
 mkdir -p $state/{cni,names}
@@ -24,7 +26,7 @@ version = 2
 disabled_plugins = ["io.containerd.internal.v1.opt"]
 [plugins."io.containerd.grpc.v1.cri"]
 sandbox_image = "docker.io/lab/pause:latest"
-# Without CAP_SYS_RESOURCE, runc cannot lower this score.
+# Without CAP_SYS_RESOURCE, runc cannot lower the oom_score_adj of a container.
 restrict_oom_score_adj = true
 cni = { bin_dir = "/usr/lib/cni", conf_dir = "$state/cni" }
 END

@@ -9,7 +9,8 @@ fail() {
   exit 1
 }
 
-# Creates the test's folder, and re-executes the test script there, in new namespaces. The arguments are those of the test.
+# Creates the test's folder, and re-executes the test script there, in new namespaces. Pass the script's own arguments to this
+# function. The re-executed script gets the single argument `inside`, for which this function does nothing.
 go_apart() {
   [ "${1:-}" != inside ] || return 0
   [ $# = 2 ] || fail "usage: $0 SCHISM FOLDER"
@@ -21,6 +22,7 @@ go_apart() {
   exec timeout 1200 "$live/../apart.sh" "$live/${0##*/}" inside
 }
 
+# Fails the test unless all programs that the arguments name are installed.
 needs() {
   for program; do command -v "$program" >/dev/null || fail "this test needs the program $program"; done
 }
@@ -37,7 +39,7 @@ await() {
   done
 }
 
-# Runs schism, and checks its exit status and a text in its output: `expect STATUS TEXT ARGUMENT...`.
+# `expect STATUS TEXT ARGUMENT...` runs schism with the ARGUMENTs. It checks that schism exits with STATUS and prints TEXT.
 expect() {
   local status=0
   echo "\$ schism ${*:3}"

@@ -1,5 +1,5 @@
-# A test run against etcd in containers, which injects one fault after the other. The gaps between the faults give a busy machine
-# time to start a container again.
+# The configuration of a test run against etcd in containers. The run injects one fault at a time. The gaps between the faults
+# give a busy machine time to restart a container.
 target: etcd
 run: { time: 70s, rate: 100/s }
 schedule:

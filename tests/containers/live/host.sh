@@ -1,5 +1,6 @@
 # Sets up the remote host for the test `remote.sh`: a Docker engine, an SSH server, and a user who may use sudo. The script runs
-# in namespaces of its own.
+# in namespaces of its own. The network device `far` is this host's end of a veth pair that `remote.sh` creates. `$live` and
+# `$examples` come from common.sh.
 . "$(dirname "$0")/common.sh"
 ip link set lo up
 ip address add 10.75.0.2/24 dev far

@@ -1,6 +1,8 @@
 #!/bin/bash
 # Tests schism against three etcd pods in a Kubernetes cluster that this script starts. Needs root.
 #   kubernetes.sh SCHISM FOLDER
+# SCHISM is the path of schism, and FOLDER is a new folder for the runs and logs. common.sh defines and explains the functions that
+# this script calls, and sets $live and $examples. cluster.sh starts the cluster.
 . "$(dirname "$0")/common.sh"
 go_apart "$@"
 needs jq nft
@@ -10,6 +12,7 @@ sed 's|image: .*|image: lab/etcd:1|' "$examples/etcd-pods.yaml" | kubectl create
 kubectl rollout status statefulset/etcd --timeout=180s
 
 nodes=(--pods default/app=etcd --debug-image lab/tools:1)
+# Prints the tables of the pods' packet filters. The function `cuts` in common.sh calls this function.
 tables() { for network in /run/netns/*; do nsenter --net="$network" nft list tables; done; }
 
 # From here on, kubectl has only the permissions of the example's role.
@@ -25,6 +28,7 @@ expect 0 PASS run "$live/renewed.yaml" --progress none "${nodes[@]}"
 struck terminate crash-loop kill partition
 orphaned "${nodes[@]}"
 
+# Reduce the role to reading pods. schism must then refuse to run, and name the missing permission.
 kubectl --user=lab patch role schism -p '{ "rules": [{ "apiGroups": [""], "resources": ["pods"], "verbs": ["get", "list"] }] }'
 expect 2 'kubectl is not allowed to delete pods' run etcd "${nodes[@]}"
 echo "Kubernetes: all checks passed"

@@ -1,6 +1,8 @@
 #!/bin/bash
 # Tests schism against three etcd containers in a private Podman instance. Needs root.
 #   podman.sh SCHISM FOLDER
+# common.sh explains the arguments. It also defines `$live` and the functions `go_apart`, `needs`, `verdicts`, `cuts`, `orphaned`
+# and `fail`.
 . "$(dirname "$0")/common.sh"
 go_apart "$@"
 needs podman runc etcd jq nft iptables /usr/lib/podman/{netavark,aardvark-dns}
@@ -27,6 +29,7 @@ for n in 1 2 3; do
     --listen-client-urls http://0.0.0.0:2379 --advertise-client-urls http://n$n:2379
 done
 
+# Prints the nftables tables of all containers. `cuts` calls this function to count the tables that partitions have created.
 tables() { for network in /run/netns/*; do nsenter --net="$network" nft list tables; done; }
 
 verdicts --podman n1 n2 n3

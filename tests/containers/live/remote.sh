@@ -1,6 +1,7 @@
 #!/bin/bash
 # Tests schism against three etcd containers whose Docker engine is reachable only over SSH. Needs root.
 #   remote.sh SCHISM FOLDER
+# common.sh explains the arguments, and defines `$live` and the helper functions, such as `expect`, `verdicts` and `orphaned`.
 . "$(dirname "$0")/common.sh"
 go_apart "$@"
 needs dockerd docker docker-compose /usr/sbin/sshd ssh sudo etcd jq nft
@@ -21,6 +22,7 @@ await there true
 export HOME=$PWD
 login=(--engine-host tester@10.75.0.2 --ssh-key /run/user.key)
 host=("${login[@]}" --known-hosts "$PWD/known_hosts")
+# Prints the packet filter tables of all containers. The functions `cuts` and `orphaned` of common.sh need this function.
 tables() {
   there 'for id in $(sudo docker ps -q); do sudo nsenter -t "$(sudo docker inspect -f "{{.State.Pid}}" $id)" -n nft list tables || exit; done'
 }

@@ -1,5 +1,5 @@
 """A deliberately broken node for the workload `broadcast`. If the node hears nothing for a while, it assumes that it was restarted,
-and forgets all messages. It never gets them back, because the other nodes only send new messages."""
+and forgets all messages. It never gets them back, because the other nodes never send a message twice."""
 
 import time
 

@@ -25,7 +25,10 @@ class Node:
         self.writing = threading.Lock()
 
     def on(self, kind):
-        """Returns a decorator that registers the handler for requests of this type. The handler's result is sent as the answer."""
+        """Returns a decorator that registers the handler for requests of this type.
+
+        The handler's result is sent as the answer. If the result is None, no answer is sent.
+        """
         def register(function):
             self.handlers[kind] = function
             return function

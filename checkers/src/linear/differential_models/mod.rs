@@ -3,8 +3,8 @@
 //!
 //! Each history is recorded from a simulated object, which may refuse calls and whose answers may be lost. In most histories,
 //! one answer is replaced afterwards. The tests also check what the checker reports as proof:
-//! - The proof of a violation is its *witness*, which consists of some of the calls. These calls must be impossible on their
-//!   own, and the witness must be minimal.
+//! - The proof of a violation is its *witness*, which consists of some of the calls. These calls must have no legal order
+//!   even when all other calls are left out, and the witness must be minimal.
 //! - The proof of a pass is a *certificate*, which is an order of the calls. The checker must accept its own certificate, and
 //!   must refuse a copy in which a call is missing or repeated.
 

@@ -57,7 +57,7 @@ fn messages(call: &QueueCall) -> Vec<QueueReturn> {
     }
 }
 
-/// Returns a queue that also supports drains. A drain dequeues messages until the queue is empty.
+/// Returns a function that simulates a correct queue, including drains. A drain dequeues messages until the queue is empty.
 fn drained<M: Object<Recorded = Queue> + Model<Op = Queue>>(
     trial: Trial<M>,
 ) -> impl FnMut(&mut Pcg64Mcg, &QueueCall) -> Option<QueueReturn> {
@@ -379,7 +379,8 @@ fn locked(call: &LockCall) -> Vec<LockReturn> {
     }
 }
 
-/// Returns a lock that sometimes grants an acquire although the lock is already held, and that accepts a release from any client.
+/// Returns a function that simulates a faulty lock. The lock sometimes grants an acquire although it is already held. It also
+/// accepts a release from any client.
 fn careless<M: Object<Recorded = Lock>>(
     _: Trial<M>,
 ) -> impl FnMut(&mut Pcg64Mcg, &LockCall) -> Option<LockReturn> {

@@ -256,8 +256,11 @@ fn agree_with_the_search(object: Object, judge: fn(&[Call]) -> Decision, seed: u
     assert!(n / 20 < legal && legal < n * 9 / 10, "{legal} of {n}");
 }
 
-/// Checks that the calls of the witness, taken alone, are not linearizable. Also checks that the witness is minimal: removing the
-/// calls on any one of its values must make it linearizable, and so must removing the call that returned "empty".
+/// Checks that the calls of the witness, taken alone, are not linearizable.
+///
+/// Also checks that the witness is minimal. It must become linearizable when the insertion and the removal of any one value are
+/// dropped, or when the call that returned "empty" is dropped. This second check is skipped if the violation does not depend on
+/// the times of the calls (its margin is `NEVER`).
 fn witness(object: Object, calls: &[Call], violation: &Violation) {
     let told = || format!("{violation:#?} of {calls:#?}");
     assert!(

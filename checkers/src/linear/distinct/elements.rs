@@ -11,12 +11,12 @@ use crate::linear::NEVER;
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct Element {
     pub(super) value: i64,
-    /// The call that inserted the element.
+    /// The index of the call that inserted the element.
     pub(super) insertion: u32,
-    /// The call that removed the element.
+    /// The index of the call that removed the element.
     pub(super) removal: Option<u32>,
     pub(super) put: Interval,
-    /// The interval of the removal. If the element was never removed, this interval is after all ranks.
+    /// The interval of the removal. If the element was never removed, the interval starts after all calls and never ends.
     pub(super) taken: Interval,
 }
 
@@ -54,8 +54,8 @@ pub(super) struct Elements {
 }
 
 impl Elements {
-    /// Pairs insertions with removals. If the calls of an element are impossible on their own, the element is left out, and
-    /// returned as a separate violation.
+    /// Pairs insertions with removals. If the calls of an element are impossible on their own, the element is left out of the
+    /// `Elements`. The returned list of violations reports its calls instead.
     pub(super) fn new(object: Object, calls: &[Call]) -> Result<(Self, Vec<Violation>), Reason> {
         let (intervals, ranks) = ranked(calls.iter().map(|call| (call.start, call.end)));
         let mut places: HashMap<i64, u32, RandomState> = HashMap::default();

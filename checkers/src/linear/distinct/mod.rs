@@ -1,12 +1,12 @@
 //! Decides the linearizability of queues, stacks, priority queues and sets into which no value is put twice. The algorithms are
 //! sound and complete, and take O(n log n) for n calls, at any concurrency. [`search()`](super::search()) decides all other
-//! cases. Models use this module through [`Object::shortcut`](super::Object::shortcut).
+//! cases. The models of these objects call this module through [`Object::shortcut`](super::Object::shortcut).
 //!
 //! Since no value is put in twice, each value is an *element* with one insertion and perhaps one removal. From the end of its
-//! insertion to the start of its removal, an element is *certainly inside*. The algorithms only compare these intervals. The
-//! files `queue`, `stack`, `priority` and `set` prove that this is enough. If the insertion and the removal of an element
-//! overlap, there is no such interval: the element can go in and come out at the same instant, and hardly restricts the order
-//! of the other calls.
+//! insertion to the start of its removal, an element is *certainly inside*. The algorithms do nothing more than compare these
+//! intervals. The files `queue`, `stack`, `priority` and `set` prove that this is enough. If the insertion and the removal of an
+//! element overlap, there is no such interval: the element can go in and come out at the same instant, and hardly restricts the
+//! order of the other calls.
 //!
 //! **Proofs consist of whole elements.** If all calls of an element are deleted from a legal order, the order remains legal. So
 //! if the calls of some elements have no legal order on their own, the whole history has none. A [`Violation`] consists of the
@@ -55,7 +55,8 @@ pub use violation::{Object, Pattern, Violation};
 pub struct Call {
     /// The effect of the call.
     pub what: What,
-    /// The time at which the call was made. All starts and ends must be different, except [`NEVER`](super::NEVER).
+    /// The time at which the call was made. No time may occur twice among the starts and ends of all calls, except
+    /// [`NEVER`](super::NEVER).
     pub start: u32,
     /// The time at which the call was answered; [`NEVER`](super::NEVER) if it is unknown whether the call happened.
     pub end: u32,

@@ -20,8 +20,8 @@
 //! in as late as possible. So a gap that is occupied in the algorithm is occupied in every legal order.
 //!
 //! **Complete** (no violation is missed): if the algorithm finds no violation, its placement of the values gives a legal order.
-//! Within each gap, the values that were inside before come out first, in ascending order. Then come the answers "empty", and
-//! the values that go in and come out within the gap. The other insertions come last.
+//! Each gap begins with the removals of values that went in during earlier gaps, in ascending order of value. Then come the
+//! answers "empty", and the values that go in and come out within the gap. The other insertions come last.
 //!
 //! Free gaps are found by union-find (Gabow & Tarjan 1985). This works because an occupied gap never becomes free again.
 

@@ -1,5 +1,5 @@
-//! Two segment trees for the linearizability check of stacks. One returns the largest key in a range of positions, and the
-//! other finds positions that no interval covers.
+//! Two segment trees for the linearizability check of stacks. One stores a number (a *key*) at each position, and returns the
+//! largest key in a range of positions. The other finds positions that no interval covers.
 
 /// A tree that stores a key at each position, and finds the largest key in a range of positions. O(log n) per operation.
 pub(super) struct Largest {
@@ -54,7 +54,8 @@ pub(super) struct Depth {
     leaves: usize,
     /// The smallest depth in each node's subtree, not counting the pending changes of the node's ancestors.
     least: Vec<i32>,
-    /// The pending change for all positions below each node.
+    /// The pending change of each node: an amount that was added to the depth of all positions in the node's subtree. The entries
+    /// of the node's descendants do not include this amount.
     pending: Vec<i32>,
 }
 

@@ -1,13 +1,13 @@
-//! Judges whether the calls on a set are linearizable. The calls are `add`, `remove` and `contains`. Sorting takes O(n log n),
-//! and the rest is linear.
+//! Judges whether the calls on a set are linearizable. The calls are `add`, `remove` and `contains`. Sorting the calls by time
+//! takes O(n log n), and the rest takes linear time.
 //!
 //! The elements of a set are independent of each other (Herlihy & Wing's locality), so each element is judged on its own. An
 //! element that is added once is first absent and then present. If it is removed, it is absent from then on. Let x be the
 //! moment at which the addition takes effect, and y the moment at which the removal takes effect. These moments must fulfil
 //! three conditions:
 //!
-//! - x is within the addition, and before the end of every call that saw the element.
-//! - y is within the removal, and after the start of every call that saw the element.
+//! - x lies between the start and the end of the addition, and before the end of every call that saw the element.
+//! - y lies between the start and the end of the removal, and after the start of every call that saw the element.
 //! - Each call that did not see the element starts before x or ends after y.
 //!
 //! The third condition is easiest to fulfil if the element is present as briefly as possible. So let X be the latest possible
@@ -114,7 +114,7 @@ pub fn set(calls: &[SetCall]) -> Decision {
                 &involved,
                 margin,
             ));
-            // Report one violation for each element.
+            // Do not report a second violation for this element.
             sides[place] = Side::Possible;
         }
     }
@@ -163,14 +163,12 @@ struct One {
 
 /// The conclusion about one element, drawn from all its calls except the `Absent` ones.
 enum Side {
+    /// A violation: its pattern, the indices of the calls involved, and its margin (see `Violation::margin`).
     Impossible(Pattern, Vec<usize>, u32),
     /// The element need only be present for a single moment.
     Possible,
     /// The element is certainly present between these bounds.
-    There {
-        from: Limit,
-        until: Limit,
-    },
+    There { from: Limit, until: Limit },
 }
 
 impl One {

@@ -93,7 +93,8 @@ fn wrong_order(elements: &Elements) -> Vec<Violation> {
             candidates.set(place, item.taken.end);
         }
         match candidates.within(first, hole) {
-            // The last removal of the component starts at the hole.
+            // The last removal of the component starts at the hole. So a candidate can be the bottom if its removal ends after
+            // the hole.
             Some((end, place)) if end > hole => {
                 let item = &items[at[place as usize]];
                 present.set(place, 0);
@@ -110,7 +111,7 @@ fn wrong_order(elements: &Elements) -> Vec<Violation> {
     tell(elements, found, &at, &present)
 }
 
-/// Returns a violation for each component without a bottom. The proof consists of elements that are left in the component.
+/// Returns a violation for each component without a bottom. The proof uses only elements that have not been peeled off.
 fn tell(
     elements: &Elements,
     components: Vec<(u32, u32)>,

@@ -9,6 +9,7 @@ use super::{
 };
 use crate::linear::NEVER;
 
+/// Builds a history. Each tuple is one call: what it does, its start time and its end time.
 fn calls(all: &[(What, u32, u32)]) -> Vec<Call> {
     let call = |(what, start, end): &(What, u32, u32)| Call {
         what: *what,
@@ -18,6 +19,7 @@ fn calls(all: &[(What, u32, u32)]) -> Vec<Call> {
     all.iter().map(call).collect()
 }
 
+/// Expects exactly one violation. Returns its pattern, its values, the positions of its calls in the history, and its text.
 fn only(decision: Decision) -> (Pattern, Vec<i64>, Vec<usize>, String) {
     let Decision::Violation(violations) = decision else {
         panic!("{decision:?}");
@@ -61,8 +63,8 @@ fn a_queue_that_skips_its_first_value() {
 
 #[test]
 fn empty_is_wrong_if_some_value_is_always_present() {
-    // The value 1 is certainly inside from time 1 to time 6, and the value 2 from time 5 to time 10. The call from time 4 to
-    // time 8 returned "empty".
+    // The value 1 is certainly in the collection from time 1 to time 6, and the value 2 from time 5 to time 10. The call from
+    // time 4 to time 8 returned "empty".
     let history = calls(&[
         (Insert(1), 0, 1),
         (Insert(2), 2, 5),
@@ -122,7 +124,7 @@ fn a_stack_that_takes_from_below() {
 
 #[test]
 fn a_stack_in_which_no_value_is_the_lowest() {
-    // The value 1 is certainly inside from time 2 to time 6, the value 2 from time 5 to time 10, and the value 3 from time 9 to
+    // The value 1 is certainly present from time 2 to time 6, the value 2 from time 5 to time 10, and the value 3 from time 9 to
     // time 13. So the stack is never empty from time 2 to time 13, and one value must stay at the bottom all that time. That
     // value cannot be 1, because 1 was popped by time 11. It cannot be 2 or 3, because both were pushed after 1. The history
     // becomes linearizable if any one of the three values is left out.
@@ -159,7 +161,7 @@ fn unknown_outcomes() {
     // An insertion with a lost answer may take effect arbitrarily late. If its value is never removed, the insertion is ignored.
     let late = calls(&[(Insert(1), 0, NEVER), (Empty, 1, 2), (Remove(1), 8, 9)]);
     let never = calls(&[(Insert(1), 0, NEVER), (Empty, 1, 2)]);
-    // A removal with a lost answer may have taken the value that would otherwise be inside.
+    // A removal with a lost answer may have taken the value that would otherwise still be in the collection.
     let taken = calls(&[(Insert(1), 0, 1), (Lost, 2, NEVER), (Empty, 4, 5)]);
     // A removal with a lost answer cannot have taken a value that another call removed.
     let elsewhere = calls(&[

@@ -54,12 +54,12 @@ pub struct Violation {
     /// The values concerned.
     pub values: Vec<i64>,
     /// The calls that form the violation, as positions among the judged calls, in order of their starts. These calls are impossible
-    /// even without the rest of the history. If `is_minimal` is true, removing all calls about any one value makes the remaining
-    /// calls possible.
+    /// even without the rest of the history. If `is_minimal` is true, every value is needed: if the calls about one value are
+    /// removed, the remaining calls are possible.
     pub calls: Vec<usize>,
-    /// The distance by which the starts and ends of the calls would have to move to make the calls possible, counted in events of
-    /// the history. It is `u32::MAX` if the calls are impossible whatever their times are. A violation with a wide margin is
-    /// easier to believe.
+    /// The margin of the violation: how far the starts and ends of the calls would have to move to make the calls possible. The
+    /// unit is one event of the history. The margin is `u32::MAX` if no change of times can make the calls possible. A violation
+    /// with a wide margin is easier to believe.
     pub margin: u32,
 }
 

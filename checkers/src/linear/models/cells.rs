@@ -2,7 +2,7 @@
 //! (Jepsen's checker) with append-only lists. For transactions, linearizable means strictly serializable.
 //!
 //! Two keys are connected if one transaction uses both. Keys that are connected, directly or through other keys, are judged
-//! together as one object. All other keys are judged separately.
+//! together as one object. Keys that are not connected to each other are judged separately.
 
 use std::collections::BTreeMap;
 
@@ -13,7 +13,7 @@ use crate::linear::{Calls, Effect, Marks, Model, Names, Object, once};
 /// The content of each key. A key can be a register and a list at the same time, and a read says which of the two it saw.
 ///
 /// A witness is a set of calls that proves a violation. A transaction T may be removed from a witness if no other remaining
-/// transaction saw the values that T wrote or appended. To see why, take a legal order of all transactions. Appended values stay
+/// transaction saw any value that T wrote or appended. To see why, take a legal order of all transactions. Appended values stay
 /// in a list forever. Since nobody saw T's values, no other transaction reads the list after T's appends. Likewise, a register
 /// that T wrote is overwritten before another transaction reads it. So all other reads return the same values without T, and the
 /// order stays legal.

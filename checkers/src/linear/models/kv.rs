@@ -1,4 +1,4 @@
-//! The sequential model, for linearizability checks, of a string that clients can read, replace, and append to.
+//! The sequential model of a string that clients can read (get), replace (put), and append to. The linearizability checker uses it.
 
 use std::{
     hash::{Hash, Hasher},
@@ -14,10 +14,10 @@ use crate::linear::{Calls, Effect, Marks, Model, Names, Object, once};
 
 /// The content of one key of a store.
 ///
-/// A witness is a set of calls that proves a violation. A put or append of a string `s` may be removed from a witness if no
-/// remaining get of its key returned a text that contains `s`. The reason: after the put or append, the text contains `s` until the
-/// next put. A get in that interval would have seen `s`, so a legal order has no get there. Removing the put or append thus changes
-/// no get's result.
+/// The checker shrinks each witness (a set of calls that proves a violation) by removing calls. It may remove a put or append of a
+/// string `s` if no remaining get of the same key returned a text that contains `s`. The reason: after the put or append, the text
+/// contains `s` until the next put. A get in that interval would have seen `s`, so a legal order has no get there. Removing the put
+/// or append thus changes no get's result.
 ///
 /// The search is faster if there are fewer distinct states. Call a text *unseen* if it is not a prefix of any text that a get
 /// returned. An unseen text matches no get, even after further appends, so all unseen texts count as one state. All other texts
@@ -91,8 +91,8 @@ impl Text {
         }
     }
 
-    /// Finds the texts among `first..end` that continue with `more` after their first `length` bytes. These first bytes are
-    /// equal in all of the texts.
+    /// Finds the texts in `seen[first..end]` that continue with `more` after their first `length` bytes. All texts in that range
+    /// must begin with the same `length` bytes.
     fn among(&self, first: u32, end: u32, length: u32, more: &str) -> Has {
         let more = more.as_bytes();
         let skipped = length as usize;

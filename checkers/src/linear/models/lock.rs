@@ -142,7 +142,7 @@ fn owned(span: &Span<Lock>) -> Calls<Owned<Lock>> {
     Calls::<Owned<Lock>>::from_iter([(call, ret)])
 }
 
-/// Gives all calls of a tenure the same mark, so that they can only be removed from a witness together.
+/// Gives all calls of a tenure the same mark, so that the checker removes either all or none of them from a witness.
 fn tenures(spans: &[&Span<Lock>], reentrant: bool) -> Vec<Marks> {
     let mut names = Names::default();
     let mut tenures: BTreeMap<_, (u32, u32)> = BTreeMap::new();

@@ -2,17 +2,18 @@
 //! priority queue.
 //!
 //! A drain empties the queue. It stands for many calls: one dequeue for each message in its answer, and one that found the
-//! queue empty. Each of these dequeues has the start and the end of the drain. Other calls may take effect between them, so a
-//! drain is never judged too strictly. A drain of unknown outcome may have taken any number of messages.
+//! queue empty. Each of these dequeues has the same start time and end time as the drain. Other calls may take effect between the
+//! dequeues, so a drain is never judged too strictly. A drain of unknown outcome may have taken any number of messages.
 //!
 //! **Removal of calls.** The calls that prove a violation are its *witness*. From the witness of a queue or a stack, these
 //! calls may be removed:
 //! - all calls about one message together: those that put it in, and those that took it out;
 //! - a dequeue that found the queue empty.
 //!
-//! To see why, take a legal order of all calls, and remove the message from each state. If another message was the first, last
-//! or smallest in a state, it keeps that position, and an empty queue stays empty. So the order is still legal. If a dequeue of
-//! unknown result took the removed message, that dequeue counts as not having happened in the new order.
+//! To see why, take a legal order of all calls. Remove the calls about one message, and delete that message from each state. If
+//! another message was the first, last or smallest in a state, it keeps that position, and an empty queue stays empty. So the order
+//! is still legal. If a dequeue of unknown result took the deleted message, that dequeue counts as not having happened in the new
+//! order.
 
 use std::collections::VecDeque;
 
@@ -39,7 +40,7 @@ pub struct Bag(Vec<i64>);
 #[derive(Debug, Clone, Default, PartialEq, Eq, Hash)]
 pub struct LeastFirst(Vec<i64>);
 
-/// Returns whether a dequeue's result `ret` is consistent with the message `taken`. An unknown result fits any message.
+/// Returns whether a dequeue's recorded result `ret` matches `taken`, which is what the model dequeued. An unknown result always does.
 fn fits(ret: Option<&QueueReturn>, taken: Option<i64>) -> bool {
     !matches!(ret, Some(QueueReturn::Message(told)) if *told != taken)
 }

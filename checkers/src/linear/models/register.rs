@@ -1,6 +1,6 @@
-//! Two models of registers for linearizability checks. [`CasRegister`] supports read, write and compare-and-set. It is used to
-//! verify the certificates of the checker [`Linearizable`](crate::Linearizable). A certificate proves that a history is linearizable.
-//! [`VersionedRegister`] has the same operations, and a version number that counts its writes.
+//! Two models of registers for linearizability checks. [`CasRegister`] supports read, write and compare-and-set. The checker
+//! [`Linearizable`](crate::Linearizable) produces certificates, which prove that a history is linearizable. `CasRegister` is used
+//! to verify them. [`VersionedRegister`] has the same operations. It also has a version number that counts its writes.
 
 use history::{
     Register, Span,

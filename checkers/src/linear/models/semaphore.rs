@@ -9,8 +9,8 @@ use crate::linear::{Calls, Model, Object, once};
 
 /// A number of permits that clients acquire and release. A client may release permits that another client acquired, but never
 /// more permits than are currently taken. As with a [`Mutex`](super::Mutex), it is unknown which release belongs to which acquire.
-/// Removing a release without its acquire, or the reverse, could make a legal history illegal. So the checker may not remove any
-/// call to shorten a witness (the calls that prove a violation).
+/// Removing a release without its acquire, or the reverse, could make a legal history illegal. So the checker must never shorten
+/// a witness (the calls that prove a violation) by removing calls.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub struct Permits {
     all: u64,

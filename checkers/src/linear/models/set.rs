@@ -14,8 +14,9 @@ use crate::linear::{
 
 /// A set that only grows. A read returns all elements, each once.
 ///
-/// A witness is a set of calls that proves a violation. When a witness is shrunk, the additions of an element may be dropped if
-/// no remaining read saw the element. This is safe because any legal order puts all remaining reads before these additions.
+/// The checker reports a violation with a witness: a few calls that prove it. When the checker shrinks a witness, it may drop the
+/// additions of an element that no remaining read saw. This is safe: a read after such an addition would have seen the element,
+/// so any legal order puts all remaining reads before the dropped additions.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Hash)]
 pub struct Elements(BTreeSet<i64>);
 

@@ -9,8 +9,8 @@ use crate::linear::{
     Calls, Marks, Model, Names, Object, Problem, distinct::Decision, once, shortcut,
 };
 
-/// A stack: last in, first out. The rules for removing calls from a witness (the calls that prove a violation) are the same as
-/// for queues: see the comment at the top of `queue.rs`, which defines [`Fifo`](super::Fifo).
+/// A stack: last in, first out. The checker shrinks a witness (the calls that prove a violation) by removing calls from it. The
+/// rules for this are the same as for the queue model [`Fifo`](super::Fifo): see the comment at the top of `queue.rs`.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Hash)]
 pub struct LastInFirstOut(Vec<i64>);
 

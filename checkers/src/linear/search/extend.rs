@@ -1,5 +1,5 @@
 //! One step of the linearizability search: finds the configurations that follow when one more open call takes effect. The parent
-//! module explains configurations, and when a call is due, used or free.
+//! module defines the term *configuration*, and the terms *due*, *used* and *free* for calls.
 
 use smallvec::SmallVec;
 

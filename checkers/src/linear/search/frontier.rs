@@ -1,5 +1,6 @@
 //! The frontier of the linearizability search: a set of configurations in which none dominates another. The search moves from one
-//! frontier to the next. The parent module defines the terms: configuration, domination, slot, and free, used or due call.
+//! frontier to the next. The parent module defines the terms configuration, domination and slot. It also explains when a call is
+//! free, used or due.
 
 use super::NONE;
 
@@ -19,7 +20,7 @@ pub(super) struct Frontier {
     rows: Vec<u64>,
     /// The state of each row; [`NONE`] if the row was dominated.
     pub(super) states: Vec<u32>,
-    /// For each row, its trail: the calls that led to this configuration.
+    /// For each row, the number that identifies its trail. A trail is the sequence of calls that led to a configuration.
     pub(super) trails: Vec<u32>,
     /// For each row: the next row with the same state, or [`NONE`]. The rows of each state thus form a linked list, whose first
     /// row is `heads[state]`.

@@ -1,4 +1,5 @@
-//! Decides linearizability for anything with a [`Model`]. The search is sound and complete until its budget is used up.
+//! Decides linearizability for anything with a [`Model`]. The search is sound and complete, except that it gives up without a
+//! decision if its budget is used up.
 //!
 //! The method is just-in-time linearization (Lowe, "Testing for linearizability", 2017, section 5). The search goes through the
 //! events of the history and keeps every *configuration* that is still possible: a state of the model, and the set of open calls
@@ -36,12 +37,12 @@
 //!
 //! Calls of unknown outcome stay open forever, and often several of them can explain the same result. So many configurations
 //! may remain even after these rules, and most of them are unlikely to be what really happened. The search therefore starts with a
-//! bounded *width*: if there are too many configurations, it only follows those that used the fewest calls of unknown outcome
+//! bounded *width*: if there are too many configurations, it follows just those that used the fewest calls of unknown outcome
 //! (a beam search). If this search finds an order, the order is valid. If all the configurations that it follows reach a dead
 //! end, the search is repeated with a larger bound, and finally without a bound.
 //!
 //! Representation: each open call has a slot, which is reused after the call has returned. Identical calls form a *class*. A
-//! configuration is a row of words, `free | used | counts`. The first two parts are bit masks of the free and the used slots.
+//! configuration is a row of `u64`s, `free | used | counts`. The first two parts are bit masks of the free and the used slots.
 //! `counts` says, for each class, how many calls of unknown outcome were used. States are numbered, and transitions are cached.
 
 mod extend;

@@ -8,6 +8,7 @@ use super::{
     NONE,
 };
 
+/// The cache entry for a transition that has not been computed yet.
 const UNASKED: u32 = u32::MAX - 1;
 /// The largest number of classes for which transitions are cached.
 const REMEMBERED_CLASSES: usize = 512;
@@ -17,8 +18,8 @@ pub(super) struct States<'a, M: Model> {
     problem: &'a Problem<M>,
     pub(super) states: Vec<M>,
     numbers: FastMap<M, u32>,
-    /// The transitions: one row for each state, with the number of the next state for each class. Empty if there are too many
-    /// classes.
+    /// The cached transitions, as a table with a row for each state and a column for each class. An entry is the number of the next
+    /// state. The table is empty if there are too many classes.
     next: Vec<u32>,
     remembers: bool,
 }

@@ -26,7 +26,7 @@ use super::{
 pub(super) enum Used {
     /// The open call that occupies this slot of the search.
     Slot(u32),
-    /// One of the calls of unknown outcome in this class of identical calls.
+    /// Any one call of this class. A class is a group of identical calls; only those with an unknown outcome are meant here.
     Class(u32),
 }
 
@@ -36,9 +36,9 @@ const CLASS: u32 = 1 << 31;
 struct Step {
     /// The previous step, or [`NONE`].
     before: u32,
-    /// The number of a call, or the number of a class with the flag [`CLASS`].
+    /// The number of a call. If the flag [`CLASS`] is set, the other bits are the number of a class instead.
     what: u32,
-    /// The return at which the step was decided.
+    /// The return event at which the search applied this step.
     at: u32,
 }
 
@@ -46,7 +46,7 @@ struct Step {
 #[derive(Default)]
 pub(super) struct Trails {
     steps: Vec<Step>,
-    /// The return that is being processed.
+    /// The return event that the search is processing.
     pub(super) now: u32,
 }
 
@@ -113,8 +113,9 @@ impl Trails {
         Some(order)
     }
 
-    /// Returns the calls of a trail, each with the return at which the search applied it. Some steps name a class of identical
-    /// calls of unknown outcome instead of a single call. The calls of each class are assigned to these steps in order of invocation.
+    /// Returns the calls of a trail, each with the return event at which the search applied it. Some steps do not name a single
+    /// call, but a class of identical calls of unknown outcome. The calls of each class are assigned to these steps in order of
+    /// invocation.
     fn trail<M: Model>(self, problem: &Problem<M>, last: u32) -> Vec<(u32, u32)> {
         let mut trail = Vec::new();
         let mut at = last;

@@ -13,6 +13,7 @@ use rand_pcg::Pcg64Mcg;
 use super::Streams;
 use crate::{Budget, Checker, Verdict, oracle::cases};
 
+/// A variant of the simulated broker. `Honest` is correct, and each other variant has one bug.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Twin {
     Honest,
@@ -200,6 +201,7 @@ fn history(seed: u64, twin: Twin, lossy: bool) -> History<Log> {
                 moment,
             });
         };
+        // `adrift` holds the calls that timed out before they reached the broker. Such a call may still arrive later.
         if !adrift.is_empty() && rng.random_bool(0.05) {
             let (late, call) = adrift.swap_remove(rng.random_range(0..adrift.len()));
             broker.act(late, &call);

@@ -1,4 +1,4 @@
-//! Checks the reads of one list for violations that can be proved without a cycle of transactions:
+//! Examines the reads of one list. Looks for the violations whose proof needs no cycle of transactions:
 //! - a read contradicts the order of the elements;
 //! - a read shows only a part of a transaction;
 //! - a read shows an element that the reader itself appends only later;
@@ -85,7 +85,7 @@ impl<'h> Lists<'h> {
         strays
     }
 
-    /// Returns the append to this list that precedes the append of `writer` in the same transaction.
+    /// Takes an append, `writer`, and returns the previous append to this list by the same transaction.
     pub(super) fn earlier(
         &self,
         table: &Table<'h>,
@@ -104,8 +104,9 @@ impl<'h> Lists<'h> {
         (!writer.ambiguous).then_some((*value, writer))
     }
 
-    /// Finds elements in a read that the reader itself appended. The reader's earlier appends were already removed from the end
-    /// of the read. So any element found here is a violation: either the reader appends it only later, or it occurs twice.
+    /// Searches a read for elements that the reader itself appends. The reader's earlier appends were already removed from the end
+    /// of the read. So any element found here is a violation: either the reader appends it after the read, or the read contained
+    /// it twice.
     pub(super) fn own(
         &self,
         table: &Table<'h>,

@@ -32,10 +32,10 @@ pub(super) fn entry(kind: CycleKind, tier: Tier, row: Row) -> Entry {
         (G0, Realtime) => row(
             "G0-realtime",
             "writes against real time",
-            "a write was ordered before an older one, which had been acknowledged before the newer one began",
+            "a write was ordered before another, although it began after the other had been acknowledged",
             "T1: append x 1, ends · T2: append x 2 · T3: r x → [2 1]",
             SI_REALTIME,
-            "timestamps of clocks that disagree; merges after a partition",
+            "timestamps from clocks that disagree; merges after a partition",
             CLOCKS,
         ),
         (G1c, Plain) => row(
@@ -59,7 +59,7 @@ pub(super) fn entry(kind: CycleKind, tier: Tier, row: Row) -> Entry {
         (G1c, Realtime) => row(
             "G1c-realtime",
             "effect before its cause",
-            "a transaction saw the effect of another transaction that began only after the first had ended",
+            "a transaction saw the effect of another transaction that began only after the reader had ended",
             "T1: r x → [1], ends · T2: append x 1",
             SI_REALTIME,
             "a client that silently retries a call; answers attributed to the wrong call",

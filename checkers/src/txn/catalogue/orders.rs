@@ -1,5 +1,5 @@
-//! The rows of the anomaly catalogue for histories in which no order of the transactions explains the reads. Unlike other
-//! anomalies, these cannot be proven by a single cycle of dependencies.
+//! The rows of the anomaly catalogue for histories in which no order of the transactions explains the reads. The anomalies in
+//! these rows cannot be proven by a single cycle of dependencies.
 
 use super::{Entry, Level::*, Row, Rule, Tier, Tier::*};
 

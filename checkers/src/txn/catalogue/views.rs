@@ -10,7 +10,7 @@ pub(super) fn entry(view: View, row: Row) -> Entry {
         View::Monotonic => row(
             "view-order",
             "contradictory views",
-            "what transactions saw, and then kept seeing, fits no order of commits",
+            "no order of commits explains the reads, if a transaction keeps seeing what it has seen",
             "T1: w x 1, w y 1 · T2: w x 2, w y 2 · T3: r x → 1, r y → 2 · T4: r x → 2, r y → 1",
             &[MonotonicAtomicView],
             "writes applied key by key in different orders on different replicas",
@@ -28,7 +28,7 @@ pub(super) fn entry(view: View, row: Row) -> Entry {
         View::SessionMonotonic => row(
             "session-view-order",
             "views against the order of sessions",
-            "what transactions saw, and then kept seeing, fits no order of commits that preserves session order",
+            "no order of commits that preserves session order explains the reads, if a transaction keeps seeing what it has seen",
             "process 1: w x 1, w y 1, then w x 2, w y 2 · T3: r x → 2, r y → 1",
             &[StrongSessionReadCommitted],
             "writes of a session that overtake each other on their way to a replica",
@@ -46,7 +46,7 @@ pub(super) fn entry(view: View, row: Row) -> Entry {
         View::Pram => row(
             "pram-violation",
             "session seen out of its order",
-            "a session saw a transaction of another session but missed an earlier write of that session, or a session missed a write that it had seen before",
+            "a session saw another session's transaction but missed that session's earlier write, or missed a write that it had seen before",
             "process 1: w x 1, then w y 1 · process 2: r y → 1, then r x → nothing",
             &[Level::Pram],
             "replication that does not keep the order of a client's writes; a session that changes replicas",

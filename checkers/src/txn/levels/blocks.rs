@@ -6,7 +6,8 @@ use history::{History, Outcome, Txn, TxnOp};
 use super::{Does, Small, put};
 use crate::txn::executions::Saw;
 
-/// Calls `try_order` with each permutation of the given transactions, until `try_order` returns true.
+/// Calls `try_order` with each permutation of the given transactions, until `try_order` returns true. The first `from`
+/// transactions keep their places. Returns whether `try_order` returned true.
 pub(in crate::txn) fn orders(
     of: &mut Vec<usize>,
     from: usize,
@@ -23,7 +24,8 @@ pub(in crate::txn) fn orders(
     })
 }
 
-/// Returns the elements that a transaction leaves in a key.
+/// Returns the block of a transaction for one key. If `lists` is true, the keys hold lists, and the block has all elements that
+/// the transaction appends. Otherwise the keys are registers, and the block has only the last value that the transaction writes.
 pub(in crate::txn) fn block(txn: &Small, key: usize, lists: bool) -> Saw {
     let mut block = Saw::new();
     for (k, does) in &txn.steps {
@@ -228,8 +230,8 @@ pub(super) fn read_uncommitted(history: &History<Txn>, txns: &[Option<Small>]) -
     if any_torn || txns.iter().flatten().any(impossible) {
         return Some(false);
     }
-    // A transaction that did not commit needs no place in the order. Reads that saw it were dirty reads, which this level
-    // allows.
+    // A transaction that did not commit needs no place in the order. Reads that saw its appends were dirty reads, which read
+    // uncommitted allows.
     Some(any_commit(txns, |committed| {
         let mut all: Vec<usize> = committed.iter().map(|(i, _)| *i).collect();
         let small = |i: usize| txns[i].as_ref().expect("a committed transaction");

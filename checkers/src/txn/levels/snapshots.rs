@@ -11,8 +11,9 @@ struct Snapshots<'a> {
 }
 
 impl Snapshots<'_> {
-    /// Returns whether the remaining transactions can be ordered. For each open transaction, `began` has the versions that the
-    /// keys had when the transaction began.
+    /// Returns whether the remaining transactions can be ordered. `done` has a bit for each transaction that has committed, and
+    /// `at` has the current version of each key. `began` lists the transactions that have started but not committed, each with
+    /// the versions that the keys had at its start.
     fn explain(
         &self,
         done: u32,
@@ -77,7 +78,8 @@ fn reads_fit(txn: &Small, store: &Store, lists: bool) -> bool {
     })
 }
 
-/// Returns whether some order of starts and commits explains the transactions.
+/// Returns whether some order of starts and commits explains the transactions. `before(a, b)` says whether transaction `a` must
+/// commit before `b` starts. `lists` says whether the keys hold lists or registers.
 pub(super) fn snapshot(
     txns: &[Option<Small>],
     lists: bool,

@@ -82,7 +82,7 @@ impl Why {
     }
 }
 
-/// The accesses of a transaction to a key.
+/// A summary of how one transaction accessed one key.
 #[derive(Debug, Clone, Copy)]
 struct Part {
     txn: u32,
@@ -170,7 +170,7 @@ impl<'a> Events<'a> {
         events
     }
 
-    /// Returns whether edges with a label count as known constraints.
+    /// Returns whether edges with this label count as known constraints.
     pub(super) fn counts(&self, label: Label) -> bool {
         label.bit() & self.labels != 0
     }
@@ -204,7 +204,7 @@ impl<'a> Events<'a> {
     }
 
     /// Returns the transaction of an event, and whether the event is a commit. In a serial order, the flag is always false,
-    /// because transactions have no separate commit events.
+    /// because transactions have no separate commit events. Returns `None` if the event does not belong to a transaction.
     pub(super) fn whose(&self, event: u32) -> Option<(u32, bool)> {
         let txns = self.txns();
         match self.rule {

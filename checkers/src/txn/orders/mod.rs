@@ -40,7 +40,7 @@ const LEVELS: [(Rule, Tier, Level); 6] = [
     (Rule::Snapshots, Tier::Plain, Level::SnapshotIsolation),
 ];
 
-/// The largest number of transactions in a history for which [`proof`] tries to explain why there is no order.
+/// A limit on the size of a history, in transactions. For a larger history, [`proof`] does not try to explain why there is no order.
 const PROVED: usize = 48;
 
 /// A set of transactions whose results cannot be explained by any order that a level allows.
@@ -106,8 +106,8 @@ pub(super) fn strict(seen: &Seen<'_>, steps: u64) -> Option<Strict> {
 }
 
 /// Searches for the orders that the levels require. `strict` is the result for the strongest level, if it is already known.
-/// `skip` returns whether a level is known to be violated or cannot be judged. If `asked` is false, levels that need a search
-/// remain undecided. `steps` limits each search.
+/// `skip` returns true for a level that is known to be violated, and for a level that cannot be judged. If `asked` is false, no
+/// search is run, and the levels that need one remain undecided. `steps` limits each search.
 pub(super) fn find(
     seen: &Seen<'_>,
     steps: u64,

@@ -13,9 +13,9 @@ use crate::txn::{graph::Label, views::Seen};
 /// has two events: its beginning and its commit.
 #[derive(Debug, Clone, PartialEq)]
 pub(in crate::txn) struct Fact {
-    /// The earlier event: its transaction, and whether the event is a commit (always false in a serial order). `to` is the later
-    /// event.
+    /// The earlier event: its transaction, and whether the event is a commit (always false in a serial order).
     pub(super) from: (u32, bool),
+    /// The later event, in the same form.
     pub(super) to: (u32, bool),
     pub(super) because: Because,
 }
@@ -50,7 +50,7 @@ pub(in crate::txn) enum Line {
 #[derive(Debug, Clone, PartialEq)]
 pub(in crate::txn) struct Proof(pub(super) Vec<Line>);
 
-/// A fact and its reasons.
+/// A fact and its reasons. `rests` has the indices of the known facts on which this fact depends.
 struct Known {
     arc: Arc,
     because: Because,
@@ -67,7 +67,7 @@ struct Prover<'a> {
 const DEEPEST: usize = 6;
 
 impl Proof {
-    /// Returns the proof; `None` if it needs too many assumptions.
+    /// Returns the proof, or `None` if its assumptions would be nested more than `DEEPEST` levels deep.
     pub(super) fn of(events: &Events<'_>, seen: &Seen<'_>) -> Option<Self> {
         let mut prover = Prover {
             events,

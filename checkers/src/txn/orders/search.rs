@@ -72,7 +72,7 @@ struct Decision {
     txns: SmallVec<[u32; 3]>,
 }
 
-/// The number that stands for any arc that was known from the beginning.
+/// A placeholder for a position in `Search::added`. It marks an arc that was known before the search, and so is not in that list.
 const KNOWN: u32 = u32::MAX;
 
 pub(super) struct Search<'e> {
@@ -216,9 +216,9 @@ impl<'e> Search<'e> {
         }
     }
 
-    /// Returns the events that would have to move after `from` if the arc `from → to` were added. These are the events that are
-    /// reachable from `to` (including `to`) and currently come before `from`. If `from` itself is reachable from `to`, the arc
-    /// would close a cycle, and the function returns the reason.
+    /// Returns the events that would need a new position, later than `from`, if the arc `from → to` were added. These are the
+    /// events that are reachable from `to` (including `to`) and currently come before `from`. If `from` itself is reachable from
+    /// `to`, the arc would close a cycle, and the function returns the reasons for the other arcs of this cycle.
     fn reach(&mut self, (from, to): Arc) -> Result<Result<Vec<u32>, Reason>, Stop> {
         if self.holds((from, to)) {
             return Ok(Ok(Vec::new()));

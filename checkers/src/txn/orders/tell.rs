@@ -1,5 +1,5 @@
-//! Writes the explanation for a set of transactions whose reads are impossible in every order. The explanation is a proof, put
-//! into English sentences.
+//! Explains why no order of a set of transactions fits the values that they read. The explanation is a proof, put into English
+//! sentences.
 
 use super::{
     Disorder,
@@ -16,7 +16,7 @@ use crate::{
 };
 
 impl Teller<'_> {
-    /// Returns the finding for transactions that have no valid order.
+    /// Returns the finding for transactions that have no valid order. `who` lists these transactions.
     pub(in crate::txn) fn disorder(&self, disorder: &Disorder, who: &[u32]) -> Finding {
         let words = Words {
             teller: self,
@@ -170,7 +170,7 @@ impl Words<'_> {
         }
     }
 
-    /// Describes a choice between two orders, before the proof assumes one of them.
+    /// Describes a choice between two orders. The next sentence of the proof assumes one of the two.
     fn choice(&self, why: Why) -> String {
         match why {
             Why::Read {

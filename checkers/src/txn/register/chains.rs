@@ -1,7 +1,7 @@
 //! Infers additional constraints on the order of a register's versions, for snapshot isolation and stronger levels. At these
 //! levels, no transaction replaces a version that it did not see. So if a transaction read a version and then wrote, its new
-//! version comes directly after the one that it read. Versions that follow each other in this way form a *chain*, and are its
-//! *links*. No other version comes between the links of a chain.
+//! version comes directly after the one that it read. Versions that follow each other in this way form a *chain*. Each of
+//! these versions is a *link* of the chain. No other version comes between the links of a chain.
 //!
 //! The chain that begins with the initial value comes before all others. If session order or real time puts a link of chain A
 //! before a link of chain B, then all of A comes before all of B. The dependency graph then gets an edge from each transaction
@@ -17,7 +17,7 @@ use crate::txn::{
 
 /// Versions that directly follow each other.
 struct Chain {
-    /// The writer of the first version; `NOBODY` if it is the initial value.
+    /// The writer of the first version; `NOBODY` if that version is the initial value.
     first: u32,
     /// The last version.
     last: u32,
@@ -148,7 +148,7 @@ impl Registers {
         by_late.sort_unstable_by_key(|chain| chain.late);
         for chain in chains {
             let from = by_late.partition_point(|later| later.late <= chain.known);
-            // Skip transitive edges: if `chain` comes before L1 and L1 comes before L2, then `chain` needs no edge to L2.
+            // Skip transitive edges: if `chain` comes before a chain B, and B before a chain C, then `chain` needs no edge to C.
             let mut known = u32::MAX;
             for later in &by_late[from..] {
                 if later.late > known {

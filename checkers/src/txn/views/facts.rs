@@ -1,9 +1,10 @@
-//! Collects the facts that are needed to check the isolation levels below snapshot isolation. For each committed transaction,
-//! records its position in its session, its writes, and its reads of values from other transactions. Each read names the writer
-//! of its value. For each key, records the transactions that wrote the key, grouped by session.
+//! Collects the facts that are needed to check the isolation levels below snapshot isolation. The facts are:
+//! - For each committed transaction: its position in its session, its writes, and its reads of values that other transactions
+//!   wrote. Each read names the writer of its value.
+//! - For each key: the transactions that wrote the key, grouped by session.
 //!
-//! A session is a client process. It ends with the first call whose outcome is unknown. Collecting the facts takes O(n) time for n
-//! steps of transactions.
+//! A session is a client process. A process makes no further calls after a call whose outcome is unknown. Collecting the facts takes
+//! O(n) time, where n is the number of steps (reads and writes) in all transactions.
 
 use super::super::{
     fractured::Versions,
@@ -38,7 +39,7 @@ pub(super) struct Writer {
     version: u32,
 }
 
-/// The writers of one key in one session.
+/// The writers of one key in one session. They are the consecutive entries `from..to` of `Facts::writers`.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Run {
     pub(super) session: u32,
@@ -50,7 +51,7 @@ pub(super) struct Run {
 /// the reader.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Sight {
-    /// The reader sees the writer, or nothing is known.
+    /// The reader sees the writer, or the history does not show whether it does.
     Fine,
     /// The reader does not see the writer: it read a version that is older than the writer's in every possible order.
     Missed,
@@ -177,8 +178,8 @@ impl Facts {
         self.writes.all.append(&mut writes);
     }
 
-    /// Groups the writers by key, session and position. A counting sort by key is enough, because the transactions are visited
-    /// session by session, in order.
+    /// Sorts the writers by key, then by session, and then by position in the session. A counting sort by key is enough, because
+    /// the transactions are visited session by session, in order.
     fn find_writers(&mut self, keys: usize) {
         let mut starts = vec![0u32; keys + 1];
         for write in &self.writes.all {
@@ -242,14 +243,14 @@ impl Facts {
         self.runs.row(key)
     }
 
-    /// Returns the last writer of a key in a session, up to a position.
+    /// Returns the last writer in `run` whose position in its session is at most `upto`.
     pub(super) fn latest(&self, run: &Run, upto: u32) -> Option<Writer> {
         let writers = &self.writers[run.from as usize..run.to as usize];
         let until = writers.partition_point(|writer| writer.place <= upto);
         Some(writers[until.checked_sub(1)?])
     }
 
-    /// Returns the first writer of a key in a session after a position.
+    /// Returns the first writer in `run` whose position in its session is greater than `after`.
     pub(super) fn next(&self, run: &Run, after: u32) -> Option<Writer> {
         let writers = &self.writers[run.from as usize..run.to as usize];
         let until = writers.partition_point(|writer| writer.place <= after);

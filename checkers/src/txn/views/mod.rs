@@ -1,10 +1,11 @@
-//! Judges the isolation levels that only restrict what a transaction must have seen: read committed and read atomic (each
-//! with or without session guarantees), PRAM, causal consistency and prefix consistency.
+//! Judges the isolation levels that are defined solely by which writes a transaction must see. These are read committed and read
+//! atomic (each with or without session guarantees), PRAM, causal consistency and prefix consistency.
 //!
 //! All these levels have the same form (Biswas & Enea, "On the complexity of checking transactional consistency", OOPSLA 2019).
-//! There must be an order of all commits that respects the order of each session, and in which every writer comes before its
-//! readers. This order must also satisfy a rule: *if T3 read the value that T1 wrote to x, and T2 also wrote x, and T3 should see
-//! T2, then T2 comes before T1*. The levels differ only in how they define "should see". Each level has its own file.
+//! It must be possible to put all committed transactions in one order. This order must respect the order of each session, and the
+//! writer of a value must come before the readers of that value. The order must also satisfy a rule: *if T3 read the value that T1
+//! wrote to x, and T2 also wrote x, and T3 should see T2, then T2 comes before T1*. The levels differ only in how they define
+//! "should see". Each level has its own file.
 //!
 //! The module `facts` collects the reads and writes. The file of each level finds that level's *ties*. A tie is a constraint
 //! "T2 comes before T1" that follows from the rule. Then [`ties`] looks for a cycle, which proves that no order satisfies all
@@ -12,9 +13,9 @@
 //!
 //! The check is **sound and complete** for registers if each value is written once per key. Prefix consistency is an exception:
 //! deciding it for registers is NP-complete, so the check is sound, but misses some violations. For lists, the order of versions
-//! is known, so the check is complete for all levels. There is one limit: for read committed, read atomic and PRAM, a reader of a
-//! list counts as having seen only the transaction that appended the last element. The earlier elements count as part of the
-//! version that this transaction wrote.
+//! is known, so the check is complete for all levels. Lists have one limitation, at read committed, read atomic and PRAM. At
+//! these levels, the reader of a list counts as having seen only one transaction: the one that appended the last element. The
+//! earlier elements count as part of the version that this appending transaction wrote.
 //!
 //! The check takes O(n·k) for n steps in k sessions. If the history satisfies all levels, one search for cycles is enough.
 
@@ -151,7 +152,7 @@ impl Breach {
     }
 }
 
-/// The input of the search.
+/// The input of the search for violations: a history's transactions and their dependency graph.
 #[derive(Clone, Copy)]
 pub(super) struct Seen<'a> {
     pub(super) table: &'a Table<'a>,
@@ -160,7 +161,7 @@ pub(super) struct Seen<'a> {
     pub(super) graph: &'a Graph,
 }
 
-/// The transactions that each transaction should have seen.
+/// The reads and writes of a history, and the ties that follow from what each transaction should have seen.
 pub(super) struct Ought {
     facts: Facts,
     ties: Ties,
@@ -184,8 +185,8 @@ impl Ought {
         Self { facts, ties, fine }
     }
 
-    /// Collects the ties if the history has registers, which can only be checked with ties. Returns `None` if there are only
-    /// lists. Lists often need no ties, because the dependency graph alone can prove that no write was missed (`lists_are_fine`).
+    /// Collects the ties if the history has registers, because registers cannot be checked without ties. Returns `None` otherwise.
+    /// Lists often need no ties, because the dependency graph alone can prove that no write was missed (`lists_are_fine`).
     pub(super) fn of_registers(seen: &Seen<'_>) -> Option<Self> {
         let registers = seen.table.kinds.contains(&Kind::Register);
         registers.then(|| Self::of(seen))

@@ -1,10 +1,10 @@
 //! Intersects the keys that one transaction (the *reader*) read with the keys that another transaction (a *source*) wrote. The
-//! sources are the transactions from which the reader read a value. The search iterates over the smaller of the two sets of keys.
+//! sources are the transactions from which the reader read a value. `each_shared` iterates over the smaller of the two key sets.
 
 use super::facts::{Facts, Read, Writer};
 use crate::txn::incident::NOBODY;
 
-/// The keys that a transaction read, each with the positions of its reads.
+/// The keys that a transaction read. For each key, it stores where the reads of that key are in the transaction's list of reads.
 #[derive(Default)]
 pub(super) struct Keys {
     sorted: Vec<(u32, u32)>,
@@ -48,7 +48,8 @@ pub(super) fn sources(reads: &[Read], reader: u32) -> Vec<(usize, u32)> {
     seen.into_iter().map(|(source, at)| (at, source)).collect()
 }
 
-/// Calls a function for each key that `source` wrote and the reader read. Passes the positions of the reads of this key.
+/// Calls `with` for each key that `source` wrote and the reader read. The arguments are `source` as a writer of this key, and
+/// the positions of the reader's reads of this key.
 pub(super) fn each_shared(
     facts: &Facts,
     source: u32,

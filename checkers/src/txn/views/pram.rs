@@ -18,7 +18,7 @@
 use super::{Ties, View, facts::Facts};
 use crate::txn::incident::NOBODY;
 
-/// Finds writes that a session saw and later did not see.
+/// Determines which writers each reader should see under PRAM, and records these constraints in `ties`.
 pub(super) fn find(facts: &Facts, ties: &mut Ties) {
     let mut seen = vec![0u32; facts.sessions.len()];
     for (session, txns) in facts.sessions.iter().enumerate() {

@@ -7,15 +7,15 @@
 //! value. *If T3 must see T2, then T2 comes before T1* (Biswas & Enea 2019). Burckhardt et al. 2015 call this level the global
 //! sequence protocol.
 //!
-//! The level can also be defined by dependencies. An anti-dependency leads from a read to the write that replaced the value.
+//! The level can also be defined by dependencies. An anti-dependency leads from a read of a value to the write that replaced it.
 //! A cycle is forbidden if each of its anti-dependencies comes directly after a session-order edge or a write-read edge
 //! (Bernardi & Gotsman, "Robustness against consistency models with atomic visibility", CONCUR 2016). The level excludes long
 //! forks and allows lost updates. Snapshot isolation differs only in that it excludes lost updates, too.
 //!
 //! The check is exact if the order of versions is known, as for lists. For registers, the problem is NP-complete, and the check
-//! only uses anti-dependencies that are certain. These have four sources: the initial value, a transaction that read a key and
-//! then wrote it, the constraints of causal consistency (ties), and the session order. The check is sound. It takes O(n) time
-//! for n reads and writes.
+//! uses only those anti-dependencies that are certain. These have four sources: the initial value, a transaction that read a key
+//! and then wrote it, the constraints of causal consistency (called ties), and the session order. So for registers the check may
+//! miss a violation, but every violation that it reports is real. It takes O(n) time for n reads and writes.
 
 use super::{
     Tie,

@@ -1,13 +1,14 @@
 //! Checks the isolation level *read atomic*, taking sessions into account. A transaction must see either all writes of another
-//! transaction or none. It must also see the earlier writes of its own session.
+//! transaction or none. It must also see the earlier writes of its own session. A session is the sequence of one client's
+//! transactions.
 //!
 //! Formally, there must be a commit order that keeps the order of each session and obeys the following rule. Suppose that T1 and
 //! T2 both wrote x, and that T3 read T1's value. *If T3 read something from T2, or comes after T2 in the same session, then T2
 //! commits before T1* (Biswas & Enea 2019). Without sessions, this is the definition of Bailis et al. 2014, 3.1.
 //!
 //! Among the transactions that precede T3 in its session, only the last writer of x needs to be checked: the order of the session
-//! already puts all earlier writers before it. This last writer is found by a look-up. Like the check for read committed, this
-//! check takes O(n^1.5) time for n reads and writes (Møldrup & Pavlogiannis 2025, section 3).
+//! already puts all earlier writers before the last one. This last writer is found by a look-up. Like the check for read committed,
+//! this check takes O(n^1.5) time for n reads and writes (Møldrup & Pavlogiannis 2025, section 3).
 
 use super::{
     Ties, View,
@@ -15,7 +16,7 @@ use super::{
     overlap::{Keys, each_shared, sources},
 };
 
-/// Finds transactions whose writes the reader saw only in part.
+/// Finds transactions whose writes the reader saw only in part. Records the resulting constraints on the commit order in `ties`.
 pub(super) fn find(facts: &Facts, reader: u32, keys: &Keys, ties: &mut Ties) {
     let reads = facts.reads(reader);
     for (seen_at, source) in sources(reads, reader) {

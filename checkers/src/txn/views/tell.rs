@@ -1,5 +1,5 @@
-//! Explains violations of the isolation levels from read committed to prefix consistency. The text says which transaction a
-//! reader should have seen and why, and which value the reader got instead.
+//! Explains violations of the isolation levels from read committed to prefix consistency. The text says whose write a reading
+//! transaction (the *reader*) should have seen and why, and which value the reader got instead.
 
 use std::collections::VecDeque;
 
@@ -18,8 +18,8 @@ use crate::{
     },
 };
 
-/// Returns the path of dependencies that shows why a reader should see a writer. `tie` is the ordering constraint that names the
-/// two transactions.
+/// Returns the path of dependencies that shows why a reader should see a writer. Both are taken from the ordering constraint `tie`:
+/// the writer is `tie.from`, and the reader is `tie.reader`.
 pub(super) fn hops(facts: &Facts, tie: &Tie) -> Vec<Hop> {
     let Tie {
         from, reader, why, ..
@@ -92,7 +92,7 @@ fn by_anything(facts: &Facts, from: u32, reader: u32) -> Vec<Hop> {
 }
 
 impl Teller<'_> {
-    /// Returns the finding for a violation.
+    /// Returns the finding for a violation. `who` lists the transactions that prove the violation.
     pub(in crate::txn) fn breach(&self, breach: &Breach, who: &[u32]) -> Finding {
         let names = Names { teller: self, who };
         let mut sentences: Vec<String> = breach.links.iter().map(|l| names.link(l)).collect();

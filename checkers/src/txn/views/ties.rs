@@ -39,7 +39,9 @@ pub(in crate::txn) struct Tie {
 /// All ties that were found.
 #[derive(Debug, Default)]
 pub(super) struct Ties {
+    /// The ties that order two transactions.
     pub(super) ties: Vec<Tie>,
+    /// The ties whose `to` is `NOBODY`. Each of them is a violation on its own.
     pub(super) missed: Vec<Tie>,
 }
 
@@ -285,7 +287,7 @@ impl Layer<'_> {
         found.then_some(walk)
     }
 
-    /// Returns a walk as links between transactions, without the nodes that are not transactions.
+    /// Converts a walk to links between transactions. Skips the graph's auxiliary nodes (hubs), which are not transactions.
     fn links(&self, walk: &[(u32, Step)]) -> Vec<Link> {
         let mut links = Vec::new();
         let txn = |i: usize| self.graph.is_txn(walk[i % walk.len()].0 / 2);

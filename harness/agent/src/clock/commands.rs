@@ -32,8 +32,8 @@ use super::{
 const FIRST_LOOK: Duration = Duration::from_secs(15);
 /// The pause between two measurements while `probe` waits for a strobe to show a wrong time.
 const GLANCE: Duration = Duration::from_millis(2);
-/// The cap that `probe` applies to a strobe's period. `probe` waits up to two periods plus [`SLACK`] for the strobe to show a
-/// wrong time. The cap ensures that `probe` ends within five seconds.
+/// The longest period of a strobe that `probe` allows for. `probe` waits up to two periods plus [`SLACK`] for the strobe to show a
+/// wrong time. If the period is longer, the wait is computed from this value instead, so that `probe` ends within five seconds.
 const LONGEST_HALF: Duration = Duration::from_secs(1);
 /// The additional time that `probe` waits, in case the machine is busy.
 const SLACK: Duration = Duration::from_secs(2);
@@ -65,7 +65,7 @@ fn perform(args: &[OsString]) -> Result<String, String> {
         Some("apply") => apply(&options),
         Some("keep") => {
             let home = Home::of(options.name()?);
-            // The keeper gets its own session, so that it survives the end of the login.
+            // The keeper gets its own session, so that it keeps running after the login session that started it has ended.
             let _ = rustix::process::setsid();
             keep(&home).map_err(|e| format!("{}: {e}", home.name()))?;
             Ok(String::new())
@@ -211,7 +211,7 @@ fn apply(options: &Options) -> Result<String, String> {
         let same = other.name() == asked.name || other.keeper().is_none();
         if !same && other.asked().is_ok_and(|other| other.overlaps(&asked.aim)) {
             return Err(format!(
-                "{} already controls these clocks; undo it first",
+                "the fault {} already controls these clocks; undo it first",
                 other.name()
             ));
         }

@@ -47,7 +47,7 @@ pub(super) fn frozen(
 ) -> io::Result<Duration> {
     thread::scope(|scope| {
         let tracer = scope.spawn(|| {
-            // This makes short sleeps exact. If it fails, the sleeps are only longer.
+            // This makes short sleeps exact. A failure is harmless: the sleeps just take longer.
             let _ = rustix::thread::set_current_timer_slack(NonZeroU64::new(1));
             let until = Instant::now() + PATIENCE;
             loop {
@@ -180,7 +180,7 @@ impl Ice {
 
     fn thaw(self) {
         for (tid, signal) in self.held {
-            // This only fails for threads that were killed in the meantime.
+            // Detaching cannot fail unless the thread was killed in the meantime.
             let _ = request(libc::PTRACE_DETACH, tid, 0, signal as usize);
         }
     }
@@ -210,7 +210,7 @@ fn seize(tid: i32) -> io::Result<()> {
     request(libc::PTRACE_INTERRUPT, tid, 0, 0)
 }
 
-/// Makes a ptrace request whose arguments are only numbers.
+/// Makes a ptrace request. Its arguments are plain numbers, not pointers into our memory.
 fn request(what: libc::c_uint, tid: i32, address: usize, data: usize) -> io::Result<()> {
     // SAFETY: the requests made here write nothing to our memory.
     let result = unsafe { libc::ptrace(what, tid, address, data) };

@@ -1,8 +1,8 @@
 //! The keeper: a daemon that makes every process of a process tree see a wrong time. It scans the tree periodically, and changes
 //! the clocks of new processes, too. For a *strobe*, it also switches the clocks back and forth between two offsets.
 //!
-//! Each keeper has a directory, [`PLACE`]`/NAME`. It contains the request (`asked.json`), the identity of the keeper (`pid`: its
-//! process ID and start time), and its results (`done.json`).
+//! Each keeper has a directory, [`PLACE`]`/NAME`. The directory contains the request (`asked.json`), the keeper's process ID and
+//! start time (`pid`), and the keeper's results (`done.json`).
 //!
 //! The keeper ends when `asked.json` is deleted. If the processes were chosen by process ID instead of by a pid file, the keeper
 //! also ends when all of them have ended. It has no way to find a restarted process, which has a new ID.
@@ -264,8 +264,8 @@ impl Keeper {
             || self.asked.strobe.is_some())
     }
 
-    /// Forgets processes that have started another program (execve(2)). Starting a program restores the true time, so the
-    /// keeper must change the clocks of these processes again.
+    /// Forgets processes that have started another program (execve(2)). After that, a process sees the true time, so the
+    /// keeper must change its clock again.
     fn renounce(&mut self) {
         let vdso = &self.vdso;
         self.held

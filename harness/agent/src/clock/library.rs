@@ -6,27 +6,28 @@
 //! library lay ENVIRONMENT RUN          writes the file ENVIRONMENT, and a clock file with the right time beside it
 //! library set ENVIRONMENT MILLISECONDS writes an offset to the clock file; 0 makes the clock right again
 //! library follow ENVIRONMENT PID_FILE  checks that all processes of a system have loaded libfaketime
-//! library probe ENVIRONMENT PID_FILE   measures by how much their clock is wrong
+//! library probe ENVIRONMENT PID_FILE   measures by how much the clock of the system's processes is wrong
 //! library remove ENVIRONMENT           removes both files
 //! ```
 //!
 //! ENVIRONMENT is a file with environment variables. A process that is started with these variables loads libfaketime, which
-//! reads an offset from the clock file. PID_FILE names the first process of the system. RUN is the run of schism that owns the
-//! files.
+//! reads the clock's offset from a second file, the clock file. PID_FILE holds the id of the first process of the system under
+//! test. RUN is the run of schism that owns the two files.
 //!
 //! libfaketime has two builds, with and without a lock. Schism prefers the build with the lock. Without the lock, threads
-//! disturb each other's reads. In a Java virtual machine, one clock reading in a thousand then shows the true time.
+//! that read the clock concurrently disturb each other. In a Java virtual machine, one clock reading in a thousand then shows the
+//! true time.
 //!
 //! libfaketime reads the clock file whenever a process asks for the wall time (`FAKETIME_NO_CACHE`). So a new offset takes
-//! effect as soon as the new file is renamed into place. Without the file, processes see the true time. The monotonic clock and
-//! the time stamps of files do not change.
+//! effect as soon as `set` has replaced the clock file. If there is no clock file, processes see the true time. The monotonic
+//! clock and the time stamps of files do not change.
 //!
 //! # What it cannot do
 //! - Programs that read the clock without the C library, such as those in Go, do not see the change. [`follow`] recognises Go
 //!   programs by a section of their executable files.
 //! - Some programs hang when they start with libfaketime, such as Redis with jemalloc.
-//! - If a process with many threads forks a child, the child may hang when it asks for the time. This does not happen after the
-//!   child has started another program. Python's `multiprocessing` is affected.
+//! - If a process with many threads forks a child, the child may hang when it asks for the time. The risk ends once the child
+//!   executes another program. Python's `multiprocessing` is affected.
 //! - Clocks can have an offset, but no drift. libfaketime counts a drift from the start of each process. If a drift were turned on
 //!   later, each clock would first jump, by an amount that depends on how long its process has been running.
 //!
@@ -245,7 +246,7 @@ fn remove(environment: &Path) -> Result<String, String> {
         }
     }
     shared::remove(environment).map_err(|e| format!("/dev/shm: {e}"))?;
-    // This fails if another system still uses the directory.
+    // Remove the directory, too. That fails if another system still has files in it, so ignore the error.
     let _ = environment.parent().map(fs::remove_dir);
     Ok(String::new())
 }
@@ -316,8 +317,9 @@ fn is_go(program: &[u8]) -> bool {
 }
 
 /// Measures the clock of a system, and returns a text such as `5000 ms, give or take 0.4 ms (3 processes)`. If the clock file has
-/// a nonzero offset, two checks come first: all processes must have loaded libfaketime, and one of them must open the file while
-/// `probe` watches. If a check fails, returns the reason instead. Unlike a measurement, the reason does not begin with a number.
+/// a nonzero offset, two checks come first: all processes must have loaded libfaketime, and some process must open the clock
+/// file while `probe` watches it. If a check fails, returns the reason instead of a measurement. Unlike a measurement, the reason
+/// does not begin with a number.
 fn probe(environment: &Path, pid_file: &str) -> Result<String, String> {
     let tree = tree(pid_file)?;
     let clock = clock(environment);

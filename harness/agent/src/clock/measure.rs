@@ -73,8 +73,8 @@ impl Executable {
             return Err(io::Error::last_os_error());
         }
         let copy = Self { begin, length };
-        // SAFETY: the mapping has this length, is writable, and no other code has a pointer to it. Afterwards it is readable and
-        // executable. On aarch64, mprotect to PROT_EXEC also updates the instruction caches.
+        // SAFETY: the mapping has this length, is writable, and no other code has a pointer to it. After mprotect, it is readable
+        // and executable. On aarch64, mprotect to PROT_EXEC also updates the instruction caches.
         let result = unsafe {
             ptr::copy_nonoverlapping(image.as_ptr(), begin.cast(), length);
             libc::mprotect(begin, length, libc::PROT_READ | libc::PROT_EXEC)

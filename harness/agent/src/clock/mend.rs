@@ -20,8 +20,8 @@ use super::{
 const OWN_ACCORD: Duration = Duration::from_millis(500);
 /// The longest total wait for a keeper to end, including the time after it was killed.
 const DEATH: Duration = Duration::from_secs(5);
-/// The largest number of rounds. While some processes are mended, others may fork, and their children inherit the wrong clock.
-/// So several rounds may be necessary.
+/// The largest number of rounds. Each round searches for processes with a wrong clock, and mends them. Several rounds may be
+/// necessary, because a process may fork before it is mended, and its child inherits the wrong clock.
 const ROUNDS: usize = 50;
 
 /// The result of mending.
@@ -76,7 +76,8 @@ pub(super) fn mend(name: &str) -> Result<Mended, String> {
 pub(super) fn held(vdso: &Vdso, name: &str) -> Result<Vec<Victim>, String> {
     let mut held = Vec::new();
     for who in tree::all().map_err(|e| format!("/proc: {e}"))? {
-        // Skip a process that cannot be opened or read. The fault needs the same access, so it cannot have changed that clock.
+        // Skip a process whose memory cannot be opened or read. Changing a clock needs the same access, so the fault cannot have
+        // changed the clock of this process.
         let Ok(Some(victim)) = Victim::open(who) else {
             continue;
         };

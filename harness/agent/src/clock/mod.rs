@@ -19,10 +19,11 @@
 //! - `apply` starts a daemon, the *keeper*. The keeper replaces the code in a whole tree of processes, whatever language they are
 //!   written in ([`keeper`]).
 //! - `undo` ends the keeper and restores the original code ([`mend`]).
-//! - `probe` prints one clock error for all processes together, and `read` prints the error of each process ([`measure`]).
+//! - `probe` and `read` print how far the clocks are from the true time. `probe` prints one result for all processes together, and
+//!   `read` prints one for each process ([`measure`]).
 //! - `check` finds out whether clocks can be changed on this machine, by trying to change the clock of its own child process.
-//! - `library` skews clocks on machines where the vDSO cannot be changed. It only affects processes that are started with
-//!   libfaketime ([`library`]).
+//! - `library` skews clocks on machines where the vDSO cannot be changed. It affects a process only if the process was started
+//!   with libfaketime ([`library`]).
 //!
 //! # How exact it is
 //! The replacement code adds an offset in whole nanoseconds, and a drift with a resolution of 2⁻³². Once the keeper has changed a

@@ -17,7 +17,8 @@ use std::{ffi::CString, fs, io, os::unix::fs::PermissionsExt, path::Path};
 const COUNT: libc::c_uint = 1_000_000;
 const ALL: libc::c_uint = 0o666;
 
-/// Returns the name of both objects, without the leading `/`.
+/// Returns the name that both objects share, without the leading `/`. `environment` is the path of the file with the environment
+/// variables that make a server load libfaketime (see `library.rs`).
 fn name(environment: &Path) -> String {
     let name = environment.file_name().unwrap_or_default();
     format!("schism-clock-{}", name.to_string_lossy())
@@ -47,8 +48,8 @@ pub(super) fn make(environment: &Path) -> io::Result<()> {
     }
     // SAFETY: the semaphore is open, and nobody uses it.
     unsafe { libc::sem_close(made) };
-    // The memory has two counters, and the start times of four clocks, each in seconds and nanoseconds. A clock that has not
-    // started yet has 0 seconds and -1 nanoseconds.
+    // The memory holds two counters, followed by the start times of four clocks. Each start time consists of seconds and
+    // nanoseconds. A clock that has not started yet has 0 seconds and -1 nanoseconds.
     let [zero, none] = [0_i64, -1].map(i64::to_ne_bytes);
     let starts = [zero, none].concat().repeat(4);
     io::Write::write_all(

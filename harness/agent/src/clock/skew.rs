@@ -19,8 +19,8 @@ pub(super) const MOST_MILLISECONDS: i64 = 50 * 365 * 86_400_000;
 pub(super) const MOST_PPM: f64 = 500_000.0;
 
 impl Skew {
-    /// Creates a skew from command-line values: an offset in milliseconds, and a drift in parts per million that
-    /// starts at `base`.
+    /// Creates a skew from command-line values: an offset in milliseconds, and a drift in parts per million. The drift starts
+    /// at the time `base`.
     pub(super) fn new(milliseconds: i64, ppm: f64, base: i64) -> Self {
         #[expect(clippy::cast_possible_truncation, reason = "at most 2^31")]
         let rate = (ppm * 1e-6 * f64::from(1_u32 << 31) * 2.0).round() as i64;

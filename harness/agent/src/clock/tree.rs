@@ -1,6 +1,6 @@
 //! Finds the processes that a clock fault affects. These are the processes that were chosen by process ID or by pid file, and all
-//! their descendants. If one of these processes leads a session, all members of the session are affected, too. This rule finds
-//! orphans, because a process stays in its session after its parent has died.
+//! their descendants. If one of these processes leads a session, all members of the session are affected, too. The rule about
+//! sessions also catches orphaned descendants, because a process stays in its session after its parent has died.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -10,7 +10,7 @@ use std::{
 
 use serde::{Deserialize, Serialize};
 
-/// The identity of a process until the machine restarts. Process IDs are reused, but pairs of ID and start time are not.
+/// The identity of a process: its ID and its start time. Process IDs are reused, but this pair is unique until the machine restarts.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub(super) struct Identity {
     pub(super) pid: i32,

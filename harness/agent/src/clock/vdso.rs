@@ -1,8 +1,8 @@
 //! The vDSO: a small shared library that the kernel maps into every process, so that reading the time needs no system call. This
-//! module computes the patches to the vDSO that make a clock wrong, and recognises a patched vDSO.
+//! module computes the patches that make the vDSO return a wrong time. It also recognises a patched vDSO.
 //!
-//! There are two kinds of patch. The *shim* is replacement code for the clock functions, and is written into free space after
-//! the library. A *detour* overwrites the start of an original function with a jump into the shim.
+//! There are two kinds of patch. The *shim* is replacement code for the clock functions, and is written into free space at the end
+//! of the vDSO's mapping. A *detour* overwrites the start of an original function with a jump into the shim.
 //!
 //! The kernel gives the same image of the vDSO to all processes of one architecture, at different addresses. Schism never
 //! changes the image in its own process. That image is the reference: schism compares the images of other processes with it, and
@@ -129,7 +129,7 @@ impl Vdso {
             Some(state) if led > 0 && image[self.at..].starts_with(code) => {
                 Ok(Condition::Ours(state))
             }
-            _ if led > 0 => Err("its vDSO has a shim of another version of schism".into()),
+            _ if led > 0 => Err("its vDSO was patched by another version of schism".into()),
             _ if image[room.clone()] == self.image[room] => Ok(Condition::Pristine),
             state => Ok(Condition::Littered(state)),
         }
@@ -153,7 +153,7 @@ impl Vdso {
         &self.detours
     }
 
-    /// Returns the original bytes of the functions, which the detours overwrite.
+    /// Returns the original bytes that the detours overwrite at the start of each function.
     pub(super) fn originals(&self) -> Vec<Piece> {
         let original =
             |(from, jump): &Piece| (*from, self.image[*from..*from + jump.len()].to_vec());
@@ -165,13 +165,14 @@ impl Vdso {
         (self.at, self.image[self.room()].to_vec())
     }
 
-    /// Returns whether a thread at this position is inside a detour, or inside the instructions that a detour replaces.
+    /// Returns whether `at`, the position of a thread's next instruction, lies in the middle of a detour or of the instructions
+    /// that a detour replaces.
     pub(super) fn in_a_way_in(&self, at: usize) -> bool {
         let inside = |(from, jump): &Piece| *from < at && at < from + jump.len();
         self.detours.iter().any(inside)
     }
 
-    /// Returns whether a thread at this position is inside the shim.
+    /// Returns whether `at`, the position of a thread's next instruction, lies inside the shim.
     pub(super) fn in_shim(&self, at: usize) -> bool {
         self.room().contains(&at)
     }

@@ -1,8 +1,8 @@
 //! Skews the clock of one process, and later restores it.
 //!
 //! Processes read the time with code from the vDSO, a small library that the kernel maps into their memory. To make a clock
-//! wrong, schism writes replacement code there, the *shim*. Installing the shim pauses the process for a moment. Later changes
-//! only write new parameters, and normally do not pause the process (see [`shim`](super::shim)).
+//! wrong, schism writes replacement code there, the *shim*. Installing the shim pauses the process for a moment. To change the
+//! skew later, it is enough to write new parameters, which normally needs no pause (see [`shim`](super::shim)).
 //!
 //! Making the clock right again (mending) has two steps. First the original functions are restored, so that no thread enters the
 //! shim any more. A moment later, when all threads have left the shim, the shim itself is removed.

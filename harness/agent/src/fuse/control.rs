@@ -1,5 +1,5 @@
-//! Controls the FUSE filesystem that injects disk faults, while it is mounted. A client sends one line of JSON to the socket of
-//! the mount, and gets one line back.
+//! Controls a mount of the FUSE filesystem that injects disk faults. A client sends one line of JSON to the socket of the mount,
+//! and gets one line back.
 
 use std::{
     io::{self, BufRead, BufReader, Write},
@@ -38,7 +38,8 @@ pub(super) enum Request {
     Clear(Option<String>),
     /// Only return the statistics.
     Stats,
-    /// Prepare for unmounting: remove all rules, write all unsynced changes to the disk, and write later changes immediately.
+    /// Prepare for unmounting: remove all rules, and write all unsynced changes to the disk. From then on, write each new change
+    /// to the disk immediately.
     HoldNothing,
 }
 
@@ -48,7 +49,7 @@ pub(super) enum Request {
 pub(super) enum Answer {
     /// The effect of a power failure.
     Lost(Lost),
-    /// The statistics since the start.
+    /// The statistics since the filesystem was mounted.
     Stats(Stats),
     /// The request succeeded.
     Done,

@@ -20,7 +20,7 @@ use super::{
     survival::{Survive, survivors},
 };
 
-/// A file that is open, or has changes that the disk does not have.
+/// The content of a file. It is kept while the file is open, and while the file has changes that are not on the disk.
 pub(super) struct Content {
     image: Image,
     disk: File,
@@ -86,7 +86,7 @@ impl Content {
         self.image.unsynced().iter().map(Change::bytes).sum()
     }
 
-    /// Reads up to `len` bytes, or up to the end of the file.
+    /// Reads `len` bytes from the offset `at`. Returns fewer bytes if the file ends earlier.
     pub(super) fn read(&self, at: u64, len: usize) -> io::Result<Vec<u8>> {
         self.image
             .read(at, len, |at, out| read_at(&self.disk, at, out))
@@ -115,8 +115,8 @@ impl Content {
         Ok(bytes)
     }
 
-    /// Gives up on writing the unsynced changes, after a failed sync that will not be retried. Returns the number of bytes that
-    /// will not be written to the disk any more.
+    /// Gives up on writing the unsynced changes, after a failed sync that will not be retried. Returns the number of bytes in
+    /// these changes.
     pub(super) fn forget(&mut self) -> u64 {
         let bytes = self.held();
         self.image.forget();

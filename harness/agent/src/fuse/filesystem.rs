@@ -2,9 +2,9 @@
 //! request. Changes to names, modes, owners and times go to the disk immediately. Changes to the contents and sizes of files go
 //! to `state`, which keeps them in memory until a sync.
 //!
-//! The kernel sends each write to the filesystem immediately, but also keeps the data in its page cache. So data that was just
-//! written can be read again without a request. A memory mapping also sees data from write(2), which etcd's bbolt requires. The
-//! kernel itself checks permissions and locks.
+//! The kernel sends each write to the filesystem immediately, but also keeps the data in its page cache. So the kernel can serve
+//! a read of recently written data without asking the filesystem. Data from write(2) is also visible in a memory mapping of the
+//! file; bbolt, the storage engine of etcd, relies on this. Permissions and locks are checked by the kernel, not by the filesystem.
 //!
 //! This file is longer than most, because it implements one trait with a method for each request. Each method has only a few
 //! lines.
@@ -44,7 +44,7 @@ use super::{
 /// The time for which the kernel may cache an answer. It can be long, because nobody else changes the files. After a simulated
 /// power failure, the kernel's cache is invalidated.
 const BELIEVE: Duration = Duration::from_secs(60);
-/// The largest write request of the kernel, in bytes.
+/// The maximum number of bytes that the kernel may send in one write request.
 const WRITE: u32 = 1 << 20;
 
 type Entry = (u64, FileType, OsString);

@@ -3,7 +3,7 @@
 
 use serde::{Deserialize, Serialize};
 
-/// A pattern for the path of a file, relative to the root of the mount, such as `member/wal/*.wal`.
+/// A pattern for file paths, such as `member/wal/*.wal`. The paths are relative to the root of the FUSE mount.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(transparent)]
 pub(super) struct Glob(String);
@@ -24,7 +24,8 @@ impl Glob {
 }
 
 fn matches(pattern: &[u8], path: &[u8]) -> bool {
-    // `below[i]` says whether `pattern[i..]` matches `path[start + 1..]`.
+    // Fill a table with one row for each position `start` in the path, from the last position to the first. `row[i]` says whether
+    // `pattern[i..]` matches `path[start..]`. `below` is the row for `start + 1`.
     let mut below = vec![false; pattern.len() + 1];
     for start in (0..=path.len()).rev() {
         let mut row = vec![false; pattern.len() + 1];

@@ -5,19 +5,21 @@
 //! The simulated disk has these properties:
 //!
 //! - **Contents and sizes of files** are durable after a successful fsync(2) or fdatasync(2) of that file, or after a write with
-//!   O_SYNC or O_DSYNC. Until then, the filesystem has them only in its own memory. The command `lose` discards them, as a power
-//!   failure would. With `--survive`, some of the unsynced data reaches the disk. Unsynced data is also lost if the filesystem's
-//!   process dies, for example when its node loses power.
-//! - **Names, modes, owners and times** are durable immediately and in order. Creating, renaming or removing a file needs no
-//!   sync of its directory. So if a file is written and renamed without a sync, it exists after a power failure, but is empty.
+//!   O_SYNC or O_DSYNC. Until then, the changes are *unsynced*: they exist only in the filesystem's own memory. The command `lose`
+//!   discards unsynced data, as a power failure would. With `lose --survive`, some of the unsynced data reaches the disk. Unsynced
+//!   data is also lost if the filesystem's process dies, for example when its node loses power.
+//! - Changes to **names, modes, owners and times** become durable immediately, in the order in which they are made. Creating,
+//!   renaming or removing a file needs no sync of its directory. So if a new file is written and renamed without a sync, it exists
+//!   after a power failure, but is empty.
 //! - sync_file_range(2) promises no durability and does nothing here. sync(2) and syncfs(2) also do nothing, because Linux does
 //!   not pass them on to FUSE filesystems.
 //! - Processes can change a file through a shared memory mapping. The filesystem gets these changes only when the process syncs
 //!   the mapping, unmaps it, or ends.
-//! - When there are more than `--most` unsynced bytes, the filesystem writes them all to the disk, as a kernel would.
+//! - The option `--most` limits the number of unsynced bytes. When the limit is exceeded, the filesystem writes all unsynced data
+//!   to the disk, as a kernel would.
 //! - There are no extended attributes.
 //!
-//! The filesystem is mounted over the same directory whose files it shows. So no file is moved, and after unmounting, everything
+//! The filesystem stores its files in the directory that it is mounted over. So no file is moved, and after unmounting, everything
 //! is in its old place.
 
 mod control;

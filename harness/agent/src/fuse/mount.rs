@@ -33,7 +33,7 @@ const PATIENCE: Duration = Duration::from_secs(10);
 /// The number of threads that answer requests. It limits how many requests a fault can delay at the same time.
 const THREADS: usize = 16;
 
-/// An error of a mount.
+/// An error in mounting, controlling or unmounting the filesystem.
 #[derive(Debug, thiserror::Error)]
 pub(super) enum Error {
     #[error("{what}: {why}")]
@@ -139,7 +139,8 @@ pub(super) fn check() -> Result<(), Error> {
 }
 
 /// Mounts the filesystem over a directory, unless it is already mounted. Returns when the filesystem answers requests. `owner`
-/// names the owner of the mount, usually a run. [`mounted`] can later check this name.
+/// names the owner of the mount, usually a run. [`mounted`] can later check this name. `most` is the largest number of unsynced
+/// bytes that the filesystem holds.
 pub(super) fn mount(dir: &Path, most: u64, owner: &str) -> Result<(), Error> {
     check()?;
     let place = Place::of(dir)?;
@@ -198,8 +199,8 @@ pub(super) fn mounted(dir: &Path, owner: &str) -> Result<bool, Error> {
 pub(super) fn serve(dir: &Path, most: u64) -> Result<(), Error> {
     let place = Place::of(dir)?;
     let named = |what: &Path| io_error(format!("{}", what.display()));
-    // If somebody started this command by hand, leave the caller's session. `setsid` always fails for a daemon that [`mount`]
-    // started, because that daemon leads a process group. The daemon then stays in the session of its parent, which does no harm.
+    // Start a new session, in case somebody ran this command by hand. If [`mount`] started the daemon, `setsid` always fails,
+    // because the daemon leads a process group. The daemon then stays in its parent's session, and that is harmless.
     let _ = setsid();
     umask(Mode::empty());
     let files = getrlimit(Resource::Nofile).maximum;

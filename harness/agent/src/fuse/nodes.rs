@@ -1,6 +1,6 @@
-//! The inode table of the FUSE filesystem that injects disk faults. It maps the inode numbers that the kernel uses to files on
-//! the disk. Every file that was looked up has an open descriptor (`O_PATH`, open(2)), which stays valid after renames and
-//! removals. virtiofsd works in the same way.
+//! The inode table of the FUSE filesystem that injects disk faults. The kernel refers to files by inode number, and the table
+//! maps each number to a file on the underlying disk. For every file that was looked up, the table holds an open descriptor
+//! (`O_PATH`, open(2)), which stays valid after renames and removals. virtiofsd works in the same way.
 
 use std::{
     collections::HashMap,
@@ -23,8 +23,8 @@ use super::file::Content;
 
 /// The inode number of the root directory.
 const TOP: u64 = 1;
-/// The lower bound for the inode numbers that this filesystem allocates. A file usually keeps its number from the disk. The file
-/// gets a new number only if the disk's number is already in use or reserved.
+/// The lower bound for the inode numbers that this filesystem allocates. A file usually keeps the inode number that it has on the
+/// disk. The filesystem allocates a new number only if the file's original number is already in use or reserved.
 const OWN: u64 = 1 << 56;
 
 /// A file, a directory, or another entry.
@@ -201,7 +201,7 @@ impl Nodes {
     }
 }
 
-/// Returns a path that can be used to open the file of this descriptor again.
+/// Returns the descriptor's path under `/proc/self/fd`. Opening this path reopens the file that the descriptor refers to.
 pub(super) fn by_descriptor(at: BorrowedFd<'_>) -> PathBuf {
     PathBuf::from(format!("/proc/self/fd/{}", at.as_raw_fd()))
 }
@@ -255,7 +255,7 @@ fn time(seconds: i64, nanos: u64) -> SystemTime {
     }
 }
 
-/// Converts the type of a file.
+/// Converts a file type from the representation of `rustix` to that of `fuser`.
 pub(super) fn kind(kind: fs::FileType) -> FileType {
     match kind {
         fs::FileType::Directory => FileType::Directory,

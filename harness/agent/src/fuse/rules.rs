@@ -109,7 +109,7 @@ pub(super) struct Rules {
     all: Mutex<Vec<(Rule, Pcg64)>>,
     /// The number of rules. It is usually zero, and then no lock is needed.
     count: AtomicUsize,
-    /// The number of failures and delays that each rule has caused. The count stays when the rule is removed.
+    /// The number of operations that each rule has affected, by rule name. An entry stays when its rule is removed.
     struck: Mutex<BTreeMap<String, u64>>,
 }
 
@@ -138,7 +138,7 @@ impl Rules {
             .collect()
     }
 
-    /// Returns the number of failures and delays that each rule has caused.
+    /// Returns the number of operations that each rule has affected, by rule name.
     pub(super) fn struck(&self) -> BTreeMap<String, u64> {
         lock(&self.struck).clone()
     }

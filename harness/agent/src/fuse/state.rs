@@ -46,7 +46,7 @@ struct Counts {
 /// Statistics since the start of the mount.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Stats {
-    /// The number of bytes that the disk does not have now.
+    /// The number of bytes that are currently held in memory and not yet written to the disk.
     pub(super) unsynced_bytes: u64,
     /// The number of writes.
     pub(super) writes: u64,

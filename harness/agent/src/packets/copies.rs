@@ -1,6 +1,7 @@
-//! Sends duplicates of packets, to simulate a faulty network. The originals wait in a kernel queue (NFQUEUE), which can deliver
-//! each packet only once. So the copy is sent to this machine through a raw socket, with its original addresses. The copy arrives
-//! on the loopback device, which schism's firewall rules ignore.
+//! Sends duplicates of packets, to simulate a faulty network. This code runs on the machine that receives the packets. The
+//! originals wait in a kernel queue (NFQUEUE), which can deliver each packet only once. So the machine sends a copy to itself
+//! through a raw socket. The copy has the same addresses as the original. It arrives on the loopback device, which schism's
+//! firewall rules ignore.
 
 use std::{
     net::{IpAddr, SocketAddr},

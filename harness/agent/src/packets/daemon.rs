@@ -1,5 +1,5 @@
-//! Starts the daemon that delays packets. The command `packets start` runs this program again as a child process, with the
-//! command `packets run`. The parent exits when the child prints its first line, which means that the packet queue exists.
+//! Starts the daemon that delays packets. The command `packets start` starts a child process, which runs this same program
+//! with the command `packets run`. The child prints its first line when the packet queue exists. The parent then exits.
 //!
 //! The child keeps running in its own session. Its pid file has the format of `control::Daemon`: the process ID, and the start
 //! time in clock ticks.
@@ -24,7 +24,7 @@ pub(super) fn start(args: &[String]) -> Result<String, String> {
         .stdout(Stdio::piped())
         .stderr(Stdio::piped())
         .spawn()
-        .map_err(io("this program cannot be run again"))?;
+        .map_err(io("cannot start a second copy of this program"))?;
     let mut line = String::new();
     let out = child.stdout.take().expect("stdout is piped");
     BufReader::new(out)

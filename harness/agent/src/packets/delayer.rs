@@ -51,7 +51,7 @@ struct Waiting {
 const BATCH: usize = 256;
 
 impl Delayer {
-    /// Opens the queue with the number `first`, or the next free one.
+    /// Opens the netfilter queue with the number `first`. If that queue is in use, opens the next free one.
     pub(super) fn open(rules: Vec<Rule>, seed: u64, first: u16) -> io::Result<Self> {
         let any = |is: fn(&Rule) -> bool| rules.iter().any(is);
         let singly = any(|r| r.treatment.singly());

@@ -96,8 +96,8 @@ fn delay(t: &Treatment, rng: &mut impl Rng) -> Duration {
             (u.powf(-1.0 / 3.0) - 1.5) / 0.75_f64.sqrt()
         }
     };
-    // Cut the delays off at four standard deviations, like netem's tables. Otherwise, one rare, extreme delay would hold up all
-    // later packets on the link, and could make a test take much longer.
+    // Keep the delay within four standard deviations of the mean, as netem's distribution tables do. Otherwise, one rare, extreme
+    // delay would hold up all later packets on the link, and could make a test take much longer.
     let spread = spread.clamp(-4.0, 4.0) * t.jitter.as_secs_f64();
     Duration::from_secs_f64((t.delay.as_secs_f64() + spread).max(0.0))
 }
@@ -146,8 +146,8 @@ mod tests {
     fn delays_spread_as_asked() {
         let fixed = delays("delay=50000");
         assert!(fixed.iter().all(|d| (*d - 50.0).abs() < 1e-6));
-        // The jitter is so small that no packet waits for the one before it. Pareto's deviation is below 1 because its far tail
-        // is cut off.
+        // The jitter is so small that no packet waits for the one before it. The standard deviation of the Pareto distribution
+        // is below 1 ms because the distribution's far tail is cut off.
         for (name, deviation) in [
             ("uniform", 1.0 / 3_f64.sqrt()),
             ("normal", 1.0),

@@ -288,7 +288,7 @@ mod tests {
     const FOUR: IpAddr = IpAddr::V4(std::net::Ipv4Addr::LOCALHOST);
     const SIX: IpAddr = IpAddr::V6(std::net::Ipv6Addr::LOCALHOST);
 
-    /// Returns the answer of another node to a request.
+    /// Builds the packet with which another node would answer a request.
     fn echo(to: IpAddr, mut request: Vec<u8>) -> Vec<u8> {
         if to.is_ipv4() {
             request[0] = 0;

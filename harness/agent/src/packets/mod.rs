@@ -13,7 +13,9 @@
 //! schism node packets measure WHAT ADDRESS COUNT GAP_US SIZE WAIT_MS   measures the link to another node
 //! ```
 //!
-//! QUEUE is the first number to try for the queue. Each RULE says what happens to the packets of some peers.
+//! QUEUE is the first number to try for the queue. Each RULE says what happens to the packets of some peers. WHAT is the quantity
+//! to measure, such as `delay` or `loss`. `measure` sends COUNT echo requests of SIZE bytes to ADDRESS, GAP_US microseconds apart.
+//! After the last request, it waits up to WAIT_MS milliseconds for the answers.
 //!
 //! If the delayer dies, its queue disappears, and packets pass normally again. The delayer has a pid file, so a shell script can
 //! kill it. This module has no unsafe code: all system calls go through rustix.

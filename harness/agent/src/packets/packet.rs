@@ -1,6 +1,6 @@
-//! Finds the addresses, the payload and the checksum of an IP packet, and damages packets by flipping a bit of the payload.
-//! Optionally, the checksum is recomputed, so that the receiver accepts the damaged packet. IPv4 and IPv6 are supported, with
-//! TCP, UDP and ICMP. For other protocols, all data after the IP header counts as payload.
+//! Finds the addresses, the payload and the transport's checksum in an IP packet, and damages packets by flipping a bit of the
+//! payload. Optionally, the checksum is recomputed, so that the receiver accepts the damaged packet. IPv4 and IPv6 are supported,
+//! with TCP, UDP and ICMP. For other protocols, all data after the IP header counts as payload.
 
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 

@@ -37,13 +37,15 @@ pub(super) struct Queue {
 
 /// The largest number of held packets. Further packets pass immediately.
 const MOST: u32 = 65_536;
-/// The number of bytes to read from each packet if packets are only delayed. This is enough for the addresses.
+/// The number of bytes to read from each packet if its contents are not needed, as for a delay. These bytes include the addresses.
 const HEADERS: u32 = 128;
+/// The number of bytes to read from each packet if the entire packet is needed.
 const WHOLE: u32 = 0xffff;
 
 impl Queue {
-    /// Opens the first free queue of this network namespace, starting with the number `first`. With `singly`, packets arrive one
-    /// by one instead of merged into larger ones (GSO). With `whole`, the queue delivers entire packets, not only their headers.
+    /// Opens the first free queue of this network namespace, starting with the number `first`. If `singly` is true, packets
+    /// arrive one by one instead of merged into larger ones (GSO). If `whole` is true, the queue delivers entire packets.
+    /// Otherwise, it delivers just their headers.
     pub(super) fn open(first: u16, singly: bool, whole: bool) -> io::Result<Self> {
         let socket = socket_with(
             AddressFamily::NETLINK,

@@ -59,8 +59,8 @@ pub(super) enum BadRule {
 }
 
 impl Treatment {
-    /// Returns whether packets must be handled one by one, as they arrive from the network. If not, the kernel is allowed to
-    /// merge several packets into a larger one.
+    /// Returns whether the treatment must see each network packet separately. If not, the kernel is allowed to merge several
+    /// packets into a larger one.
     pub(super) fn singly(&self) -> bool {
         self.loss > 0.0 || self.reorder > 0.0 || self.whole()
     }

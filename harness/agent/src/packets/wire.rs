@@ -1,5 +1,5 @@
 //! Encodes and decodes the messages of NFQUEUE (linux/netfilter/nfnetlink_queue.h). With NFQUEUE, the kernel holds packets until
-//! a program accepts or drops them. Each message has a netlink header, the address family and the number of the queue, and then
+//! a program accepts or drops them. Each message consists of a netlink header, the address family, the number of the queue, and
 //! attributes. Fields that netlink defines, such as lengths, are in the machine's byte order. Fields that netfilter defines, such
 //! as the number of the queue, are in network byte order.
 
@@ -42,7 +42,7 @@ pub(super) enum Message<'a> {
     Other,
 }
 
-/// Encodes the request to open this queue.
+/// Encodes a request that opens the queue with the number `queue`.
 pub(super) fn bind(queue: u16) -> Vec<u8> {
     const BIND: u8 = 1;
     config(queue, &[(1, &[BIND, 0, 0, 0])])

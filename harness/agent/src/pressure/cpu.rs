@@ -2,7 +2,8 @@
 
 use std::{hint, io, thread};
 
-/// Starts the threads and returns their number. The default is one thread for each processor. The threads end with the process.
+/// Starts `threads` spinning threads, or by default one for each processor, and returns how many were started. The threads run
+/// until the process exits.
 pub(super) fn burn(threads: Option<u32>, nice: i8) -> io::Result<usize> {
     let threads = match threads {
         Some(threads) => threads as usize,

@@ -44,8 +44,8 @@ fn raise(wanted: u64) -> Result<(), Failure> {
     })
 }
 
-/// Returns how many files may be opened. `text` is the content of [`TABLE`]: the count of allocated entries, the count of unused
-/// ones, and the maximum (proc_sys_fs(5)).
+/// Returns how many more files can be opened before the table is 90% full. `text` is the content of [`TABLE`]: the count of
+/// allocated entries, the count of unused ones, and the maximum (proc_sys_fs(5)).
 fn room(text: &str) -> Option<u64> {
     let numbers: Vec<u64> = text
         .split_whitespace()

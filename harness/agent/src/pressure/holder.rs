@@ -67,7 +67,7 @@ pub(super) fn start(request: &Request) -> Result<String, Failure> {
         .map_err(Failure::io("starting", &ourselves))?;
     let stdout = child.stdout.take().expect("the daemon's stdout is piped");
     let mut line = String::new();
-    // The daemon either prints a line or ends.
+    // This read needs no timeout, because the daemon either prints a line or exits.
     let heard = BufReader::new(stdout).read_line(&mut line);
     if let (Ok(_), Some(taken)) = (&heard, line.strip_prefix(READY)) {
         return Ok(taken.trim_end().to_owned());
@@ -112,8 +112,8 @@ pub(super) fn stop(directory: &Path, name: &str) -> Result<String, Failure> {
 /// Runs the daemon until its time is over.
 pub(super) fn hold(request: &Request) -> Result<String, Failure> {
     request.check()?;
-    // Start a new session, because the daemon must survive the session that started it. `setsid` fails only if the daemon
-    // already leads a process group.
+    // Move the daemon into a Unix session of its own, so that it keeps running when the session of its parent process ends.
+    // `setsid` fails only if the daemon already leads a process group.
     let _ = rustix::process::setsid();
     let files = Files::of(&request.directory, &request.name)?;
     let own = Identity::own().map_err(Failure::io("finding", "this process".as_ref()))?;
@@ -200,10 +200,10 @@ fn clear(files: &Files) -> Result<(), Failure> {
     Ok(())
 }
 
-/// Removes the directories that are now empty.
+/// Removes `directory` if it is empty.
 fn leave(directory: &Path) {
     let _ = fs::remove_dir(directory);
-    // Also remove the parent directory if it is named `schism`, because no other program uses a directory of that name.
+    // Also remove the parent directory if it is empty and named `schism`. No other program uses a directory of that name.
     if let Some(parent) = directory
         .parent()
         .filter(|parent| parent.ends_with("schism"))

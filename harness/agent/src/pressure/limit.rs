@@ -67,7 +67,8 @@ pub(super) struct Keeper {
 }
 
 impl Keeper {
-    /// Lowers the limits of the running process and its descendants.
+    /// Lowers the limits of the process that `pid_file` names, and of its descendants. Each of them can then open only `spare`
+    /// more files. Records the old limits in `file`.
     pub(super) fn begin(pid_file: &Path, spare: u64, file: PathBuf) -> Result<Self, Failure> {
         let mut keeper = Self {
             pid_file: pid_file.to_owned(),

@@ -9,7 +9,8 @@ use crate::answer::Failure;
 const LEFT: u64 = 256;
 /// The smallest page size that any machine uses.
 const PAGE: usize = 4096;
-/// The time between two writes to all pages. If it were longer, the kernel could consider the pages idle.
+/// The pause between rounds of writes. Each round writes to every page. With a longer pause, the kernel could consider the pages
+/// idle.
 const AGAIN: Duration = Duration::from_secs(1);
 
 /// The memory that was taken.

@@ -1,4 +1,4 @@
-//! Makes a node short of processor time, memory or file descriptors. This simulates a backup, another program on the same
+//! Starves a node of processor time, memory or file descriptors. This simulates a backup, another program on the same
 //! machine, or a leak.
 //!
 //! ```text
@@ -6,6 +6,8 @@
 //! schism node pressure stop  DIRECTORY NAME   releases the resource
 //! schism node pressure state DIRECTORY NAME   measures and prints how much is taken now; 0 if nothing is
 //! ```
+//!
+//! REQUEST is JSON. It gives the resource, a time limit, a DIRECTORY for the files described below, and the NAME of the fault.
 //!
 //! A daemon takes the resource and keeps it. The daemon is this program, started again as `schism node pressure hold`. The file
 //! `DIRECTORY/NAME.pid` has its process ID and start time. If the daemon has changed the limits of processes,

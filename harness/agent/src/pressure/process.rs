@@ -53,7 +53,7 @@ impl Stat {
 }
 
 impl Identity {
-    /// Returns the identity of this process.
+    /// Returns the identity of the calling process.
     pub(super) fn own() -> io::Result<Self> {
         let pid = rustix::process::getpid().as_raw_pid();
         Stat::of(pid)

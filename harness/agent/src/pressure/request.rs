@@ -39,7 +39,7 @@ pub(super) enum Load {
     },
     /// Memory.
     Memory {
-        /// The amount in MiB. Less is taken if less is free.
+        /// The amount to allocate, in MiB. The daemon allocates less if that much memory is not available.
         megabytes: u64,
     },
     /// Entries in the kernel's table of open files, which all processes share.

@@ -54,7 +54,7 @@ pub(super) fn apply(request: &Request) -> Result<String, Failure> {
         }
         Damage::Stale { after_ms } => pieces = stale(&chosen, Duration::from_millis(after_ms))?,
     }
-    // Remove empty pieces. They are beyond the end of a file that has become shorter in the meantime.
+    // Remove empty pieces. A piece is empty if its file has shrunk since the chunk was chosen, and now ends before the piece.
     pieces.retain(|piece| !piece.before.is_empty());
     if pieces.is_empty() {
         return Err(Failure(match request.damage {

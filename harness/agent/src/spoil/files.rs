@@ -13,7 +13,8 @@ use rustix::fs::OFlags;
 use super::{layout::Chunk, request::Request};
 use crate::answer::Failure;
 
-/// Returns all regular files that the request names. Skips files that disappear in the meantime.
+/// Returns all regular files that the request names. A directory stands for the files below it whose names end with
+/// `request.ending`. Skips entries that disappear while a directory is being searched.
 pub(super) fn named(request: &Request) -> Result<Vec<PathBuf>, Failure> {
     let mut found = Vec::new();
     for path in &request.paths {

@@ -4,10 +4,10 @@
 //! ```text
 //! schism node spoil apply  REQUEST   damages files; fails if there was nothing to damage
 //! schism node spoil undo   RECORD    restores what `apply` damaged
-//! schism node spoil status RECORD    prints how many pieces still have the damage
+//! schism node spoil status RECORD    prints how many pieces (see "Undo" below) still have the damage
 //! ```
 //!
-//! **Where the damage goes.** A file is divided into chunks of equal size. Each node may only damage its own stripe of chunks.
+//! **Where the damage goes.** A file is divided into chunks of equal size. Each node damages only the chunks of its own stripe.
 //! The request gives the number of stripes (`of`) and the node's stripe (`index`), which consists of the chunks `index`,
 //! `index + of`, `index + 2·of` … The mode `helix` in Jepsen's `nemesis/file.clj` works the same way. Different nodes have
 //! different stripes, so no chunk is ever damaged on all nodes, and a system that keeps copies can recover all lost data. Chunks

@@ -1,5 +1,6 @@
 //! The undo record that is used to restore files after a fault has damaged them. The record is written to disk before any damage
-//! is done. For each damaged piece of a file, the record has the position, the old bytes and the new bytes.
+//! is done. For each damaged piece of a file, the record has the position, the old bytes and the new bytes. On disk, a
+//! record is a directory with two files.
 
 use std::{
     fs::{self, DirBuilder, File},
@@ -14,7 +15,7 @@ use crate::answer::Failure;
 
 /// The file with the list of pieces, as JSON. If it is missing, the record was never finished, and nothing was damaged.
 const PIECES: &str = "pieces.json";
-/// The file with the old and new bytes of all pieces, one after the other.
+/// The file with the bytes of all pieces: the old bytes of the first piece, then its new bytes, and so on for each further piece.
 const BYTES: &str = "bytes";
 
 /// A damaged part of a file.
@@ -35,7 +36,7 @@ struct Line {
     after: u64,
 }
 
-/// Writes the record. Fails if there is already one with this name.
+/// Creates the directory `record`, and writes the pieces into it. Fails if the directory already exists.
 pub(super) fn save(record: &Path, pieces: &[Piece]) -> Result<(), Failure> {
     if let Some(parent) = record.parent() {
         fs::create_dir_all(parent).map_err(Failure::io("creating", parent))?;
@@ -45,7 +46,7 @@ pub(super) fn save(record: &Path, pieces: &[Piece]) -> Result<(), Failure> {
         .create(record)
         .map_err(|error| match error.kind() {
             ErrorKind::AlreadyExists => Failure(format!(
-                "{} exists: undo what is recorded there first",
+                "{} exists: first undo the damage that it records",
                 record.display()
             )),
             _ => Failure::io("creating", record)(error),

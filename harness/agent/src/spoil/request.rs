@@ -1,4 +1,5 @@
-//! The request that `schism node spoil` receives: which files to damage, and with which kind of damage.
+//! The request that `schism node spoil` receives: which files to damage, and with which kind of damage. The
+//! subcommand `apply` carries out the request, and the subcommand `undo` repairs the damage.
 
 use std::path::PathBuf;
 

@@ -20,7 +20,7 @@ pub(super) enum Now {
     Neither,
 }
 
-/// Restores all pieces that still have the damage, and removes the file that records the damage.
+/// Restores all pieces that still have the damage. `record` is the file that lists the pieces. It is removed afterwards.
 pub(super) fn undo(record: &Path) -> Result<String, Failure> {
     let pieces = record::load(record)?;
     let (mut restored, mut written) = (0_usize, 0_usize);
@@ -44,7 +44,7 @@ pub(super) fn undo(record: &Path) -> Result<String, Failure> {
     ))
 }
 
-/// Returns the number of pieces that still have the damage.
+/// Returns how many of the pieces listed in the file `record` still have the damage.
 pub(super) fn status(record: &Path) -> Result<String, Failure> {
     let mut damaged = 0_usize;
     for piece in record::load(record)? {

@@ -1,4 +1,5 @@
-//! Helpers for the tests of clock faults. They run `schism node clock` as a user would, and measure the clock error of a process.
+//! Helpers for the tests of clock faults. The helpers run `schism node clock` as a user would, and measure how far the clock of a
+//! process is from the true time.
 
 use std::{
     env, fs,
@@ -54,7 +55,7 @@ impl Fault {
     pub(crate) fn probe(&self) -> String {
         clock(&["probe", "--name", &self.0]).unwrap()
     }
-    /// Returns the results of the fault's keeper, which is the daemon that keeps the clocks wrong.
+    /// Returns the statistics and errors that the fault's keeper has recorded. The keeper is the daemon that keeps the clocks wrong.
     pub(crate) fn done(&self) -> Value {
         let file = Path::new("/run/schism/clock")
             .join(&self.0)
@@ -140,7 +141,8 @@ impl Reader {
             answer: BufReader::new(child.stdout.take().unwrap()),
             child,
         };
-        // Wait for the first answer: `command` may start the reader through other programs, such as `setpriv`.
+        // `command` may start the reader through other programs, such as `setpriv`. So wait for the first answer, which shows that
+        // the reader itself is running.
         reader.says();
         reader
     }

@@ -83,7 +83,7 @@ pub(crate) fn clock_class() -> Vec<u8> {
     body.extend(instructions);
     body.extend([0; 4]); // no handlers, no attributes
 
-    // Version 49 is the last one that is verified without stack maps.
+    // The file uses version 49 of the class file format. For later versions, the JVM's verifier expects stack maps.
     let mut file = vec![0xca, 0xfe, 0xba, 0xbe, 0, 0, 0, 49];
     file.extend((pool.entries + 1).to_be_bytes());
     file.extend(pool.bytes);

@@ -18,6 +18,7 @@ impl Environment {
         environment.library(&["lay"], &["test"]);
         environment
     }
+    /// Runs `schism node clock library` with the arguments `before`, the path of this file, and the arguments `after`.
     #[track_caller]
     fn library(&self, before: &[&str], after: &[&str]) -> String {
         let file = self.0.display().to_string();

@@ -1,9 +1,9 @@
 //! Tests clock faults on real processes. Each process reports the time that it sees: a database returns it from a query, a server
 //! writes it to its log, and a Java virtual machine prints it.
 //!
-//! The tests need root, because they trace processes. The tests of whole systems also need `redis-server`, `etcd-server`,
-//! `postgresql-15` and a Java runtime. Each system runs in its own namespaces. If something is missing, the tests that need it
-//! print a message and are skipped, or fail if `SCHISM_REQUIRE_ROOT=1`.
+//! The tests need root, because they trace processes. The tests in `systems.rs` also need `redis-server`, `etcd-server`,
+//! `postgresql-15` and a Java runtime. Each of these systems runs in its own namespaces. A test that lacks root or a program
+//! prints a message and is skipped. With `SCHISM_REQUIRE_ROOT=1`, such a test fails instead.
 #![expect(
     clippy::unwrap_used,
     clippy::print_stdout,

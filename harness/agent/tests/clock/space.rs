@@ -88,8 +88,8 @@ impl Space {
         self.outer.try_wait().unwrap().is_none()
     }
 
-    /// Returns a wrapper command, to which the caller appends a program. The program runs in this network namespace and ends with
-    /// the test.
+    /// Returns a wrapper command, to which the caller appends a program. The program runs in the network namespace of the
+    /// system under test, and ends with the test.
     pub(crate) fn enter(&self) -> Command {
         let mut command = Command::new("nsenter");
         command.args([

@@ -178,7 +178,7 @@ impl Drop for Etcd {
     }
 }
 
-/// Parses `2026-11-21 12:15:05.601514 N | …` (UTC) into nanoseconds since 1970.
+/// Returns the time of a line in etcd's log, in nanoseconds since 1970. A line looks like `2026-11-21 12:15:05.601514 N | …` (UTC).
 fn stamp(line: &str) -> i64 {
     let numbers: Vec<i64> = line[..26]
         .split(|c: char| !c.is_ascii_digit())
@@ -187,7 +187,7 @@ fn stamp(line: &str) -> i64 {
     let [year, month, day, hour, minute, second, micros] = numbers[..] else {
         panic!("no time stamp: {line}");
     };
-    // Convert the date to days. Count years from March on, so that a leap day is the last day of its year.
+    // Convert the date to days. Let each year begin in March, so that a leap day is the last day of its year.
     let year = if month < 3 { year - 1 } else { year };
     let day_of_year = (153 * ((month + 9) % 12) + 2) / 5 + day - 1;
     let days = year * 365 + year / 4 - year / 100 + year / 400 + day_of_year - 719_468;

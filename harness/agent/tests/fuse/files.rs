@@ -36,7 +36,7 @@ fn what_was_synced_survives_and_what_was_not_is_lost() {
         .unwrap()
         .set_len(1)
         .unwrap();
-    // Names are durable immediately, but contents are not.
+    // The name of a file is durable immediately, but its contents are durable only after a sync.
     std::fs::rename(space.path("never"), space.path("renamed")).unwrap();
     let dsync = rustix::fs::OFlags::DSYNC.bits() as i32;
     let how = OpenOptions::new()

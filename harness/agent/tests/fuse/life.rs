@@ -8,7 +8,7 @@ use crate::{
     space::{Space, eventually},
 };
 
-/// Returns the PIDs of the FUSE daemons in the test's namespaces, one per line.
+/// Returns the PIDs of the FUSE daemons, one per line. Looks only in `space`, the Linux namespaces that isolate the test.
 fn daemons(space: &Space) -> String {
     space.run(&["pgrep", "-f", "node fuse serve"]).out
 }
@@ -74,8 +74,8 @@ fn written_data_reaches_the_disk_only_when_it_is_synced() {
     };
     space.write("kept", "kept", true);
     space.write("lost", "lost", false);
-    // The filesystem is mounted only inside the namespaces. Seen from outside, the directory shows what is on the disk. Only
-    // this data would remain if the init process of the namespaces were killed.
+    // The filesystem is mounted only inside the namespaces. Seen from outside, the directory shows what is on the disk. If
+    // the init process of the namespaces were killed, only the data on the disk would remain.
     let bare = |name: &str| {
         std::fs::read_to_string(std::path::Path::new(&space.dir()).join(name)).unwrap()
     };

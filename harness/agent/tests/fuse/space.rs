@@ -28,14 +28,15 @@ pub(crate) struct Ended {
 }
 
 impl Space {
-    /// Returns namespaces with the FUSE filesystem mounted over an empty directory; `None` if such tests cannot run here.
+    /// Works like `new`, and also mounts the FUSE filesystem over the data directory.
     pub(crate) fn mounted(programs: &[&str]) -> Option<Self> {
         let space = Self::new(programs)?;
         space.fuse("mount", &[]);
         Some(space)
     }
 
-    /// Returns namespaces with an empty directory; `None` if such tests cannot run here.
+    /// Creates namespaces and an empty data directory. `programs` lists the additional programs that the test needs. Returns `None`
+    /// if the test cannot run here: it needs root, `/dev/fuse`, and its programs.
     pub(crate) fn new(programs: &[&str]) -> Option<Self> {
         let has = |p: &&str| {
             let which = ["/usr/sbin", "/usr/bin", "/sbin", "/bin"];

@@ -4,7 +4,7 @@ id=$1 engine=$2
 shift 2
 engine() { eval "$engine \"\$@\""; }
 # Prints a field of the container's state, such as `Status`. If the engine does not answer, the state is unknown, and the
-# function fails with 127.
+# function exits the current shell with status 127.
 state() { engine inspect --type container -f "{{.State.$1}}" "$id" || exit 127; }
 # Sets `pid` to a process that runs in the container's own network namespace. Fails if there is none. The function looks for the
 # container's ID in the cgroup names of all processes. Asking the engine would take longer. Besides, an engine on another machine
@@ -18,13 +18,13 @@ find() {
   done
   return 1
 }
-# Runs a command in the container's network namespace.
+# Runs a command in the container's network namespace. Call `find` first, because it sets `pid`.
 within() { nsenter -t "$pid" -n -- "$@"; }
 # The directory with one script for each network cut (partition). When the container stops, its network namespace
-# disappears together with the cuts. The next start runs these scripts to apply the cuts again.
+# disappears together with the cuts. When schism next starts the container, it runs these scripts to apply the cuts again.
 cuts=/run/schism-containers/$id
-# Locks the directory `$cuts`, so that nobody starts the container while its cuts change. If another process removes the directory
-# while the function waits for the lock, the function tries again.
+# Locks the directory `$cuts` until the script exits, so that nobody starts the container while its cuts change. If another process
+# removes the directory while the function waits for the lock, the function tries again.
 lock() {
   until [ "$cuts" -ef /proc/self/fd/9 ]; do
     mkdir -p "$cuts" && exec 9<"$cuts" && timeout 20 flock 9 || exit 1

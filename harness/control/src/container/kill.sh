@@ -1,5 +1,6 @@
 # Kills the container through the container engine, such as Docker. The engine does not restart a container that was killed in
-# this way, whatever its restart policy is.
+# this way, whatever the container's restart policy is.
+# This script runs after `engine.sh`, which defines the functions `state` and `engine`, and sets `$id` to the container's ID.
 n=0
 while :; do
   case $(state Status) in

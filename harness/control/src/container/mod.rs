@@ -41,7 +41,7 @@ impl Engine {
     }
 }
 
-/// A container of this machine, or of another host (see [`Container::on`]).
+/// A container that runs on this machine, or on another host (see [`Container::on`]).
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct Container {
     node: Node,
@@ -51,7 +51,7 @@ pub struct Container {
     port: u16,
     /// The port inside the container to which `port` is forwarded.
     inside: u16,
-    /// The number of times that the container's restart policy had started it before the run.
+    /// The container's restart count at the start of the run: how often its restart policy had restarted it by then.
     restarts: u64,
     /// The addresses of the container in its networks, as last reported by the engine.
     #[serde(skip)]
@@ -75,7 +75,7 @@ impl fmt::Debug for Host {
 type Known = Arc<Mutex<Option<(Instant, Vec<IpAddr>)>>>;
 
 impl Container {
-    /// The name of the container's output among the log files of its node.
+    /// The file name under which the container's output appears among the node's log files.
     pub const LOG: &str = "container.log";
 
     /// Creates a container from its full identifier. Clients connect to the address of the node at `port`, and the container
@@ -109,7 +109,7 @@ impl Container {
         }
     }
 
-    /// Sets the number of times that the container's restart policy had started it before the run.
+    /// Sets the container's restart count at the start of the run: how often its restart policy had restarted it by then.
     #[must_use]
     pub fn restarted_before(mut self, times: u64) -> Self {
         self.restarts = times;
@@ -183,7 +183,7 @@ impl Container {
     }
 
     /// Returns a command that prints the names of the cuts. To find them, it runs `command` in the container's network. If
-    /// the container is not running, the command prints the names of the cuts that the next start will reapply.
+    /// the container is not running, the returned command instead prints the names of the cuts that the next start will reapply.
     pub fn remaining(&self, command: Command) -> Command {
         self.wrap(include_str!("remaining.sh"), [], command)
     }

@@ -1,2 +1,3 @@
-# Pauses the container through the container engine, such as Docker, unless it is already paused.
+# Pauses a container, unless it is already paused. The container engine, such as Docker, does the pausing.
+# This script runs after `engine.sh`, which defines the functions `state` and `engine`, and sets `$id` to the container's ID.
 [ "$(state Status)" = paused ] || engine pause "$id" >/dev/null

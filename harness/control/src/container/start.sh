@@ -1,5 +1,5 @@
 # Starts the container unless it is running or paused, and then applies its recorded network cuts (partitions) again. The
-# functions come from engine.sh.
+# functions, including `find`, come from engine.sh. `lock` holds its lock on file descriptor 9, which the engine must not inherit.
 lock
 case $(state Status) in
   running | paused) ;;

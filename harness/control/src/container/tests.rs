@@ -4,8 +4,8 @@ use std::{fs, os::unix::fs::PermissionsExt as _};
 
 use super::*;
 
-/// A container whose engine is a script. The script answers with the text of the file `says`, and records its arguments in
-/// the file `told`.
+/// A container whose engine is a script. The script appends its arguments to the file `told`. It answers a query for the
+/// container's status with `exited`, and any other `inspect` command with the text of the file `says`.
 struct Told {
     dir: tempfile::TempDir,
     container: Container,
@@ -35,7 +35,8 @@ fn run(told: &Told, mut command: Command) -> Output {
 
 #[test]
 fn a_process_outside_the_container_is_never_touched() {
-    // The engine reports the ID of an unrelated local process: this test. That can happen if the engine runs on another machine.
+    // If the engine runs on another machine, the process ID that it reports may belong to an unrelated local process. To simulate
+    // this, the engine reports the ID of the test's own process.
     let own = told(&std::process::id().to_string());
     let within = own.container.within(Command::new(["echo", "inside"]));
     let said = run(&own, within);

@@ -1,5 +1,7 @@
-# Shell functions that find and signal all processes of a daemon. The variable `family` collects their IDs.
-#
+# Shell functions that find and signal all processes of a daemon. The variable `family` collects their IDs. This file is
+# appended to find.sh, which sets `$log` to the path of the daemon's log and defines the function `find`. That function sets `$pid`
+# to the process in the pid file, and fails if this process is gone.
+
 # Adds the IDs of all living processes of the daemon to `family`. Sends the signal $1 to each process as soon as it is found.
 # If the signal is SIGSTOP, this keeps the process from forking during the rest of the search. The daemon consists of the process in
 # the pid file, the other processes in its session, and all their descendants. It also includes every process that still has the
@@ -25,8 +27,9 @@ family() {
     done
   done
 }
-# Succeeds if the process $1 has the daemon's log open. Marking the processes with an environment variable would not work, because
-# Redis and PostgreSQL overwrite their environment when they set their process titles.
+# Succeeds if the process $1 has the daemon's log open as descriptor 1, 2 or 8 (start.sh opens all three). Marking the processes
+# with an environment variable would not work, because Redis and PostgreSQL overwrite their environment when they set their
+# process titles.
 logs() {
   [ -f "$log" ] && for fd in 8 1 2; do [ "/proc/$1/fd/$fd" -ef "$log" ] && return 0; done
   return 1

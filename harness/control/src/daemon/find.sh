@@ -1,8 +1,8 @@
 # The common beginning of the scripts that control a daemon. Takes the pid file and the log file from the first two arguments.
 pid_file=$1 log=$2
 shift 2
-# Sets `pid` and `state` to the ID and the state of the process in the pid file. Fails if the process is gone or a zombie, or
-# if its start time differs from the one in the pid file (the ID was reused).
+# The pid file holds the ID and the start time of the daemon's process. `find` sets `pid` to that ID, and `state` to the state of
+# the process. It fails if the process is gone or a zombie, or if the start time differs (the ID was reused).
 find() {
   read -r pid start 2>/dev/null <"$pid_file" || return 1
   stat=$(cat "/proc/$pid/stat" 2>/dev/null) || return 1

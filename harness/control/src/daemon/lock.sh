@@ -1,5 +1,5 @@
-# Locks the directory $1 until the script ends. Fails after 20 seconds. The script polls for the lock, because BusyBox has no
-# `flock -w`.
+# Locks the directory $1, and holds the lock until the calling script ends. Fails if it cannot get the lock within 20 seconds.
+# The function polls for the lock, because BusyBox has no `flock -w`.
 lock() {
   exec 9<"$1"
   n=0

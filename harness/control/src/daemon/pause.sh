@@ -1,5 +1,7 @@
 # Pauses a daemon: sends SIGSTOP to all its processes, and waits until they have stopped. Fails if the daemon is not running. The
-# shell functions `find`, `family` and `left` come from find.sh and family.sh.
+# shell functions come from find.sh and family.sh: `find` succeeds if the daemon is running, and `family` signals its processes.
+# `left` succeeds if any of them is alive, and sets `$running` to those that have not stopped. The last line calls `find` again,
+# because the daemon may have ended in the meantime.
 find || { echo "there is no process to pause" >&2; exit 1; }
 n=0
 family STOP

@@ -1,12 +1,13 @@
 # Starts a daemon, unless it is already running. The arguments are the daemon's working directory, a file with additional
-# environment variables, and the command. The functions `lock`, `find` and `end` come from the scripts of the same names in this
-# directory; `family` and `left` come from family.sh.
+# environment variables, and the command. The functions `lock`, `find` and `end` come from lock.sh, find.sh and end.sh, and
+# `family` and `left` come from family.sh. find.sh also sets `$pid_file` and `$log`. `find` succeeds if the daemon is running.
 dir=$1 environment=$2
 shift 2
 mkdir -p "$dir" "${pid_file%/*}" "${log%/*}" && cd "$dir" || exit 1
 lock "$dir" || { echo "another attempt to start it is still in progress" >&2; exit 1; }
 find && exit 0
-# Kill the processes that the previous daemon left behind, because they would still use its port and its files.
+# Kill the processes that the previous daemon left behind, because they would still use its port and its files. `family STOP` finds
+# and stops them, and `end` kills them.
 family STOP
 end
 echo "=== schism starts $1" >>"$log" || exit 1

@@ -1,4 +1,6 @@
-# Sends the signal $1 to the daemon, and waits until all its processes have ended.
+# Sends the signal $1 to the daemon, and waits until all its processes have ended. The functions come from family.sh. `family 0`
+# finds the daemon's processes without disturbing them, and sets `$leader` to the ID of the main process. `left` sets `$left` to
+# the IDs of the processes that are still alive, and fails if there are none.
 family 0
 [ -z "$leader" ] || kill -"$1" "$leader" 2>/dev/null
 leader=${leader:-none}
@@ -6,7 +8,8 @@ n=0 alone=0 all=
 while left; do
   case " $left " in *" $leader "*) ;; *) alone=$((alone + 1)) ;; esac
   # The daemon may be a script that started the server. Some scripts exit without passing the signal on to the server. Others wait
-  # for the server and ignore the signal. So after some time, send the signal to all processes of the daemon.
+  # for the server and ignore the signal. So send the signal to all processes of the daemon if the main process has been gone for
+  # about a second, or if about ten seconds have passed.
   if [ -z "$all" ] && { [ $alone -gt 20 ] || [ $n -ge 200 ]; }; then
     all=yes n=0
     family 0

@@ -1,12 +1,12 @@
-//! Checks the host key of an SSH server, to verify that the server is the expected host. Before this check, schism sends the
-//! server no password and no command.
+//! Checks the host key of an SSH server, to verify that the server is the expected host. schism sends no password and no
+//! command until the server has passed this check.
 //!
 //! A server has several keys of different types, and presents a key of the type that the client prefers. So schism reads the
 //! trusted keys first, and tells the server that it prefers keys of those types. OpenSSH does the same (ssh_config(5),
 //! `HostKeyAlgorithms`). Otherwise, a host whose RSA key is trusted could present its Ed25519 key, for example, and would count as
 //! unknown or changed.
 //!
-//! Schism reads `known_hosts` as OpenSSH does (sshd(8), "SSH_KNOWN_HOSTS FILE FORMAT"). Names are plain or hashed. For a
+//! Schism reads `known_hosts` as OpenSSH does (sshd(8), "SSH_KNOWN_HOSTS FILE FORMAT"). Host names may be plain or hashed. For a
 //! port other than 22, the name is `[host]:port`. If no key is listed for `[host]:port`, a key listed for `host` alone is
 //! accepted instead. Patterns and certificate authorities are not supported, so a host that is trusted only through one of them
 //! counts as unknown. A key that is revoked for any host is refused for all hosts.
@@ -27,15 +27,16 @@ use crate::Error;
 pub(super) struct Trusted {
     /// The keys listed for the host's name and port.
     own: Vec<Vec<u8>>,
-    /// The keys listed for the host's name without a port, if the port is not 22. They may belong to another server on the host.
+    /// The keys listed for the host's name alone, without a port. This list is used only if the port is not 22. Its keys may belong
+    /// to another SSH server on the same host.
     shared: Vec<Vec<u8>>,
     /// The keys that were revoked.
     revoked: Vec<Vec<u8>>,
 }
 
 impl Trusted {
-    /// Reads the keys that are trusted for a host. `session` is only needed because libssh2's functions for `known_hosts` require
-    /// one.
+    /// Reads the keys that are trusted for a host. Sends nothing over `session`: libssh2 just requires a session for its
+    /// `known_hosts` functions.
     pub(super) fn read(session: &Session, to: &Endpoint) -> Result<Self, Error> {
         match &to.host_keys {
             HostKeys::Pinned(line) => Ok(Self {

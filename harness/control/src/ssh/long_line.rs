@@ -11,7 +11,8 @@ while [ $((n -= 1)) -ge 0 ]; do IFS= read -r line || exit 125; all="$all$line
 "; done
 eval "exec $all""#;
 
-/// Returns a command line that every server accepts, and its input. Together they do what `line` does with `input`.
+/// Returns a command line that is short enough for every server, and the standard input for that command line. Running this pair
+/// has the same effect as running `line` with `input` as its standard input.
 pub(super) fn shortened(line: String, input: String) -> (String, String) {
     if line.len() <= LONGEST {
         return (line, input);

@@ -32,7 +32,7 @@ pub(super) struct Session {
     socket: TcpStream,
     node: String,
     patience: Duration,
-    /// The command through which the server is reached. It ends with the session.
+    /// The process of the proxy command, if the server is reached through one. The process ends when the session is dropped.
     _proxy: Option<Proxy>,
 }
 
@@ -72,7 +72,7 @@ impl Session {
         })
     }
 
-    /// Runs a command line until it ends.
+    /// Runs a command line on the node, and waits for the command to end.
     pub(super) fn exec(
         &self,
         line: &str,
@@ -191,8 +191,8 @@ impl Session {
         }
     }
 
-    /// Tries an operation, and sends the rest of a packet that was partly sent. Returns `None` if the other side has to act
-    /// first.
+    /// Tries an operation. If the operation has sent only a part of a packet, repeats it until the rest is sent. Returns `None` if
+    /// the operation would have to wait for data from the server.
     fn step<T>(
         &self,
         until: Instant,

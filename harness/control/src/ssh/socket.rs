@@ -67,8 +67,8 @@ fn configure(socket: &TcpStream) -> std::io::Result<()> {
     sockopt::set_tcp_keepidle(socket, PROBE)?;
     sockopt::set_tcp_keepintvl(socket, PROBE)?;
     sockopt::set_tcp_keepcnt(socket, PROBES)?;
-    // Give up on unacknowledged data after the same time as on unanswered probes. By default, the kernel would retransmit the
-    // data for a quarter of an hour.
+    // Also end the connection if sent data stays unacknowledged for as long as all the probes would take. By default, the kernel
+    // would retransmit the data for a quarter of an hour.
     let unheard = PROBE * PROBES;
     sockopt::set_tcp_user_timeout(socket, u32::try_from(unheard.as_millis()).unwrap_or(0))?;
     Ok(())

@@ -10,7 +10,7 @@ use std::{
 /// The largest number of logins to one server at the same time.
 const AT_ONCE: usize = 8;
 
-/// The server of each login that is under way.
+/// The logins that are under way. Each login has one entry, which names its server.
 static UNDER_WAY: Mutex<Vec<String>> = Mutex::new(Vec::new());
 /// The signal that a login has ended.
 static ENDED: Condvar = Condvar::new();
@@ -19,7 +19,8 @@ static ENDED: Condvar = Condvar::new();
 pub(super) struct Turn(String);
 
 impl Turn {
-    /// Waits until a server has room for another login, and returns a permit. After `patience`, returns the permit anyway.
+    /// Waits until a server has room for another login, and returns a permit. If the server is still full after the time
+    /// `patience`, returns the permit anyway.
     pub(super) fn take(server: String, patience: Duration) -> Self {
         let all = UNDER_WAY.lock().unwrap_or_else(PoisonError::into_inner);
         let full = |all: &mut Vec<String>| all.iter().filter(|s| **s == server).count() >= AT_ONCE;

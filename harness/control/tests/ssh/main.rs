@@ -1,5 +1,5 @@
-//! Tests nodes that are reached over SSH, with a real sshd on a port of this machine. If `/usr/sbin/sshd` is missing, the tests
-//! print a warning and pass. Set `SCHISM_REQUIRE_SSHD=1` to make them fail instead.
+//! Tests of how schism controls nodes over SSH. They use a real sshd on a port of this machine. If `/usr/sbin/sshd` is missing,
+//! the tests print a warning and pass. Set `SCHISM_REQUIRE_SSHD=1` to make them fail instead.
 
 #![expect(clippy::unwrap_used, reason = "a test should panic if its setup fails")]
 

@@ -13,8 +13,8 @@ fn words(line: &str) -> Option<Vec<String>> {
 fn a_node_is_reached_through_a_jump_host() {
     let Some(sshd) = Sshd::start() else { return };
     let (key, port, user) = (sshd.path("user"), sshd.port(), whoami());
-    // The jump host is the node itself, at its real port. The endpoint has port 1, where no server listens, so the connection can
-    // only succeed through the jump host.
+    // The jump host is the node itself, at its real port. schism is told that the node's port is 1, where no server listens.
+    // So a direct connection would fail, and success proves that the jump host was used.
     let jump = format!(
         "exec ssh -F none -o BatchMode=yes -o StrictHostKeyChecking=no -o UserKnownHostsFile=/dev/null -i '{}' -p {port} \
          -W 127.0.0.1:{port} {user}@127.0.0.1",

@@ -1,4 +1,4 @@
-//! Simulates a connection that breaks: a relay between client and server stops after a certain number of bytes.
+//! Simulates a connection that breaks. A relay forwards the data between client and server, but only up to a limit in bytes.
 
 use std::{
     io::{Read, Write},

@@ -54,7 +54,8 @@ fn possible(what: &str, is: bool) -> bool {
     is
 }
 
-/// Returns whether the tests run as root. If not, warns or panics like `possible`. Tests that need root on the node call this.
+/// Returns whether the tests run as root. If not, warns or panics like `possible`. A test calls this function if it needs
+/// root rights on the node.
 pub(crate) fn is_root_or_not_run(_: &Sshd) -> bool {
     possible("root", is_root())
 }
@@ -64,7 +65,7 @@ fn is_root() -> bool {
 }
 
 impl Sshd {
-    /// Starts an sshd with one host key, of the usual type.
+    /// Starts an sshd with one host key, of the type ed25519.
     pub(crate) fn start() -> Option<Self> {
         Self::with(&["ed25519"], "")
     }
@@ -109,7 +110,7 @@ impl Sshd {
         fs::read_to_string(self.path(name)).unwrap_or_default()
     }
 
-    /// Returns the endpoint of this sshd for the current user, with the right key and the right host key.
+    /// Returns the endpoint of this sshd for the current user. It has a key that the sshd accepts, and pins the sshd's host key.
     pub(crate) fn endpoint(&self) -> Endpoint {
         self.endpoint_of(&whoami(), HostKeys::Pinned(self.text("host_ed25519.pub")))
     }

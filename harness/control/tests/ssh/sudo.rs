@@ -13,7 +13,7 @@ fn log_in(sshd: &Sshd, secret: Option<&str>) -> Ssh {
     Ssh::connect(endpoint.sudo_password(secret.and_then(password))).unwrap()
 }
 
-/// Returns a command that prints the name of its user and all of its input, and writes a line to standard error.
+/// Returns a command that prints the name of the user it runs as, then echoes its input, and writes a line to standard error.
 fn who() -> Command {
     sh(
         "id -un; cat; echo user a is not allowed to >&2; exit 7",

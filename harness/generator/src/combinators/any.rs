@@ -1,8 +1,8 @@
 //! Combines several child generators into one generator, which takes its next call from whichever child has a call ready.
 //!
 //! The generator asks its children one by one, and takes the first call that it gets. No other child can have an earlier call,
-//! because a child returns a call only if the call can start now. Next time, the generator begins with the following child, so the
-//! children take turns even if some of them always have a call.
+//! because a child returns a call only if the call can start now. Next time, the generator begins with the child after the one that
+//! returned the call. So the children take turns even if some of them always have a call.
 
 use history::{Event, Nanos, Operation};
 

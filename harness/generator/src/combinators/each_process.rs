@@ -50,8 +50,7 @@ where
                 other => wait.add(&other),
             }
         }
-        // While a worker is busy, the generator is not done: the worker may have more calls to make, or may continue as a new
-        // process.
+        // Never answer `Done` while a worker is busy: the worker may have more calls to make, or may continue as a new process.
         if !cx.idle() {
             wait.busy();
         }

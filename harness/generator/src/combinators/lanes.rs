@@ -62,7 +62,7 @@ pub fn reserve<O: Operation>(
 }
 
 impl<O: Operation> Reserve<O> {
-    /// Returns the workers of every lane.
+    /// Returns one set of workers for each lane, in the order of the lanes.
     fn split(&self, cx: &Context) -> Vec<Workers> {
         let mut left = cx.workers;
         self.lanes

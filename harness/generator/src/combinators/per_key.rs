@@ -1,4 +1,5 @@
-//! Spreads a workload over many keys: each group of workers makes a limited number of calls to one key, and then takes the next.
+//! Spreads a workload over many keys. Each group of workers makes a limited number of calls to one key, and then moves on to
+//! the next key.
 //!
 //! Linearizability is local (Herlihy & Wing 1990): it can be checked for each key separately. The check is most expensive where
 //! many calls overlap. Workloads therefore use many keys, with few workers and a limited number of calls for each key. The

@@ -1,5 +1,5 @@
-//! The basic generators of calls, which do not wrap other generators. Some take their calls from lists, iterators and functions.
-//! Two generators make no calls: [`sleep`] and [`log`].
+//! The basic generators, which produce calls without wrapping another generator. They take their calls from single values, lists,
+//! iterators or functions. The module also has two generators that make no calls: [`sleep`] and [`log`].
 
 use std::time::Duration;
 
@@ -77,7 +77,7 @@ pub struct Sleep {
     until: Option<Nanos>,
 }
 
-/// Returns a generator that makes no calls, and is done after `length`. The time starts when the generator is first asked for a
+/// Returns a generator that makes no calls, and is done after `length`. The wait starts when the generator is first asked for a
 /// call. No worker is occupied in the meantime.
 pub fn sleep(length: Duration) -> Sleep {
     Sleep {

@@ -2,7 +2,7 @@
 //! which are maps that describe the beginning or the end of a call.
 //!
 //! The grammar is that of <https://github.com/edn-format/edn>, with some additions that Clojure prints: ratios, octal escapes,
-//! `##Inf`, `##NaN`, and lists of ops.
+//! `##Inf` and `##NaN`. The ops of a history may also be enclosed in a single list.
 //!
 //! Schism has its own reader because the crates for EDN parse a whole document into a tree. A history can be a single document
 //! of one gigabyte, and its tree would take ten gigabytes of memory. This reader parses one op at a time, and forgets it after

@@ -27,7 +27,7 @@ impl Names {
         if name.len() > LONGEST || self.0.is_empty() {
             return std::str::from_utf8(name).ok().map(Arc::from);
         }
-        // This is the FNV-1a hash. Input that is crafted to cause collisions only makes parsing slower.
+        // This is the FNV-1a hash. Crafted input can cause collisions, but their only effect is that parsing gets slower.
         let hash = name.iter().fold(0xcbf2_9ce4_8422_2325_u64, |hash, byte| {
             (hash ^ u64::from(*byte)).wrapping_mul(0x100_0000_01b3)
         });

@@ -165,7 +165,8 @@ impl<'a> Scanner<'a> {
         }
     }
 
-    /// Skips blanks and returns the next byte. Returns an error if the text ends here.
+    /// Skips blanks and returns the next byte. Returns an error if the text ends here. `inside` names the unfinished form for
+    /// that error, such as "a map".
     #[inline]
     pub(crate) fn peek(&mut self, inside: &str) -> Scan<u8> {
         match self.blank()? {
@@ -381,7 +382,8 @@ impl<'a> Scanner<'a> {
         result
     }
 
-    /// Returns an error if the text continues after the slice. The caller then reads more and tries again.
+    /// Handles the end of the slice: returns `Trouble::Incomplete` if the text continues after it. The user of the scanner then
+    /// reads more text and tries again.
     fn more(&self) -> Scan<()> {
         match self.last {
             true => Ok(()),

@@ -10,8 +10,9 @@ use crate::{Codec, Datum, Event, Fields, Key, Moment, Nodes, Outcome, Reason, li
 /// {:index 7, :time 1234567, :type :invoke, :process 3, :f :write, :value ["x" 17], :node "n2"}
 /// ```
 ///
-/// A key and a value become `[key value]`, as in `jepsen.independent`. The event that ends a call repeats the call's value. If the
-/// call was successful and has a result, the result takes the place of the value. Errors are `:class` or `[:class "detail"]`.
+/// If a call has a key, `:value` is the pair `[key value]`, as in `jepsen.independent`. The event that ends a call repeats the
+/// call's value. If the call was successful and has a result, the result takes the place of the value. If the call was not
+/// successful, `:error` gives the reason, as `:class` or `[:class "detail"]`.
 ///
 /// In transactions (`f` is `txn`), the name of each access is a keyword, as Elle requires: `[:append 3 1]`. The keys of maps are
 /// keywords, or numbers if they look like numbers: `{:from 0, :to 1, :amount 5}`, `{0 10, 1 10}`.

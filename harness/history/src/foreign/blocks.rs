@@ -24,7 +24,7 @@ use super::{
 const BLOCK: usize = if cfg!(test) { 200 } else { 1 << 18 };
 /// The number of blocks per thread in one batch. The threads wait for each other only at the end of a batch.
 const EACH: usize = 8;
-/// A length in bytes. If a batch has only one block, and the block is shorter than this, no threads are started to parse it.
+/// The length in bytes below which a block counts as short. If a batch consists of one short block, no extra threads are started.
 const FEW: usize = BLOCK / 2;
 /// The greatest length of a block in bytes. If no op seems to end within this length, the text is read op by op.
 const LONGEST: usize = 64 * BLOCK;
@@ -48,9 +48,10 @@ impl<T> Block<T> {
 }
 
 impl<R: Read> Reader<R> {
-    /// Reads the text in blocks, and stops early if a block ends inside an op. `make` parses the text of a block, adds the ops to
-    /// a `T`, and returns the number of bytes that it parsed. `take` gets this `T`, and must empty it. `take` also gets the text
-    /// of the block, and the place at which the block begins.
+    /// Reads the text in blocks. Stops early if a block ends inside an op, and leaves the rest of the text to be read op by op.
+    ///
+    /// `make` parses the text of a block, adds the ops to a `T`, and returns the number of bytes that it parsed. `take` gets this
+    /// `T`, and must empty it. `take` also gets the text of the block, and the place at which the block begins.
     pub(crate) fn blocks<T: Default + Send, E: From<io::Error>>(
         &mut self,
         make: &(impl Fn(&[u8], &mut T) -> usize + Sync),

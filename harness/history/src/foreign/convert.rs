@@ -7,8 +7,8 @@
 //!   number gets a process number.
 //! - The order of events is the order of the text. If an index is missing or repeated, the event gets the next free one. If a
 //!   time is missing or runs backwards, the event gets the time of the event before it. (In Jepsen's histories, times can run
-//!   backwards, because an invocation records the time for which the call was scheduled.) A text whose lines are clearly out of
-//!   order is refused.
+//!   backwards, because an invocation records the time for which the call was scheduled.) However, the text is refused if its
+//!   indices decrease, or if the times of completions without an index decrease. Its lines are then clearly out of order.
 //! - The meaning of a completed read of nil depends on the program that wrote the history: see [`Nil`].
 
 use std::{collections::BTreeMap, sync::Arc};
@@ -48,8 +48,8 @@ impl Assumptions {
     /// conventions the text follows.
     ///
     /// For EDN and JSON, the assumptions follow Knossos's examples: registers start at 0, and a read of nil has an unknown result.
-    /// A register that really started empty passes, too, because its reads of nil are not checked. In logs, in Plume's format and
-    /// in schism's journal, nil means that the register held nothing.
+    /// A register that really started empty passes, too, because its reads of nil are not checked. In Jepsen's logs, in Plume's
+    /// format and in schism's journal, nil means that the register held nothing.
     pub fn of(format: Format) -> Self {
         match format {
             Format::Edn | Format::Json => Self {
@@ -148,7 +148,7 @@ impl Foreign {
             kind: self.kind,
             index: self.index,
             time: self.time,
-            // If the op names no node, the name of its process stands in for the node.
+            // If the op names no node, and its caller has a name instead of a number, use that name as the node's name.
             node: self.node.as_ref().or(match &self.caller {
                 Caller::Other(name) => Some(name),
                 Caller::Process(_) => None,
@@ -198,7 +198,7 @@ pub(super) struct Builder<O: Operation> {
     named: Vec<Arc<str>>,
     /// For each process that had a call with an unknown outcome: the number under which it continues.
     resumed: BTreeMap<Process, Process>,
-    /// The last index that was written in the text.
+    /// The most recent index that was read from the text, before any renumbering.
     written: Option<i64>,
     /// The time of the most recent completion, as written in the text.
     completed: Option<i64>,

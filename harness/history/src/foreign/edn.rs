@@ -1,5 +1,5 @@
 //! Reads the ops of a recorded history in EDN, the data notation of Clojure. Each op says that a call began, or how it ended. An
-//! op is a map, with or without a tag. The maps come one after the other, or are in one vector or list.
+//! op is a map, with or without a tag. The maps are either all at the top level, or all inside one vector or list.
 
 use super::{Draft, Field, Foreign, reader::Step};
 use crate::edn::{Names, Scanner, Trouble};

@@ -58,7 +58,8 @@ impl Ops {
     }
 }
 
-/// Reads the op at the beginning of a text. Returns its length and the op.
+/// Reads the op at the beginning of `text`. Returns the number of bytes that the op occupies, and the op. `last` is true if no
+/// more input follows `text`.
 fn object(text: &[u8], last: bool) -> Result<(usize, Foreign), Trouble> {
     let mut ops = serde_json::Deserializer::from_slice(text).into_iter::<Written>();
     match ops.next() {

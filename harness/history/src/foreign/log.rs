@@ -1,5 +1,5 @@
-//! Reads a history from Jepsen's log or from its `history.txt`. A history consists of ops, each of which records the start or the
-//! outcome of a call. An op is a line with these columns: process, type, function, value and error.
+//! Reads a history from either of two files that Jepsen writes: the log and `history.txt`. A history consists of ops, each of which
+//! records the start or the outcome of a call. An op is a line with these columns: process, type, function, value and error.
 //!
 //! Jepsen's `history.txt` contains only such lines. In Jepsen's log, `INFO  jepsen.util -` comes before each op, and all other
 //! lines are skipped. The columns are EDN. If a call failed or its outcome is unknown, old logs put the error in the value

@@ -1,9 +1,9 @@
 //! Imports histories that other programs wrote: Jepsen's EDN and `history.txt`, elle-cli's JSON, Porcupine's logs, Plume's text.
 //! A history consists of *ops*. Each op says that a call began, or how it ended.
 //!
-//! [`sniff`] recognizes the format of a text and says why. A [`Reader`] reads the text as [`Foreign`] ops, one at a time.
-//! [`registers`] and [`history`] convert the ops to a typed [`History`](crate::History). The ops themselves are untyped: their
-//! values are [`Datum`]s. Only the conversion functions know what `:f :txn` or `:f :add` means.
+//! [`sniff`] detects the format of a text, and gives the reason for its choice. A [`Reader`] reads the text as [`Foreign`] ops, one
+//! at a time. [`registers`] and [`history`] convert the ops to a typed [`History`](crate::History). The ops themselves are untyped:
+//! their values are [`Datum`]s. Only the conversion functions know what `:f :txn` or `:f :add` means.
 //!
 //! ```
 //! use schism_history::foreign::{self, Assumptions};
@@ -17,7 +17,7 @@
 //! ```
 //!
 //! Memory: a reader holds one op and a buffer of [`BUFFER`] bytes. The buffer grows for a longer op, but never beyond about twice
-//! [`LONGEST`]. [`read_registers`] and [`read_transactions`] also hold several blocks for each processor. A block consists of
+//! [`LONGEST`]. [`read_registers`] and [`read_transactions`] also hold several blocks for each CPU core. A block consists of
 //! about 256 KiB of text and the ops parsed from that text.
 
 mod blocks;
@@ -124,7 +124,7 @@ impl Caller {
     }
 }
 
-/// A position in a text. Lines and columns count from 1, and columns are bytes.
+/// A position in a text. Lines and columns count from 1, and columns are measured in bytes.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Place {
     /// The line.
@@ -184,7 +184,7 @@ struct Draft {
     rebalanced: Datum,
 }
 
-/// The fields of an op that are used. All others are ignored.
+/// A field that schism reads from an op. All other fields of the op are ignored.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Field {
     Kind,

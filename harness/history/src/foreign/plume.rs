@@ -1,4 +1,4 @@
-//! Reads transactions on registers in the formats of Plume and AWDIT, two checkers of database isolation. Each line has one
+//! Reads the formats of Plume and AWDIT, two checkers of database isolation. Both record transactions on registers. Each line has one
 //! access: a read or a write. In Plume's text, each access names its session and its transaction. In AWDIT's text, dashes
 //! separate transactions, and equals signs separate sessions. Sources: Liu et al., "Plume: Efficient and Complete Black-Box
 //! Checking of Weak Isolation Levels" (OOPSLA 2024); Møldrup and Pavlogiannis, "AWDIT: An Optimal Weak Database Isolation
@@ -91,7 +91,8 @@ impl Numbers {
 }
 
 impl Ops {
-    /// Reads a line, or several lines of the open transaction. If this ends a transaction, stores the transaction in `ended`.
+    /// Reads a line, or several lines of the open transaction. If a transaction ends there, stores it in `ended`.
+    /// `last` says that no more input follows `text`.
     pub(super) fn next(
         &mut self,
         text: &[u8],

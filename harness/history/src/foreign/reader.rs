@@ -13,7 +13,7 @@ pub const LONGEST: usize = 64 << 20;
 
 /// The result of reading the beginning of a slice.
 pub(super) struct Step {
-    /// The number of bytes that were read. If it is zero and there is no op, the slice has nothing more to read.
+    /// The number of bytes that were read. If `taken` is zero and `op` is `None`, nothing more can be read from the slice.
     pub(super) taken: usize,
     /// The offset in these bytes at which the op begins.
     pub(super) begins: usize,
@@ -39,8 +39,8 @@ pub(super) enum Notation {
 }
 
 impl Notation {
-    /// Returns a copy of the notation for another thread, and whether the notation is JSON. Works only for EDN and JSON, whose
-    /// text can be parsed in parallel blocks.
+    /// Returns a copy of the notation for another thread, together with a flag that is true for JSON. Only EDN and JSON can be
+    /// split into blocks that are parsed in parallel, so this method panics for the other notations.
     pub(super) fn alike(&self) -> (Self, bool) {
         match self {
             Self::Edn(ops) => (Self::Edn(ops.alike()), false),
@@ -75,7 +75,8 @@ pub struct Reader<R> {
     pub(super) place: Place,
     /// Whether the rest of the text must be read op by op, and not in blocks.
     pub(super) one_by_one: bool,
-    /// The second op of a transaction in Plume's text. The previous call of `next` returned the first op.
+    /// An op that is waiting to be returned. A transaction in Plume's format becomes two ops, its start and its end. `next` returns
+    /// the start, and keeps the end here for its next call.
     ready: Option<Foreign>,
     done: bool,
 }

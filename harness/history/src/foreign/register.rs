@@ -19,8 +19,8 @@ use crate::{
 /// Converts ops to a history of registers. Each op says that a call began, or how it ended.
 ///
 /// The functions are `read`, `write` and `cas`. Their values are those of Jepsen's tutorial: nothing for `read`, `v` for
-/// `write`, and `[from to]` for `cas`. An op's key may be part of its value, as in `[key v]`, or in a field of its own. A history
-/// may also have no keys at all.
+/// `write`, and `[from to]` for `cas`. The key of an op is either inside the value, as in `[key v]`, or in a separate field. A
+/// history may also have no keys at all.
 pub fn registers(
     ops: impl IntoIterator<Item = Result<Foreign, ForeignError>>,
     assumptions: &Assumptions,
@@ -39,8 +39,8 @@ pub fn read_registers<R: Read>(
 ) -> Result<Imported<Register>, ForeignError> {
     let mut registers = Registers::new(assumptions);
     loop {
-        // Read one op with the general parser first. This also reads the text before the first op, which shows whether the ops
-        // are enclosed in a list.
+        // Each round reads one op with the general parser, and then switches to the fast reader. In the first round, the general
+        // parser also reads the text before the first op. That text shows whether the ops are enclosed in a list.
         match text.pull()? {
             Pulled::Op(op) => registers.take(&op)?,
             Pulled::Txn(ended, place) => {

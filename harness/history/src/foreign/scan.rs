@@ -214,7 +214,7 @@ impl<'a> Scan<'a> {
         is_nil
     }
 
-    /// Reads a keyword without its colon, or a string.
+    /// Reads a keyword or a string. Returns its text without the colon or the quotes.
     #[inline]
     pub(super) fn name(&mut self) -> Option<&'a [u8]> {
         let is_text = match self.peek()? {
@@ -271,8 +271,8 @@ impl<'a> Scan<'a> {
         Some(())
     }
 
-    /// Consumes a value and returns its text. Strings in the value must be ASCII without escapes. The structure of a list is not
-    /// checked here, but by the code that reads the text later.
+    /// Consumes an integer or a list, and returns its text. Strings in the list must be ASCII without escapes. This function does
+    /// not check the structure of the list. The code that later parses the text does that.
     pub(crate) fn raw(&mut self) -> Option<&'a [u8]> {
         let start = self.at;
         if self.int().is_none() {
@@ -306,7 +306,7 @@ impl<'a> Scan<'a> {
         None
     }
 
-    /// Reads an op. `value` reads its value.
+    /// Reads an op. Calls the function `value` to parse the op's value field.
     #[inline]
     pub(crate) fn op<V>(
         &mut self,
@@ -453,7 +453,7 @@ fn eight_digits(bytes: [u8; 8]) -> (i64, usize) {
     if length == 0 {
         return (0, 0);
     }
-    // Put zeros before the first digit.
+    // Pad the number to eight digits with leading zeros. The shift also drops the bytes that follow the number.
     let digits = digits << (64 - 8 * length);
     let pairs = digits.wrapping_mul(10).wrapping_add(digits >> 8);
     let low = (pairs & 0x0000_00ff_0000_00ff).wrapping_mul(100 + (1_000_000 << 32));

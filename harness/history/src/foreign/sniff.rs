@@ -3,7 +3,7 @@
 use super::{ForeignError, Format, log, plume};
 use crate::edn::Names;
 
-/// The number of bytes that are examined.
+/// The maximum number of bytes that are examined.
 const HEAD: usize = 64 << 10;
 
 /// The format that was recognized, and the reason.

@@ -1,5 +1,6 @@
-//! Reads another tool's history in blocks of text, and converts its ops directly to calls. An op is one entry of the history:
-//! it records the start or the end of a call. Only ops that are written in an unusual way go through the general form, `Foreign`.
+//! Reads a history that another tool wrote, one block of text at a time, and converts the ops directly to calls. An op is one
+//! entry of the history: it records the start or the end of a call. Only if an op is written in an unusual way is it first parsed
+//! into the general form, `Foreign`.
 
 use std::io::Read;
 
@@ -31,7 +32,7 @@ pub(super) trait Straight: Default + Send {
 pub(super) enum Found<T> {
     /// An op of the usual form.
     Usual(T),
-    /// Any other op. Its `place` is not set yet.
+    /// Any other op. Its field `place`, the position in the file, is not set yet.
     Other(Box<Foreign>),
 }
 
@@ -53,8 +54,8 @@ impl<S: Straight> Default for Ops<S> {
 }
 
 impl<R: Read> Reader<R> {
-    /// Reads the text block by block, and passes each op to `take`. Stops early if a block ends in the middle of an op. The
-    /// caller must then continue op by op. If `take` returns an error, adds the position of the op to the error.
+    /// Reads the text block by block, and passes each op to `take`. Stops early if a block ends in the middle of an op. In that
+    /// case, the caller must read the rest one op at a time. If `take` returns an error, adds the position of the op to the error.
     pub(super) fn straight<S: Straight>(
         &mut self,
         mut take: impl FnMut(&S, Found<S::Said>) -> Result<(), ForeignError>,

@@ -51,7 +51,7 @@ impl std::fmt::Display for Start {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.write_str(match self {
             Self::Absent => "registers start out empty",
-            Self::Unknown => "registers may start with any value: one value each, written before the record begins",
+            Self::Unknown => "registers may start with any value: one value each, written before the history begins",
         })
     }
 }
@@ -59,7 +59,8 @@ impl std::fmt::Display for Start {
 /// Converts ops to a history of transactions on lists and registers. An op records the start or the outcome of a call.
 ///
 /// The function of a call is `txn`, or is missing. Its value is a list of steps: `[:append KEY VALUE]`, `[:w KEY VALUE]` and
-/// `[:r KEY SEEN]`, where `SEEN` is nil, an integer or a list of integers. Knossos writes `:write` and `:read`.
+/// `[:r KEY SEEN]`, where `SEEN` is nil, an integer or a list of integers. The names `:write` and `:read`, which the checker
+/// Knossos uses, are accepted in place of `:w` and `:r`.
 pub fn transactions(
     ops: impl IntoIterator<Item = Result<Foreign, ForeignError>>,
 ) -> Result<Imported<Txn>, ForeignError> {
@@ -71,7 +72,7 @@ pub fn transactions(
 }
 
 /// Reads a history of transactions from a text. The result is the same as that of `transactions`. Transactions in the format of
-/// the checker Plume are converted directly, and not to ops first.
+/// the checker Plume go directly into the history, without the intermediate conversion to ops.
 pub fn read_transactions<R: Read>(mut text: Reader<R>) -> Result<Imported<Txn>, ForeignError> {
     let mut builder = Builder::default();
     loop {
@@ -169,7 +170,7 @@ impl Straight for Usual {
     }
 }
 
-/// Reads the steps of a transaction in JSON, and what its reads saw. Returns `None` if they do not have the usual form.
+/// Parses a transaction from JSON. Returns its steps and the results of its reads, or `None` if the JSON has an unusual form.
 pub(crate) fn usual_steps(json: &str) -> Option<(Vec<TxnStep>, Returned)> {
     let mut usual = Usual::default();
     let mut scan = Scan::new(json.as_bytes(), true);

@@ -39,7 +39,8 @@ enum Said<O: Codec> {
     Return(Option<Box<RawValue>>),
 }
 
-/// Reads complete lines. Returns the rest of the text and the number of lines that were read.
+/// Parses `input` in blocks, and passes the events to `reader`. Stops before the first line that is incomplete or cannot be
+/// parsed. Returns the rest of the text and the number of lines that were read.
 pub(super) fn read<O: Codec, B: BufRead>(
     reader: &mut Reader<O>,
     input: B,
@@ -68,7 +69,7 @@ impl<O: Codec> Default for Lines<O> {
 }
 
 impl<O: Codec> Lines<O> {
-    /// Reads complete lines, and returns the number of bytes that they take.
+    /// Parses one block, up to the first line that is incomplete or cannot be parsed. Returns the number of bytes consumed.
     fn read(&mut self, text: &[u8]) -> usize {
         let mut reader = Reader::<O>::default();
         // For each process with an open call, the position in `events` of the event that began the call.

@@ -13,14 +13,14 @@ use crate::{Codec, Fields, Key, Operation};
 /// The largest number of different function names.
 const FUNCTIONS: usize = 10_000;
 
-/// An operation with any functions, arguments and results.
+/// An operation whose calls may have arbitrary function names, arguments and results.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Anything;
 
 /// A call in its recorded form.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct AnythingCall {
-    /// The object that the call is about, if the history has several.
+    /// The object that the call is about, if the history has several objects.
     pub key: Option<Key>,
     /// The name of the function.
     pub f: &'static str,

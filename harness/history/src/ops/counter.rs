@@ -33,7 +33,7 @@ pub enum CounterOp {
 pub enum CounterReturn {
     /// The amount was added.
     Done,
-    /// The value of the counter; after an addition, the new value.
+    /// The value of the counter. If this answers an addition, the value includes the added amount.
     Value(i64),
 }
 

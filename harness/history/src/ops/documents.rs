@@ -6,7 +6,7 @@ use serde_json::value::RawValue;
 use super::json::{parse, text, unknown};
 use crate::{Codec, Fields, Key, Operation};
 
-/// Independent collections of rows that start empty.
+/// Independent collections of rows. Each collection starts empty.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Documents;
 

@@ -39,7 +39,8 @@ pub(super) fn key(name: &str) -> Key {
         .map_or_else(|_| Key::Text(name.into()), Key::Int)
 }
 
-/// Converts a key in the same way as [`key`], so that it equals the same key read from a field name: `"1"` becomes `1`.
+/// Converts a text key in the same way as [`key`] converts a field name: `"1"` becomes `1`. The result can then be compared with
+/// keys that were read from field names.
 pub(super) fn as_in_objects(found: Key) -> Key {
     match found {
         Key::Text(name) => key(&name),

@@ -10,9 +10,11 @@
 //! {"f":"assign","value":[1,2]}, {"f":"subscribe","value":[1,2]}, {"f":"crash"}
 //! ```
 //!
+//! In a result, a pair such as `[0,7]` is an offset and a message.
+//!
 //! Jepsen writes two pieces of information into separate fields. schism puts them into `value` instead:
 //!
-//! - An assignment that begins at the start of its logs is `{"keys":[1,2],"seek-to-beginning?":true}`.
+//! - If an `assign` tells the consumer to read its logs from the start, the value is `{"keys":[1,2],"seek-to-beginning?":true}`.
 //! - If a consumer gained or lost logs during a call, the result ends with the keys of those logs: `["rebalance",[1,2]]`.
 
 use std::collections::BTreeMap;

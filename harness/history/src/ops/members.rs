@@ -84,7 +84,7 @@ impl Codec for Members {
         call: &MembersCall,
         value: Option<&RawValue>,
     ) -> Result<MembersReturn, String> {
-        // Ignore a value that only repeats the element: many systems return it if there is no other result.
+        // Many systems echo the call's element if they have no other result. Ignore such a value.
         let element = call.op.element().to_string();
         let told = value.filter(|value| value.get() != element);
         match call.op {

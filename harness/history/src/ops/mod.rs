@@ -1,6 +1,7 @@
-//! All operations except registers and transactions. An operation is a family of calls that clients can make. Each file has one
-//! operation and its codec, which reads and writes the calls. Each call has the same name (`:f`) and the same form of value
-//! (`:value`) as in Jepsen's workloads, so schism can read Jepsen's histories without changes.
+//! Defines *operations*. An operation is a family of calls that clients can make, such as the calls on a queue. This module has all
+//! operations except those for registers and transactions. Each file has one operation and its codec, which encodes and decodes the
+//! calls. Each call has the same name (`:f`) and the same form of value (`:value`) as in Jepsen's workloads, so schism can read
+//! Jepsen's histories as they are.
 
 mod anything;
 mod bank;

@@ -1,5 +1,5 @@
-//! The calls on a table in which the database stamps each row with the time of its clock. Each `add` inserts a row whose value is
-//! the largest value so far plus one. The calls have the same names as in Jepsen's `monotonic` test for CockroachDB.
+//! The calls on a table in which each row has a timestamp from the database's clock. Each `add` finds the largest value so far,
+//! and inserts a row with that value plus one. The calls have the same names as in Jepsen's `monotonic` test for CockroachDB.
 
 use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;

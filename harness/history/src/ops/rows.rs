@@ -1,6 +1,6 @@
-//! The calls of the workload `atomic-commit`, which writes rows together. A write gives all rows of a table the same value in one
-//! transaction, and a read reads them all in one transaction. The calls have the same names as in Jepsen's `dirty-reads` test for
-//! Galera.
+//! The calls of the workload `atomic-commit`, which changes several rows at once. A write is one transaction that gives all rows of
+//! a table the same value. A read is one transaction that reads all these rows. The calls have the same names as in Jepsen's
+//! `dirty-reads` test for Galera.
 
 use serde_json::value::RawValue;
 

@@ -30,7 +30,7 @@ pub enum SemaphoreOp {
 
 impl Operation for Semaphore {
     type Call = SemaphoreCall;
-    /// The permits were acquired or released.
+    /// No value. A successful call means that the permits were acquired or released.
     type Return = ();
 }
 

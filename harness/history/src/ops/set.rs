@@ -13,7 +13,7 @@ pub struct Set;
 /// A call to a set.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct SetCall {
-    /// The set; `None` if there is only one.
+    /// The key that names the set, or `None` if the history has a single set.
     pub key: Option<Key>,
     /// The operation.
     pub op: SetOp,

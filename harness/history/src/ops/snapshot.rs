@@ -30,7 +30,7 @@ pub enum SnapshotCall {
 pub enum SnapshotReturn {
     /// The value was written.
     Done,
-    /// The values of the registers, in the same order as the keys of the read; `None` if a register is absent.
+    /// The values of the registers, in the same order as the keys of the read. The value of an absent register is `None`.
     Values(Vec<Option<i64>>),
 }
 

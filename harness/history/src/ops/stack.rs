@@ -1,4 +1,4 @@
-//! The calls to stacks and their results: clients push and pop items, in last-in, first-out order.
+//! The calls that clients make to stacks, and the results of these calls. A pop removes the newest item that is still on the stack.
 
 use serde_json::value::RawValue;
 

@@ -48,7 +48,7 @@ impl Codec for UniqueIds {
         value: Option<&RawValue>,
     ) -> Result<UniqueIdsReturn, String> {
         let id = parse("generate", value);
-        // Lists such as [1 "n1"] are also valid ids, and are compared as text.
+        // Maps and lists, such as [1, "n1"], are also valid ids. They are compared by their JSON text.
         let whole = value.filter(|value| value.get().starts_with(['[', '{']));
         let whole = whole.map(|value| Key::Text(value.get().into()));
         Ok(UniqueIdsReturn(whole.map_or(id, Ok)?))

@@ -40,7 +40,7 @@ pub enum VersionedOp {
 pub struct VersionedReturn {
     /// The version after the call; `None` if the system did not return one.
     pub version: Option<u64>,
-    /// The value that a read found; `None` if the register is absent, and for all other calls.
+    /// The value that a read found; `None` if the register was absent, or if the call is not a read.
     pub value: Option<i64>,
 }
 

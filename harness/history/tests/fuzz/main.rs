@@ -2,10 +2,10 @@
 //! out of proportion to the text, or return an overlong message. If a codec accepts a text, then encoding the result and
 //! decoding it again must give the same value.
 //!
-//! Each case takes a valid text from `seeds`, and `mutate` changes it in ways that parsers often mishandle. Examples are numbers
-//! too large for any type, a hundred thousand nested brackets, truncated characters, and pieces of other valid texts. A text
-//! depends only on `SCHISM_FUZZ_SEED` and the number of the case, so every case can be repeated. When a case fails, the test
-//! prints the command that repeats it:
+//! Each case takes a valid text from the module `seeds`. The module `mutate` then changes the text in ways that parsers often
+//! mishandle. Examples are numbers too large for any type, a hundred thousand nested brackets, truncated characters, and pieces
+//! of other valid texts. The changed text depends only on the parser, the number of the case and `SCHISM_FUZZ_SEED`, so every
+//! case can be repeated. When a case fails, the test prints the command that repeats it:
 //!
 //! ```text
 //! SCHISM_FUZZ_CASE=journal:4711 cargo test -p schism-history --test fuzz

@@ -1,4 +1,4 @@
-//! Generates almost valid inputs for the fuzz tests of the history parsers, by making random changes to valid texts.
+//! Generates inputs for the fuzz tests of the history parsers. Most inputs are valid texts with a few random changes.
 
 /// A source of random numbers (SplitMix64; Steele, Lea & Flood 2014, section 4).
 pub(crate) struct Chance(u64);

@@ -1,5 +1,5 @@
-//! The parsers that the fuzz test feeds with input. Each is a function that gets a text and returns the length of the error
-//! message.
+//! The parsers that the fuzz test feeds with input. Each parser is wrapped in a function that parses a text and returns the
+//! length of the error message, so that the test can check that no message is too long.
 
 use std::fmt::Display;
 

@@ -14,7 +14,7 @@ pub(crate) const REGISTER: &[&[u8]] = &[
 "#,
 ];
 
-/// Encoded calls. Each seed consists of the name of an operation, a call, and the result of the call.
+/// Encoded calls. Each seed has three parts: the name of a data type (such as `register`), a call, and the result of the call.
 pub(crate) const CODECS: &[&[u8]] = &[
     br#"register {"f":"write","key":"x","value":17} null"#,
     br#"register {"f":"read","key":1} 17"#,

@@ -1,5 +1,5 @@
-//! Helpers for tests of labs. A lab is a cluster whose nodes are Linux namespaces on this machine. The helpers create labs that
-//! always end with the test, log in to nodes, and check that a lab leaves nothing behind.
+//! Helpers for tests of labs. A lab is a cluster whose nodes are Linux namespaces on this machine. The helpers create labs, log in
+//! to nodes, and check that a lab leaves nothing behind. A lab that they create never outlives its test.
 
 use std::{
     collections::BTreeSet,
@@ -16,7 +16,7 @@ use schism_lab::{Lab, LabConfig, preflight};
 pub(crate) const EXE: &str = env!("CARGO_BIN_EXE_schism-lab");
 const PATIENCE: Duration = Duration::from_secs(20);
 
-/// Returns whether this machine can run labs.
+/// Returns whether this machine can run labs. If it cannot, prints a warning, or panics if `SCHISM_REQUIRE_LAB=1` is set.
 pub(crate) fn possible() -> bool {
     let missing = preflight();
     if missing.is_empty() {

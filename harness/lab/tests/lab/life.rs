@@ -58,7 +58,7 @@ fn a_crashed_node_comes_back_with_its_disk_and_without_its_memory() {
             run(&lab, "n2", "cat /proc/[0-9]*/comm | grep -c ^sleep || true"),
             "0"
         );
-        // The neighbours still know the MAC address that n2 had before the crash, so n2 must have the same address now.
+        // The neighbours still know the MAC address that n2 had before the crash, so n2 must come back with that MAC address.
         run(&lab, "n1", "exec 3<>/dev/tcp/n2/22");
         lab.down().unwrap();
     }
@@ -96,7 +96,7 @@ fn lab_names_are_unique_and_labs_are_isolated() {
     assert!(
         matches!(Lab::up(one.config()), Err(LabError::AlreadyUp { pid, .. }) if pid == one.supervisor_pid())
     );
-    // The two labs use the same addresses, but their nodes are separate machines.
+    // The two labs use the same IP addresses, but their nodes are separate machines.
     run(&one, "n1", "echo one > /etc/which");
     run(&two, "n1", "test ! -e /etc/which");
     let names: Vec<String> = Lab::list()

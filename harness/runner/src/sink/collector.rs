@@ -6,8 +6,9 @@ use history::{Event, Nanos, Operation};
 
 use super::{Notice, Sink};
 
-/// All events and notices of a run. A notice is any other message about the run, such as a warning that calls have stalled. Use
-/// a collector for tests, and for runs that are short enough to be judged in memory. Clones share the same data.
+/// All events and notices of a run. An event is the start or the end of a call. A notice is a message about the run, such as a
+/// warning that calls have stalled. Use a collector for tests, and for runs that are short enough to be judged in memory. Clones
+/// share the same data.
 #[derive(Debug)]
 pub struct Collector<O: Operation>(Arc<Mutex<Collected<O>>>);
 

@@ -1,9 +1,11 @@
 //! Counts the calls during a run, for the progress line.
 //!
 //! The sink, which receives the recorded events, counts without a lock. After a batch of events, it publishes a copy of its
-//! numbers for readers, at most once every [`PUBLISH`]. A run has only a few kinds of calls, a few nodes and a few error classes,
-//! so small maps are enough. The error classes come from the targets. A target might make a new class for every error, so only
-//! the first [`CLASSES`] classes are counted separately.
+//! numbers, which other threads can read. It publishes at most once every [`PUBLISH`].
+//!
+//! A run normally has only a few kinds of calls, a few nodes and a few error classes, so small maps are enough. However, the error
+//! classes come from the targets, and a target might make a new class for every error. So only the first [`CLASSES`] classes are
+//! counted separately.
 
 use std::{
     collections::{BTreeMap, VecDeque},
@@ -21,7 +23,7 @@ const PUBLISH: Duration = Duration::from_millis(100);
 const RING: usize = 120;
 /// The largest number of error classes that are counted separately.
 const CLASSES: usize = 100;
-/// The class that counts the errors of all further classes.
+/// The class under which an error is counted if its own class is not among the first `CLASSES` classes.
 const OTHER: &str = "other";
 
 /// The number of calls for each outcome.
@@ -109,7 +111,7 @@ impl Snapshot {
     }
 }
 
-/// The published numbers. Clones share them.
+/// A handle to the published numbers. All clones of the handle see the same numbers.
 #[derive(Debug, Clone, Default)]
 pub struct Counters(Arc<Mutex<Snapshot>>);
 

@@ -20,7 +20,7 @@ const BUFFER: usize = 256 * 1024;
 /// A sink that writes every event to a file.
 pub struct JournalSink<O: Codec> {
     path: PathBuf,
-    /// A second handle to the writer's file, to sync it.
+    /// A second handle to the file that `writer` writes. `close` uses this handle to sync the file to the disk.
     file: File,
     writer: journal::Writer<O, BufWriter<File>>,
     /// The first error. Nothing is written after it, since a journal with a gap is not a valid history.

@@ -36,7 +36,7 @@ pub(super) fn write(path: &Path, contents: &[u8], durability: Durability) -> Res
         }
     })();
     written.map_err(|source| {
-        // Ignore this error: the first error is the one to report.
+        // Ignore a failure to remove the temporary file: `source` is the error to report.
         let _ = fs::remove_file(&beside);
         Error::Io {
             what: "write",
@@ -54,7 +54,7 @@ pub(super) fn link(root: &Path, name: &str, target: &Path) -> Result<(), Error> 
     std::os::unix::fs::symlink(target, &beside)
         .and_then(|()| fs::rename(&beside, &link))
         .map_err(|source| {
-            // Ignore this error: the first error is the one to report.
+            // Ignore a failure to remove the temporary link: `source` is the error to report.
             let _ = fs::remove_file(&beside);
             Error::Io {
                 what: "link",

@@ -23,8 +23,8 @@ pub fn safe_name(text: &str) -> String {
 }
 
 /// Returns the suffix of a run id: five characters that distinguish runs started in the same second. The first two characters
-/// encode the millisecond in which the run started, so the suffixes of these runs sort by start time. The other three characters
-/// come from `entropy`.
+/// encode the millisecond in which the run started, so that runs within one second still sort by start time. The other three
+/// characters come from `entropy`.
 pub fn run_suffix(started: DateTime<Utc>, entropy: u64) -> String {
     // The digits are in the order of their character codes, since names are sorted in that order.
     const DIGITS: &[u8; 32] = b"23456789abcdefghijkmnpqrstuvwxyz";

@@ -16,7 +16,7 @@ use super::{
     entry, name,
 };
 
-/// A run directory. Files are named by paths relative to the directory. Each component of a path must be a safe name (see
+/// A run directory. Its methods take file paths relative to the directory. Each component of a path must be a safe name (see
 /// [`safe_name`](super::safe_name)). Missing parent directories are created.
 #[derive(Debug, Clone)]
 pub struct RunDir {

@@ -43,7 +43,9 @@ pub(crate) struct Fake {
     pub(crate) calls: AtomicUsize,
     /// The number of clients that were blocked at the gate and have since been released.
     pub(crate) released: AtomicUsize,
+    /// Whether the target is down, as it is at first. This affects only nodes with the manner `Refuses` or `RefusesLate`.
     pub(crate) down: AtomicBool,
+    /// The channel on which clients with the manner `Blocks` wait. A message releases one client. Dropping the sender releases all.
     gate: Mutex<mpsc::Receiver<()>>,
     pub(crate) windows: Mutex<Vec<Window>>,
     clock: RunClock,

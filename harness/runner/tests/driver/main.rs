@@ -287,8 +287,8 @@ fn a_stall_is_reported_with_the_nodes_that_are_waited_for() {
             limits,
             vec![],
         );
-        // Every worker gets at least one write. The worker of the honest node finishes all its writes long before the
-        // calls of the other two reach their deadline.
+        // Every worker gets at least one write. Only n1 answers, so its worker finishes all its writes long before the
+        // calls of the other two workers reach their deadline.
         rig.writes(20).await;
         let notices = rig.seen.notices();
         let (_, first) = notices.first().unwrap();

@@ -40,8 +40,8 @@ proptest! {
                 });
             }
             rig.writes(writes).await;
-            // The paused clock stands still between timers, but every event is recorded with a later time than the one
-            // before. So the recorded times run ahead of the clock by a nanosecond per event.
+            // This test pauses Tokio's clock, so the clock stands still between timers. But every event is recorded with a later
+            // time than the previous event. So the recorded times run ahead of the clock by a nanosecond per event.
             result = check(&rig, 1_000);
         });
         result?;

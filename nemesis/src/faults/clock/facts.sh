@@ -1,5 +1,6 @@
 # Prints the boot ID of the kernel, and whether this node may set the kernel's clock. A container must not set it, because the
-# clock is shared with the host and all other containers.
+# clock is shared with the host and all other containers. The second line of the output is `free` if the node may set the clock.
+# Otherwise it is the reason: `container`, `forbidden` (no permission) or `no date` (no suitable `date` program).
 cat /proc/sys/kernel/random/boot_id || exit 1
 # Processes outside of containers are in the initial namespaces, which have fixed inode numbers (include/linux/proc_ns.h).
 [ "$(readlink /proc/self/ns/pid)" = 'pid:[4026531836]' ] || { echo container; exit 0; }

@@ -24,7 +24,8 @@ pub enum Means {
 }
 
 /// Finds out whether the processes of these nodes can be started with the library, and refuses the fault on nodes where they
-/// cannot. If the user did not ask for the library, the refusal also says why the library is needed.
+/// cannot. In `nodes`, each node is paired with the reason why it needs the library, or with `None` if the user asked for the
+/// library. A refusal includes this reason if there is one.
 pub(super) fn check(case: &mut Case<'_>, fault: &WrongClock, nodes: &[(Node, Option<String>)]) {
     if nodes.is_empty() {
         return;
@@ -108,7 +109,7 @@ pub(super) fn is_meant(fault: &WrongClock, view: &View<'_>, node: &Node) -> bool
     }
 }
 
-/// Returns the action that sets the clock of the processes.
+/// Returns the action that uses libfaketime to make the clocks of the target's processes on `node` jump.
 pub(super) fn set(view: &View<'_>, node: &Node, deed: &Deed) -> Result<Action, Skip> {
     let helper = view.helper(node)?;
     let processes = view.system.processes();

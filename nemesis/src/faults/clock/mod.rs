@@ -3,7 +3,8 @@
 //!
 //! The fault has four ways to change a clock:
 //! - If the system under test has its own adjustable clocks ([`Clocks`]), the fault sets them with the system's commands.
-//! - Otherwise `schism node clock` runs on the node and changes the clocks of the system's processes, even after they restart.
+//! - Otherwise `schism node clock` runs on the node and changes the clocks of the system's processes. A process that restarts
+//!   during the fault gets the wrong clock again.
 //! - If the clocks of running processes cannot be changed, the processes are started with libfaketime ([`library`]).
 //! - The machine's own clock is changed only on request, and only if each node is a whole machine ([`machine`]).
 //!
@@ -46,7 +47,7 @@ pub enum Wrong {
 }
 
 const ALL: [Wrong; 4] = [Wrong::Ahead, Wrong::Back, Wrong::Strobe, Wrong::Drift];
-/// The only errors that are possible with the system's own clocks, with the machine's clock, and with libfaketime.
+/// The jumps. The system's own clocks, the machine's clock and libfaketime support no other kind of error.
 const JUMPS: [Wrong; 2] = [Wrong::Ahead, Wrong::Back];
 
 /// A fault that makes clocks wrong.
@@ -61,7 +62,7 @@ pub struct WrongClock {
         skip_serializing_if = "Vec::is_empty"
     )]
     pub at: Vec<Aim>,
-    /// The possible errors; each injection chooses one. An empty list allows every error that the clocks support.
+    /// The possible kinds of clock error; each injection chooses one. An empty list allows every kind that the clocks support.
     #[serde(
         default,
         deserialize_with = "one_or_many",
@@ -124,9 +125,9 @@ impl Fault for WrongClock {
             does: "makes a node's wall clock wrong: ahead, behind, jumping back and forth, or too fast or slow; \
                    changes the machine's own clock only with `machine: true`",
             needs: "a system with clocks of its own, or root on the nodes and processes that schism started; \
-                    libfaketime if those cannot be traced or `with: libfaketime` is set",
-            verified: "the error of the clock that the processes see is measured",
-            healed: "the clock is right again, which may be another jump",
+                    libfaketime if the processes cannot be traced or `with: libfaketime` is set",
+            verified: "the clock error is measured, as the processes see it",
+            healed: "the clock is right again, which may make it jump once more",
         }
     }
 
@@ -202,8 +203,8 @@ impl Fault for WrongClock {
             notes,
             ..Plan::new(Kind::WrongClock, words.join(", "))
         };
-        // To change and restore the clocks of processes, the fault stops all their threads like a debugger. So it must not overlap
-        // with another fault that controls these threads, such as `freeze`.
+        // To change and restore the clocks of processes, the fault stops all their threads, as a debugger does. So it must not
+        // overlap with another fault that controls these threads, such as `freeze`.
         let rewritten = own.is_none()
             && !self.machine
             && chosen
@@ -227,7 +228,7 @@ impl WrongClock {
         self.machine || system.clocks().is_some()
     }
 
-    /// Returns the possible errors.
+    /// Returns the kinds of clock error that an injection can choose from.
     fn ways(&self, only_jump: bool) -> Vec<Wrong> {
         let asked = if self.how.is_empty() {
             &ALL[..]
@@ -368,7 +369,7 @@ fn measured(node: &Node, command: Command, during: Expect, after: Expect) -> Pro
     }
 }
 
-/// Returns the action that tells the system to use a wrong clock.
+/// Returns the action that shifts the system's own clock on `node`, by using the system's commands.
 fn told(clocks: &dyn Clocks, node: &Node, milliseconds: i64) -> Action {
     Action {
         node: node.name.clone(),

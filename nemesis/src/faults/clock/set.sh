@@ -1,5 +1,7 @@
 # Shifts the machine's clock by $1 milliseconds. Before that, the script stops any services that synchronize the clock, such as
-# chrony. It saves their names and the boot time in $file, for restore.sh.
+# chrony. It saves the boot time and the names of these services in $file, for restore.sh. If $file already exists, the script has
+# run before, and does nothing.
+# now.sh runs first. It defines $file, `set_clock`, `wall` (the time of the clock) and `up` (the uptime). Times are in milliseconds.
 [ ! -e "$file" ] || exit 0
 mkdir -p "${file%/*}"
 {

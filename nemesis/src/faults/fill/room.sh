@@ -1,7 +1,9 @@
-# Defines the function `room DIR`, which checks that the disk-full fault may fill the filesystem of DIR.
-# The script's arguments are MARK (the name of the fault on the node), MOST (a size in MiB), and then the data directories.
-# The filesystem must not be the root filesystem, and its free space must not exceed MOST. These conditions ensure that only the
-# tested system runs out of space. `room` sets `free` to the free space in KiB.
+# The shared beginning of check.sh and apply.sh, two scripts of the disk-full fault. Their arguments are MARK (the name of the
+# fault on the node), MOST (the largest amount of space to fill, in MiB), and then the data directories.
+#
+# The function `room DIR` checks that it is safe to fill the filesystem of DIR, and exits the script if it is not. The filesystem
+# must not be the root filesystem, and its free space must not exceed MOST. These conditions ensure that only the tested system
+# runs out of space. `room` sets `free` to the free space in KiB.
 mark=$1 most=$2
 shift 2
 room() {

@@ -1,7 +1,9 @@
-# Moves a process and its descendants to a control group, and freezes the group. $1 is the name of the fault on the node, and $2
-# is the pid file of the process. The variables `group`, `base` and `notes` come from group.sh, which runs first.
+# Moves a process and its descendants to a control group, and freezes the group. $1 is the name by which the node knows the fault,
+# and $2 is the pid file of the process. group.sh runs first. It defines the variables `group`, `base` and `notes`, and the
+# functions `group_of`, `freeze` and `frozen`.
 read -r pid rest <"$2" || { echo "there is no process to freeze" >&2; exit 1; }
 mkdir -p "$notes" "$group" || exit 1
+# Moves the process $1 and its descendants to the group. Records the previous group of each in `notes`, so that it can be moved back.
 take() {
   old=$(group_of "$1") || return 0
   [ "$base$old" = "$group" ] && return 0

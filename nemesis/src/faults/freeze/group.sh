@@ -1,5 +1,5 @@
 # Finds the control group hierarchy that can freeze processes: `freezer` in cgroup v1, or the single hierarchy of cgroup v2. Sets
-# `base` to the directory of the hierarchy, and `group` to the directory of the control group for the fault named $1.
+# `base` to the directory of the hierarchy, and `group` to the directory of this fault's control group. $1 identifies the fault.
 base=
 if [ -w /sys/fs/cgroup/freezer/cgroup.procs ]; then
   version=1 base=/sys/fs/cgroup/freezer
@@ -15,6 +15,7 @@ frozen() {
     2) grep -qx 'frozen 1' "$group/cgroup.events" 2>/dev/null ;;
   esac
 }
+# Freezes the group if $1 is `yes`, and thaws it if $1 is `no`.
 freeze() {
   case $version$1 in
     1yes) echo FROZEN >"$group/freezer.state" ;;
@@ -30,4 +31,5 @@ group_of() {
     2) sed -n 's/^0:://p' "/proc/$1/cgroup" ;;
   esac
 }
+# The directory in which apply.sh records the previous control group of each process.
 notes=/run/schism/freeze

@@ -1,8 +1,10 @@
 # Undoes a freeze fault: thaws the frozen processes, and moves them back to their old control groups. $1 is the name of the fault.
-#
-# The function `back` moves the process $1 to the group $2. This group may be gone, because systemd removes the group of a login
-# or of a service once the group is empty. In that case the process moves to the nearest ancestor group that accepts processes.
-# The root group accepts every process.
+# group.sh runs first. It defines the function `freeze` and three directories: `base` is the root of the control groups, `group` is
+# the group of the fault, and `notes` is where apply.sh recorded the old group of each process.
+
+# Moves the process $1 to the group $2. The group $2 may be gone, because systemd removes the group of a login or of a service once
+# the group is empty. In that case the process moves to the nearest ancestor group that accepts processes. The root group accepts
+# every process.
 back() {
   place=$2
   until { echo "$1" >"$base$place/cgroup.procs"; } 2>/dev/null; do

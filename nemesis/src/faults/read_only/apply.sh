@@ -1,6 +1,7 @@
 # Makes directories read-only by mounting each one over itself. $1 is the name of the fault on the node, and the other arguments
-# are the directories. The script first records how many mounts a directory already has, so that undo.sh can recognize the new
-# mount.
+# are the directories. The script first records in the file `$note` how many mounts a directory already has, so that undo.sh can
+# recognize the new mount. mounts.sh runs before this script. It sets `$dir` and `$note`, and defines the function `mounts`, which
+# stores the number of mounts in `$count`.
 [ -e "$note" ] && { echo "this fault is already applied: undo it first" >&2; exit 1; }
 mkdir -p "$dir" || exit 1
 shift

@@ -1,9 +1,9 @@
-# Shared definitions for the scripts of the fault that makes directories read-only. $1 is the name of the fault. The file
-# `$note` lists the directories that the fault has changed.
+# Shared definitions for the scripts of the fault that makes directories read-only. The first argument of each script is
+# the name of the fault. The file `$note` lists the directories that the fault has changed.
 dir=/run/schism/read-only
 note=$dir/$1
-# Sets `count` to the number of mounts at the directory $1, and `top` to the options of the last mount. The kernel lists mounts
-# in the order in which they were made.
+# Usage: `mounts DIRECTORY`. Sets `count` to the number of mounts at DIRECTORY, and `top` to the options of the newest of these
+# mounts. The newest mount is listed last, because the kernel lists mounts in the order in which they were made.
 mounts() {
   count=0 top=
   while read -r id parent device root point options rest; do

@@ -1,5 +1,6 @@
 # Removes the read-only mounts of a fault. $1 is the name of the fault. Files that are open in these mounts stay open, and become
-# writable again. If another fault has mounted something over the same directory, that mount must be removed first.
+# writable again. If another fault has mounted something over the same directory, this script fails: undo that fault first.
+# mounts.sh runs before this script. It defines $dir, $note, and the function `mounts`, which sets $count to the number of mounts.
 # apply.sh writes the file $note, with one line per directory: the number of mounts on it before the fault, and then its path.
 [ -e "$note" ] || exit 0
 while read -r before data; do

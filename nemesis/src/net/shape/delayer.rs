@@ -1,5 +1,5 @@
-//! Starts and stops the delayer (`schism node packets`). This program runs on a node and delays, drops or alters packets. Firewall
-//! rules pass the packets to the delayer through a kernel queue (NFQUEUE).
+//! Starts and stops the delayer (`schism node packets`), a program that runs on a node and delays, drops or alters packets.
+//! Firewall rules pass the packets to the delayer through a kernel queue (NFQUEUE).
 //!
 //! Each fault has its own iptables chain in the table `mangle` or `raw`, for IPv4 and IPv6. The chain is filled before the jump
 //! from `PREROUTING` is added. The faults `packets` and `wan` use different tables, so that their effects add up. If they shared
@@ -39,6 +39,8 @@ off() {
 }
 "#;
 
+/// Defines `alive`, which succeeds if the delayer in `$pid_file` still runs, and which sets `$pid`. Also sets `$table`, `$chain`
+/// and `$pid_file` from the first three arguments. The scripts that start, stop and inspect the delayer all begin with this text.
 const ALIVE: &str = r#"
 alive() {
     read -r pid start 2>/dev/null <"$pid_file" || return 1
@@ -49,7 +51,8 @@ alive() {
 table=$1 chain=$2 pid_file=$3
 "#;
 
-/// Starts the delayer. Each argument after the sixth is a rule for the delayer: addresses separated by commas, then the effects.
+/// Starts the delayer. Arguments 4 to 6 are the program to run, the random seed, and the first queue number to try. Each further
+/// argument is a rule for the delayer: comma-separated source addresses, then a space, then the effects.
 const ON: &str = r#"
 helper=$4 seed=$5 first=$6
 off || exit 1
@@ -67,6 +70,7 @@ done
 if [ -n "$four" ]; then iptables -w 5 -t "$table" -I PREROUTING 1 -j "$chain" || { off; exit 1; }; fi
 if [ -n "$six" ]; then ip6tables -w 5 -t "$table" -I PREROUTING 1 -j "$chain" || { off; exit 1; }; fi"#;
 
+/// Prints whether the jump to our chain and the delayer exist: `in force` if both do, and `gone` if neither does.
 const STATE: &str = r#"
 rules=$(for t in iptables ip6tables; do $t -w 5 -t "$table" -S PREROUTING 2>/dev/null; done | grep -cx -e "-A PREROUTING -j $chain")
 if alive; then process=1; else process=; fi
@@ -79,7 +83,8 @@ impl Layer {
             Self::Distance => "raw",
         }
     }
-    /// Returns the first queue number to try. Nodes that share a network namespace use the next free one.
+    /// Returns the first queue number to try. If another node in the same network namespace has taken this number, the delayer
+    /// uses the next free number.
     const fn queue(self) -> u16 {
         match self {
             Self::Packets => 21_000,

@@ -1,5 +1,5 @@
-//! Finds out how each node can shape packets, and measures the round-trip times between the nodes. A node shapes packets with
-//! tc netem or with the *delayer*, schism's own tool based on NFQUEUE.
+//! Finds out how each node can shape packets, and measures the round-trip times between the nodes. A node shapes packets either
+//! with the kernel's netem (`tc`) or with the *delayer*. The delayer is schism's own tool, and is based on NFQUEUE.
 
 use std::{collections::BTreeMap, time::Duration};
 
@@ -32,7 +32,9 @@ pub(crate) fn detect(
 
 /// The tools for shaping packets that all nodes support.
 struct Found {
+    /// The preferred tool: netem if all nodes support it, and otherwise the delayer.
     means: Means,
+    /// Whether all nodes support the delayer.
     delayer: bool,
     /// Whether netem can duplicate packets on several links at the same time.
     doubles: bool,

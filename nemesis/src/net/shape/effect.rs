@@ -32,12 +32,12 @@ pub struct Effect {
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Distribution {
-    /// All delays within the jitter are equally likely.
+    /// All delays between `delay - jitter` and `delay + jitter` are equally likely.
     #[default]
     Uniform,
     /// The normal distribution.
     Normal,
-    /// Most packets are slightly early, and a few are very late.
+    /// Most delays are slightly shorter than the mean, and a few are much longer.
     Pareto,
 }
 

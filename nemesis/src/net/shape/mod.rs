@@ -18,7 +18,7 @@ pub use effect::{BadRate, Distribution, Effect, Rate};
 
 use super::Addresses;
 
-/// The means of shaping packets.
+/// A method of shaping packets.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Means {
     /// tc netem, at the sender.
@@ -37,7 +37,7 @@ pub enum Layer {
     Distance,
 }
 
-/// The means of shaping packets on this cluster.
+/// The shaping methods that this cluster supports, together with the addresses and the normal round-trip times of its nodes.
 #[derive(Debug, Clone)]
 pub struct Shaper {
     means: Means,
@@ -96,7 +96,7 @@ impl Shaper {
         self
     }
 
-    /// Returns the means for this effect; `None` if nothing supports it.
+    /// Returns the method that produces this effect, or `None` if no available method can produce it.
     pub fn means(&self, effect: &Effect) -> Option<Means> {
         match (self.means, self.beyond_netem(effect)) {
             (Means::Netem, Some(_)) => self.delayer.then_some(Means::Delayer),

@@ -1,7 +1,7 @@
 //! Shapes packets with tc netem, at the sender. The network device that leads to the other nodes (the peers) gets an `htb` qdisc
 //! at its root. Under this qdisc, each peer gets a class with a `netem`. Filters direct the packets for a peer to that peer's
-//! class. All other packets pass directly. (Other tools use a `prio` qdisc, which has only sixteen bands and also reorders the
-//! packets that should be left alone.)
+//! class. All other packets bypass the classes. (Other tools use a `prio` qdisc, which has only sixteen bands and also reorders
+//! the packets that should be left alone.)
 //!
 //! A device is only changed if its old qdisc can be restored. The old qdisc must be either the kernel's default (a root qdisc
 //! with the handle 0), or a single qdisc without classes, which can be recreated from the output of `tc`. Anything else is
@@ -32,8 +32,8 @@ off() {
 }
 "#;
 
-/// Adds a netem qdisc for each argument after the second. Each of these arguments lists the addresses of one peer, separated by
-/// commas, and then the effects.
+/// Adds a netem qdisc for each peer. `$1` is the path prefix of the state files, and `$2` is the handle of the root qdisc. Each
+/// further argument describes one peer: its comma-separated addresses, a space, and the effects.
 const ON: &str = r#"
 handle=$2
 off || exit 1
@@ -121,9 +121,9 @@ pub(super) fn state(fault: &str, node: &str) -> Command {
 }
 
 impl Means {
-    /// Prints `yes` if the kernel has netem. Prints `single` if the kernel has netem, but allows duplicated packets only on
-    /// devices with a single netem (as kernels since 2025 do). If the kernel has no netem, prints the reason. The check runs on
-    /// a temporary device that carries no traffic.
+    /// Prints `yes` if the kernel has netem. Prints `single` if the kernel has netem, but refuses the effect `duplicate` on a
+    /// device that has more than one netem qdisc (as kernels since 2025 do). If netem cannot be used, prints the reason. The check
+    /// runs on a temporary device that carries no traffic.
     pub(super) const LOOK_NETEM: &str = r#"
 look_netem() {
     command -v tc >/dev/null 2>&1 && command -v ip >/dev/null 2>&1 || { echo "no tc"; return; }

@@ -1,5 +1,7 @@
-# Makes a node's pod drop all packets from the pods of the given nodes. $1 is the name of this network cut (partition), and the
-# remaining arguments name the nodes. The script looks up their addresses itself, because a recreated pod gets a new address.
+# Makes the pod of one node, $node, drop all packets from the pods of some other nodes. $1 is the name of this network cut
+# (partition), and the remaining arguments name the other nodes. The script looks up their addresses itself, because a recreated
+# pod gets a new address.
+# pods.sh runs first. It sets `node`, and defines `list`, `await`, `equip` and `within`. `await` sets `addresses`.
 table=schism_$1
 shift
 list

@@ -1,9 +1,10 @@
-# Deletes the pod, and waits until the system under test in it has exited. The arguments are options of `kubectl delete`. Kubernetes
-# gives the pod the grace period from its specification or from the options, and then confirms that the pod has ended. A forced
-# deletion would not wait for that confirmation, so the old and the new pod could use the same data at once.
+# Deletes a node's pod, and waits until the system under test in it has exited. The arguments are options of `kubectl delete`.
+# Kubernetes gives the pod a grace period, which these options or the pod's specification set, and then confirms that the pod has
+# ended. A forced deletion would not wait for that confirmation, so the old and the new pod could use the same data at once.
+# pods.sh runs first. It defines the functions `called`, `list` and `look`, and explains the variables used here.
 called "$node"
-# The loop below does the waiting instead of kubectl. To wait, kubectl needs the permission to watch pods. Without that permission,
-# kubectl mistakes the new pod for the old one.
+# kubectl is told not to wait, and the loop below waits instead. To wait correctly, kubectl would need the permission to watch pods.
+# Without that permission, kubectl mistakes the pod's replacement for the deleted pod.
 deleted=$(kubectl delete pod "$pod" --ignore-not-found --wait=false "$@") || exit 1
 looks=0
 while list && look "$node" && [ -n "$ending" ] && [ -n "$started" ]; do

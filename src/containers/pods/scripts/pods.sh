@@ -1,8 +1,8 @@
 # The shell functions shared by all scripts that act on Kubernetes pods. The first six arguments of every script are:
 #   $1  the command line of kubectl
 #   $2  the command line that lists the pods
-#   $3  the name of the container with the fault injection tools
-#   $4  the image of that container, if schism adds the container to the pod
+#   $3  the name of the container with the fault injection tools; the name `schism` means that schism adds this container
+#   $4  the image of the tools container; used only when schism adds that container to the pod
 #   $5  the directory that records the current pod name of each node
 #   $6  the name of the node
 kubectl=$1 list=$2 tools=$3 image=$4 names=$5 node=$6
@@ -54,7 +54,7 @@ await() {
         list
     done
 }
-# Returns whether the pod has a container with the tools for faults. A recreated pod lacks the container that schism added.
+# Returns whether the pod has the tools container. If schism added that container, it is lost when the pod is recreated.
 # Scripts that undo a fault can skip a recreated pod: its network namespace is new, and none of its processes was ever paused.
 equipped() { [ "$tools" != schism ] || [ -n "$added" ]; }
 # Makes sure that the pod has the tools. Kubernetes can add a container to a running pod, but cannot remove it again.

@@ -1,7 +1,7 @@
 # Pauses, resumes or inspects the processes of one container. Runs inside a pod whose containers see each other's processes. $1 is
-# STOP, CONT or `look`, and $2 is the ID of a container. Unless $1 is `look`, sends the signal $1 to all processes of this
-# container. Then prints whether they are `running` or `paused`. A process belongs to the container if the name of its control
-# group contains the ID.
+# STOP, CONT or `look`, and $2 is the ID of a container. Unless $1 is `look`, sends the signal $1 to all processes of the
+# container $2. Then prints `paused` if all of these processes are stopped, and `running` otherwise. A process belongs to the
+# container if the name of the process's control group contains the ID.
 [ ${#2} -ge 32 ] || { echo "$2 is not the ID of a container" >&2; exit 1; }
 all=0 stopped=0
 for group in $(grep -ls "$2" /proc/[0-9]*/cgroup); do

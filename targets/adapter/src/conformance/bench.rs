@@ -59,8 +59,8 @@ impl Bench {
         }
     }
 
-    /// Returns whether the adapter connects to a server. Only then is there a connection that a check can cut. A database in a
-    /// file has no server and no port.
+    /// Returns whether the adapter connects to a server. Only then is there a connection that a check can cut. A database that
+    /// the adapter opens as a file has no server and no port.
     pub(super) fn has_server(&self) -> bool {
         self.at.port != 0
     }
@@ -92,7 +92,7 @@ impl Bench {
 }
 
 /// A worker that makes calls as in a run. It opens a new client after a call whose outcome is unknown (`info`), and after a call
-/// that found no connection.
+/// that failed because it could not connect.
 pub(super) struct Worker {
     pub(super) proxy: Proxy,
     node: Node,

@@ -1,5 +1,5 @@
-//! Checks whether an adapter for registers can be trusted in a run: it must report outcomes truthfully, meet deadlines, and
-//! reconnect to its node. An adapter tells schism how to call a database.
+//! Checks whether an adapter for the register workload can be trusted in a run. An adapter tells schism how to call a database.
+//! The adapter must report outcomes truthfully, meet deadlines, and reconnect to its node.
 
 use std::time::{Duration, Instant};
 
@@ -115,7 +115,7 @@ pub(super) async fn all(
     page.done
 }
 
-/// The results of checks, in their order.
+/// A list that collects the results of the checks, in the order of `names`. Each new result is also passed to `tell`.
 pub(super) struct Page<'a> {
     names: &'static [&'static str],
     pub(super) done: Vec<Checked>,
@@ -401,7 +401,7 @@ async fn finds_it_again(worker: &mut Worker, key: i64) -> Seen {
         if began.elapsed() > RECONNECTS {
             return bad(
                 format!(
-                    "a read {RECONNECTS:?} after its node became reachable again: {}",
+                    "reads still do not succeed {RECONNECTS:?} after the node became reachable again: {}",
                     words(&told)
                 ),
                 "reconnect when the connection is lost, or exit, so that schism restarts the program",

@@ -1,7 +1,7 @@
 //! Tests whether an adapter for registers reports false outcomes during a fault. An adapter tells schism how to call a database,
 //! and reports how each call ended.
 //!
-//! Each test is called a *drill*. In a drill, a relay between the adapter and its node drops either a request or its answer. If the
+//! Each test is called a *drill*. In a drill, a proxy between the adapter and its node drops either a request or its answer. If the
 //! request is dropped, the call has no effect; if the answer is dropped, the call has taken effect. Afterwards, a read shows
 //! whether the adapter's report was true. If the tests started the node themselves, they also pause it and kill it.
 
@@ -19,7 +19,7 @@ use super::{
 };
 
 /// The number of points at which drills cut off the node's output: before its first, second and third piece. A piece is the data
-/// that the relay gets from one read of its socket. Several points are needed because the database driver may begin with a
+/// that the proxy gets from one read of its socket. Several points are needed because the database driver may begin with a
 /// handshake. In that case, the first pieces belong to the handshake, and the answer to the call comes later.
 const PIECES: u32 = 3;
 /// The number of drills that run at the same time. Each has its own adapter, which may be a separate process.
@@ -37,7 +37,7 @@ struct Drilled {
     /// The value that the key has if the call took effect. Before the call, the key had another value.
     value: i64,
     told: Told,
-    /// Whether the fault hit the call: the relay dropped data, or the node was paused or killed. If not, the call is not judged.
+    /// Whether the fault hit the call: the proxy dropped data, or the node was paused or killed. If not, the call is not judged.
     lost: bool,
     /// Whether the node may have lost acknowledged data by being killed before the data reached the disk.
     may_forget: bool,
@@ -47,6 +47,7 @@ struct Drilled {
 #[derive(Clone, Copy)]
 struct Drill {
     mode: Mode,
+    /// Whether the call is a compare-and-set. Otherwise it is a write.
     swaps: bool,
 }
 
@@ -79,7 +80,7 @@ pub(super) async fn lies(bench: &Bench, cas: bool, own: Option<&mut OwnNode>) ->
     let seen = match (judge(bench, drilled).await, own) {
         (Err(lie), _) => lie,
         (Ok(read), None) => good(format!(
-            "{read} calls while the node was cut off (with `launch` in the file, it would also be killed and paused)"
+            "{read} calls while the node was cut off (with `launch` in the file, the node would also be killed and paused)"
         )),
         (Ok(read), Some(node)) => match killed(bench, node).await {
             Ok(killed) => judge_killed(bench, killed, read).await,

@@ -65,8 +65,8 @@ pub struct Trial {
     pub file: Arc<AdapterFile>,
     /// The workload that is tested.
     pub workload: &'static Spoken,
-    /// The address of a running node. If it is `None`, schism starts a node with `launch` from the adapter's file. Without
-    /// `launch`, a node must already listen at the port that the file names.
+    /// The address of a running node. If it is `None`, schism starts a node as the `launch` entry of the adapter's file
+    /// describes. If the file has no such entry, a node must already listen at the port that the file names.
     pub at: Option<Address>,
     /// The time limit of a call.
     pub deadline: Duration,

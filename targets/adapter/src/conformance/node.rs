@@ -18,7 +18,8 @@ use rustix::process::{Pid, Signal, kill_process_group};
 
 use crate::{AdapterFile, Address, Launch};
 
-/// A running node. The node is killed when this value is dropped or when this process exits.
+/// A running node. The node is killed when this value is dropped. If the program `setpriv` is installed, the node is also killed
+/// when this process exits (see `mortal`).
 #[derive(Debug)]
 pub(super) struct OwnNode {
     argv: Vec<String>,
@@ -68,8 +69,8 @@ impl OwnNode {
             .stderr(log)
             .process_group(0);
         let (tell, told) = mpsc::channel();
-        // The node dies when the thread that started it ends. So start the node from a dedicated thread, which lives until the
-        // node exits.
+        // Because of `mortal`, the kernel kills the node as soon as the thread that started it ends. So start the node from a
+        // dedicated thread, which lives until the node exits.
         let waiting = std::thread::Builder::new()
             .name("adapter-node".to_owned())
             .spawn(move || match command.spawn() {

@@ -1,5 +1,5 @@
-//! Checks whether an adapter can be trusted in a run, for any workload except registers. An adapter tells schism how to call a
-//! database.
+//! Checks whether a run can trust an adapter. An adapter tells schism how to call a database. These checks are for the adapters of
+//! all workloads except registers. Most of them use the workload's *scene*: one call that makes a change, and one that shows it.
 
 use std::{collections::BTreeSet, time::Duration};
 
@@ -27,8 +27,8 @@ pub(super) const NAMES: [&str; 6] = [
 const CHANGES: i64 = 5;
 /// The number of IDs that are generated.
 const IDS: usize = 100;
-/// The maximum number of retries of a call that should show the effect of a change. The call may fail for a moment, while the
-/// node is still cleaning up after a lost connection.
+/// The maximum number of retries of the read that follows a change. The read may fail for a moment, while the node is still
+/// cleaning up after a lost connection.
 const TRIES: usize = 50;
 
 /// Runs all checks.
@@ -70,7 +70,7 @@ async fn prepares(one: &mut Worker, other: &mut Worker) -> Seen {
             );
         }
     }
-    good("twice, as a run does if the first answer is lost")
+    good("succeeded twice (a run repeats it if the first answer is lost)")
 }
 
 /// Makes changes with the worker `one`, and checks that the worker `other` sees each change exactly once.
@@ -234,6 +234,8 @@ async fn drill(scene: &Scene, bench: &Bench, mode: Mode) -> Result<bool, Seen> {
     }
 }
 
+/// Makes the scene's call that shows the changes, and returns its answer. Retries if the call does not succeed, unless the answer
+/// has the wrong form.
 async fn look(scene: &Scene, worker: &mut Worker) -> Result<Value, Reason> {
     let mut tries = 0;
     loop {

@@ -115,7 +115,7 @@ async fn serve(
     lost: Arc<AtomicU64>,
 ) {
     let mut listener = Some(listener);
-    // Dropping this set ends all connections, so they end with the relay.
+    // The task of each connection is in this set. When the relay ends, the set is dropped, which ends all connections.
     let mut connections = tokio::task::JoinSet::new();
     loop {
         let down = *mode.borrow_and_update() == Mode::Down;

@@ -15,8 +15,8 @@ pub(super) struct Scene {
     pub(super) change: fn(i64) -> Line,
     /// Creates the call that shows the effect.
     pub(super) look: fn() -> Line,
-    /// Counts how often the n-th change appears in a result of `look`. The checks only use the difference between the counts
-    /// before and after the change.
+    /// Counts how often the n-th change appears in a result of `look`. The count need not start at zero, because the checks
+    /// subtract the count before the change from the count after it.
     pub(super) count: fn(&Value, i64) -> i64,
     /// Compares an earlier result of `look` with a later one. Returns what is wrong with the later one.
     pub(super) wrong: fn(&Value, &Value) -> Option<String>,

@@ -1,6 +1,6 @@
 //! The client for sets in a store that keeps conflicting values. If several clients add elements at the same time, the store
-//! keeps each client's version of the set. A read returns the union of these versions. An add writes back the union plus the new
-//! element, as Dynamo's shopping cart does. So no element is lost.
+//! keeps each client's version of the set. A read returns the union of these versions. To add an element, the client reads this
+//! union, inserts the element and writes the result back, as Dynamo's shopping cart does. So no element is lost.
 
 use std::collections::BTreeSet;
 

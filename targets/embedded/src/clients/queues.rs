@@ -22,8 +22,9 @@ const ACKNOWLEDGED: Duration = Duration::from_millis(400);
 /// The largest number of messages that a consumer fetches at once.
 const SEVERAL: usize = 10;
 /// The largest number of checks that a consumer makes after it finds a queue empty. Each check asks whether other consumers still
-/// hold messages from that queue. `LOOK_AGAIN` is the pause between the checks.
+/// hold messages from that queue.
 const LOOKS: usize = 5;
+/// The pause between two of these checks.
 const LOOK_AGAIN: Duration = Duration::from_millis(10);
 
 /// A consumer that acknowledges each message after it has handled it. If the acknowledgement is lost or late, another consumer

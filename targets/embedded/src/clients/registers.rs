@@ -1,4 +1,4 @@
-//! The embedded store's clients for the register workload, which all replication modes support.
+//! The embedded store's clients for the register workload. Every replication mode of the store supports this workload.
 
 use history::{Outcome, RegisterCall, RegisterReturn};
 use kit::{Key, Lacks, Registers, Speaks, Via};

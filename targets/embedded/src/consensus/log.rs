@@ -1,4 +1,5 @@
-//! Stores a node's Raft log and vote for openraft. Both are kept in memory for reading, and in a [`Journal`] to survive a restart.
+//! The storage in which the library openraft keeps a node's Raft log and the node's vote. Both are held in memory for reading,
+//! and are also written to a [`Journal`] so that they survive a restart.
 
 use std::{
     collections::BTreeMap,

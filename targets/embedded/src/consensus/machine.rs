@@ -33,7 +33,7 @@ struct Replica {
 }
 
 impl Machine {
-    /// Answers a call that only reads.
+    /// Answers a read-only call.
     pub(crate) fn answer(&self, call: Call) -> Answer {
         self.replica().state.answer(call)
     }

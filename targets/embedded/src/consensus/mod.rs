@@ -1,7 +1,7 @@
 //! The consensus mode of the embedded store: a replicated state machine. It uses Raft (D. Ongaro and J. Ousterhout, "In search of
 //! an understandable consensus algorithm", USENIX ATC 2014), in the implementation of the `openraft` crate. Any node accepts any
 //! call: it performs the call as the leader, forwards it to the leader, or waits a while for an election. A majority must confirm
-//! each read before it is answered (section 8, ReadIndex), unless [`Reads`] says otherwise.
+//! each read before it is answered (ReadIndex, section 8 of the paper), unless [`Reads`] says otherwise.
 //!
 //! A node retries a call only if the earlier attempt certainly had no effect, that is, if the call was refused before it reached
 //! any log. Once a call is in the log of any node, it may be committed at any later time. So if an error occurs after that point,
@@ -151,7 +151,7 @@ impl Consensus {
             }
         }
     }
-    /// Performs a call that another node forwarded to this node as the leader. Does not forward the call again.
+    /// Performs a call that another node forwarded because it took this node for the leader. Does not forward the call again.
     pub(crate) async fn perform_forwarded(&self, call: Call) -> Answer {
         self.lead(call, Instant::now() + PATIENCE).await
     }
@@ -208,8 +208,8 @@ impl Consensus {
     }
 }
 
-/// Asks a majority whether this node is still the leader, once for all waiting reads. The answer is valid for every read that
-/// arrived before the question was sent.
+/// Asks a majority whether this node is still the leader. All waiting reads share one such question, because the answer is valid
+/// for every read that arrived before the question was sent.
 async fn confirm_reads(
     raft: Raft<Types>,
     mut queue: mpsc::UnboundedReceiver<oneshot::Sender<Result<(), String>>>,

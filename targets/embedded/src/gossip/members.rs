@@ -28,12 +28,13 @@ pub(super) struct Rumour {
     pub(super) health: Health,
 }
 
-/// The latest rumour about each member that a node knows. The key is the member's position in the cluster's list of nodes.
+/// One node's view of the cluster: for each known member, the latest rumour that the node has heard. The key is the member's
+/// position in the cluster's list of nodes.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Members(BTreeMap<usize, Rumour>);
 
 impl Members {
-    /// Adds members that are alive, unless they are known already.
+    /// Adds these members and marks them as alive. Members that are already known stay unchanged.
     pub(super) fn with(mut self, members: impl IntoIterator<Item = usize>) -> Self {
         for member in members {
             self.0.entry(member).or_insert(Rumour {
@@ -99,8 +100,8 @@ impl Members {
     }
 
     /// Returns the election term. This number never decreases, and it grows whenever the node hears that a member joined, failed or
-    /// returned. A node regards the first member that has not failed as its leader. Two nodes can name different leaders in the
-    /// same term only if each node has heard a rumour that the other has missed.
+    /// returned. A node's leader is the member with the lowest position among those that have not failed. Two nodes can name
+    /// different leaders in the same term only if each node has heard a rumour that the other has missed.
     pub(super) fn term(&self) -> i64 {
         let changes = self.all().map(|(_, rumour)| {
             1 + 2 * rumour.incarnation + u64::from(rumour.health == Health::Failed)
@@ -158,7 +159,7 @@ mod tests {
 
     #[test]
     fn two_leaders_in_one_term_require_each_node_to_have_missed_a_rumour() {
-        // Build every view that a node can have of three members.
+        // Build every possible view of a cluster with three members, for the incarnations 0 and 1.
         let heard = |member: usize| {
             let mut all = vec![Members::default()];
             for incarnation in 0..2 {

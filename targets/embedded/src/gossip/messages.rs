@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 use history::Key;
 use serde::{Deserialize, Serialize};
 
-/// The largest number of messages in one answer. Any remaining messages are sent in later answers.
+/// The largest number of messages in one answer to a peer. Any remaining messages are sent in later answers.
 const MOST: usize = 2000;
 
 /// The number of known messages from each origin.
@@ -20,7 +20,7 @@ pub(super) struct Batch {
     by: usize,
     /// The number of the first of these messages.
     first: usize,
-    /// The messages, each with the set that it belongs to.
+    /// The messages. A client adds each message to a set, so each is paired with the key of that set.
     messages: Vec<(Key, i64)>,
 }
 

@@ -117,7 +117,7 @@ impl Gossip {
         }
     }
 
-    /// Returns the leader according to this node, and its term.
+    /// Returns the leader and the leader's term, both as this node sees them.
     pub(crate) fn leader(&self) -> ElectionReturn {
         let state = self.lock();
         let leader = state.members.alive().next();

@@ -83,8 +83,9 @@ impl Gossip {
         self.note(self.change(|members| members.suspect(member)));
     }
 
-    /// Probes a member, and merges what it reports into this node's state. Returns the member's own membership list and how many
-    /// messages it has seen from each origin. Returns `None` if the member does not answer.
+    /// Probes a member, and merges the member's answer into this node's state. Returns the member's own membership list, and the
+    /// number of messages that the member has seen from each origin (the node where a message started). Returns `None` if the
+    /// member does not answer.
     pub(super) async fn probe(&self, member: usize) -> Option<(Members, Seen)> {
         let ours = self.tell(Vec::new());
         let path = "/peer/gossip/probe";

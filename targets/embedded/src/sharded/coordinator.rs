@@ -1,5 +1,5 @@
-//! Coordinates a transaction of the sharded store. The coordinator is the node that received the transaction, and it asks each
-//! node to perform its part. The protocol depends on [`Commits`](crate::Commits):
+//! Coordinates a transaction of the sharded store. The coordinator is the node that received the transaction. Each node that
+//! is involved performs one part of the transaction when the coordinator asks. The protocol depends on [`Commits`](crate::Commits):
 //!
 //! - *Asynchronous*: the coordinator asks one node after the other to perform its part. In the meantime, other clients can see
 //!   the parts that are done. If the coordinator dies between two parts, the remaining parts are never performed.
@@ -34,7 +34,7 @@ pub(super) enum Ended {
     Refused,
     /// Some keys are not on the node that was asked. Nothing was changed.
     Moved,
-    /// The attempt has no result. The answer says why.
+    /// The attempt has no result. The enclosed `Answer` says why.
     Failed(Answer),
 }
 

@@ -1,7 +1,8 @@
 //! Maps the keys of the sharded store to nodes. The keys are divided into slots, and all keys of a slot are on the same node.
 //! [`Sharding`] decides which keys share a slot:
 //!
-//! - *Hash*: the hash of a key determines its slot. Neighbouring keys are in different slots, so their calls go to different nodes.
+//! - *Hash*: the hash of a key determines its slot. Neighbouring keys are usually in different slots, so their calls are spread
+//!   over the nodes.
 //! - *Range*: neighbouring keys share a slot, as in F. Chang et al., "Bigtable: A Distributed Storage System for Structured
 //!   Data", OSDI 2006. A transaction on the keys of one slot needs only one node. But if all clients use the same slot, its node
 //!   gets all calls.
@@ -27,7 +28,7 @@ const RANGE: u64 = 16;
 /// The location of a slot.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub(crate) struct Location {
-    /// How many moves brought the slot to this location. The location with the highest number is the latest one.
+    /// The number of moves that brought the slot to this location. Of two locations, the one with more moves is the later one.
     pub(super) moves: u64,
     /// The index of the node that has the slot.
     pub(super) node: usize,
@@ -84,7 +85,7 @@ impl Map {
         self.location(self.slot(key)).node
     }
 
-    /// Learns the location of a slot, unless a later one is known.
+    /// Records the location of a slot, unless this node already knows a later location.
     pub(super) fn learn(&self, slot: u64, location: Location) {
         if location > self.location(slot) {
             self.moved().insert(slot, location);

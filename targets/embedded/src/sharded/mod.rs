@@ -1,5 +1,5 @@
-//! The sharded mode of the embedded store, in which each key belongs to one node. Every node knows which node has a key
-//! (`map.rs`), and forwards calls there. A transaction on the keys of several nodes has a coordinator (`coordinator.rs`), which
+//! The sharded mode of the embedded store, in which each key belongs to one node. Every node knows the owner of each key
+//! (`map.rs`), and forwards calls to it. A transaction on the keys of several nodes has a coordinator (`coordinator.rs`), which
 //! tells each of these nodes to perform its part. Keys can move to other nodes while clients work (`moves.rs`).
 
 mod coordinator;
@@ -82,7 +82,7 @@ impl Sharded {
 
     /// Performs a client's call.
     pub(crate) async fn perform(self: &Arc<Self>, call: Call) -> Answer {
-        // Perform the call as a task of its own, so that it continues if the client closes its connection.
+        // Perform the call in a separate Tokio task, so that the call continues if the client closes its connection.
         let performed = tokio::spawn(self.clone().find_and_perform(call));
         performed
             .await

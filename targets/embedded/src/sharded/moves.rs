@@ -4,8 +4,8 @@
 //!
 //! How a slot moves depends on [`Reshard`]:
 //!
-//! - *Careful*: the old owner refuses calls on the slot, and keeps sending a copy until the new owner confirms it. The old owner
-//!   then redirects callers to the new one. In the meantime, the callers wait. Kills and lost messages only make them wait longer.
+//! - *Careful*: the old owner refuses calls on the slot, and keeps sending a copy until the new owner confirms it. Callers wait
+//!   until this confirmation. The old owner then redirects them to the new owner. Kills and lost messages just prolong the wait.
 //! - *Careless*: the old owner keeps performing calls on the slot until the new owner has the copy. Writes that arrive while the
 //!   copy is on its way are missing from the copy, and are lost.
 

@@ -26,7 +26,7 @@ use super::{
 };
 use crate::{journal::Journal, wire::Answer};
 
-/// The longest time for which a transaction waits for the data.
+/// The longest time for which a transaction waits for the lock on the data.
 const PATIENCE: Duration = Duration::from_millis(500);
 /// The time for which a node waits for a decision before it asks the coordinator.
 const NO_NEWS: Duration = Duration::from_millis(500);
@@ -43,7 +43,7 @@ pub(super) enum Record {
     Leaving(u64, Location),
     /// A slot has moved to this location on another node.
     Left(u64, Location),
-    /// A slot has moved to this location on this node, with everything in it.
+    /// A slot has arrived at this node. The fields are the slot, its new location, and its contents.
     Taken(u64, Location, Changes),
 }
 
@@ -82,7 +82,8 @@ impl Promise {
 }
 
 impl Shard {
-    /// Opens the data in this file. Also returns the promise that still waits for a decision, if there is one.
+    /// Restores the node's data from the journal at `path`. Also returns the promise that still waits for a decision, if there
+    /// is one.
     pub(super) fn open(path: &Path, map: Map) -> io::Result<(Self, Option<Promise>)> {
         let (journal, records) = Journal::open::<Record>(path)?;
         let mut data = Data {
@@ -184,7 +185,7 @@ impl Shard {
     /// Passes a coordinator's decision to the promise that waits for it.
     pub(crate) fn decided(&self, id: Id, commit: bool) {
         if let Some(tell) = self.waiting().remove(&id) {
-            // An error only means that the decision was already known.
+            // An error is harmless: it means that the decision was already known.
             let _: Result<(), _> = tell.send(commit);
         }
     }
@@ -236,7 +237,7 @@ impl Data {
                 map.learn(slot, to);
             }
             Record::Taken(slot, here, changes) => {
-                // If the slot is still marked as leaving, that move must have finished, because the slot is now coming back.
+                // The slot may still be marked as leaving. It is now coming back, so its earlier move away must have finished.
                 self.leaving = self.leaving.filter(|(leaving, _)| *leaving != slot);
                 self.contents.remove(|key| map.slot(key) == slot);
                 self.contents.set(changes);

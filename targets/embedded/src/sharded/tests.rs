@@ -1,6 +1,6 @@
-//! Tests the shards of the embedded store directly, without a network. A *promise* is a shard's prepared part of a transaction,
-//! which waits for the coordinator's decision. A *slot* is a group of keys that moves between nodes as a unit, and a *parcel* is
-//! the copy of a slot that is sent to the new node.
+//! Tests the shards of the embedded store directly, without a network. A *promise* is the part of a transaction that a shard has
+//! prepared, and holds until the coordinator decides. A *slot* is a group of keys that moves between nodes as a unit. To move a
+//! slot, the old node sends the new node a copy of the slot, called a *parcel*.
 
 use std::path::Path;
 
@@ -106,7 +106,7 @@ async fn a_careful_move_loses_no_data_even_if_both_nodes_restart() {
     let (new, _) = open(dir, to);
     new.take(parcel.clone()).await.unwrap();
     new.run(write("3", 9)).await.unwrap();
-    // The answer was lost, so the old node sends the copy again.
+    // Suppose that the new node's acknowledgement of the parcel was lost. The old node then sends the parcel again.
     new.take(parcel.clone()).await.unwrap();
     old.leave(&parcel).await.unwrap();
     drop((old, new));
@@ -131,7 +131,7 @@ async fn a_slot_moved_back_before_the_first_move_is_confirmed_keeps_its_data() {
     let there = old.pack(slot, 1 - from, Reshard::Careful).await.unwrap();
     new.take(there.clone()).await.unwrap();
     new.run(write("3", 9)).await.unwrap();
-    // The answer was lost, so the old node does not know yet that the new node received the slot.
+    // Suppose that the new node's acknowledgement was lost, so the old node does not know yet that the parcel arrived.
     let back = new.pack(slot, from, Reshard::Careful).await.unwrap();
     old.take(back.clone()).await.unwrap();
     new.take(there.clone()).await.unwrap();

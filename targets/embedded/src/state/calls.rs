@@ -12,7 +12,7 @@ use crate::{
 /// The result of applying an entry of the log.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) enum Applied {
-    /// No result: the entry did not come from a client, or it only reads a register.
+    /// No result: the entry did not come from a client, or it is a read of a register.
     Nothing,
     /// The call took effect.
     Done,
@@ -33,7 +33,7 @@ impl From<Applied> for Answer {
 }
 
 impl State {
-    /// Answers a call that only reads.
+    /// Answers a read-only call.
     pub(crate) fn answer(&mut self, call: Call) -> Answer {
         debug_assert!(call.only_reads(), "{call:?}");
         match call {

@@ -1,4 +1,4 @@
-//! The key-value state of the embedded store. A key holds either a register or a list that transactions append to.
+//! The key-value state of the embedded store. A key holds either a register or a list. Transactions can append to a list.
 
 use std::collections::BTreeMap;
 

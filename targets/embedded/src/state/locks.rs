@@ -36,7 +36,7 @@ struct Owner {
 }
 
 impl Locks {
-    /// Gives a lock to a new owner, and returns the token; `None` if the lock has an owner.
+    /// Gives a lock to a new owner, and returns the token. Returns `None` if the current owner's lease has not ended yet.
     pub(super) fn acquire(&mut self, lock: Key, now: u64) -> Option<i64> {
         let lock = self.locks.entry(lock).or_default();
         if lock.owner.as_ref().is_some_and(|owner| now < owner.until) {

@@ -36,7 +36,7 @@ pub(crate) enum Did {
 
 impl Logs {
     /// Runs the sends and polls of one transaction. A poll returns only messages that existed before the transaction began, so
-    /// it never returns what the same transaction sent.
+    /// it never returns what the same transaction sent. `from` lists the logs to poll, each with the offset at which to start.
     pub(super) fn run(&mut self, steps: Vec<LogStep>, mut from: Vec<Place>) -> Vec<Did> {
         let end = |log: &Key| self.0.get(log).map_or(0, Vec::len);
         let ends: Vec<usize> = from.iter().map(|(log, _)| end(log)).collect();

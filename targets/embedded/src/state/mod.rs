@@ -64,7 +64,7 @@ pub(crate) enum Command {
     Dequeue { queue: Key },
     /// Permanently removes up to `most` messages from the front of a queue, and returns them.
     Fetch { queue: Key, most: usize },
-    /// Leases a message to a consumer. If the consumer does not acknowledge it in time, another consumer gets it, too.
+    /// Leases a message to a consumer. Without a timely acknowledgement, the message is also delivered to another consumer.
     Lease { queue: Key },
     /// Permanently removes a leased message from a queue. Returns whether the lease was still valid.
     Acknowledge { queue: Key, lease: i64 },
@@ -72,12 +72,13 @@ pub(crate) enum Command {
     Acquire { lock: Key },
     /// Releases the lock that was acquired with this token. Returns whether the lock was still held.
     Release { lock: Key, token: i64 },
-    /// Writes a token to the resource that a lock protects. Returns whether the resource accepted it.
+    /// Writes a token to the resource that a lock protects. Returns whether the resource accepted the write. If `fenced` is set,
+    /// the resource refuses a token that is smaller than one that was already written.
     Guarded { lock: Key, token: i64, fenced: bool },
     /// Returns the tokens of all writes to the resource that a lock protects.
     Tokens { lock: Key },
-    /// Sends messages to logs and polls logs, in one transaction. Polls start at the positions in `from`. Returns the result of
-    /// each step.
+    /// Sends to and polls message logs, in one transaction. These logs are user data, unlike the log of commands. Polls start at
+    /// the positions in `from`. Returns the result of each step.
     Stream {
         steps: Vec<LogStep>,
         from: Vec<Place>,
@@ -85,7 +86,7 @@ pub(crate) enum Command {
 }
 
 impl Command {
-    /// Returns whether the command changes nothing, so that it does not need an entry in the log.
+    /// Returns whether the command changes nothing. Such a command needs no entry in the log of commands.
     pub(crate) fn only_reads(&self) -> bool {
         match self {
             Self::Transact(steps) => steps.iter().all(|step| matches!(step, Step::Read(_))),

@@ -1,6 +1,6 @@
 //! The message queues that the embedded store keeps. There are three ways to take a message out:
 //!
-//! - [`Queues::dequeue`] removes and returns it, so it is delivered once.
+//! - [`Queues::dequeue`] removes and returns it, so it is never delivered twice.
 //! - [`Queues::lease`] gives it to a consumer for a while, as the visibility timeout of Amazon SQS does. The message is removed
 //!   only when the consumer has handled and acknowledged it. If the lease ends first, another consumer gets the message, too.
 //! - [`Queues::fetch`] removes and returns several messages at once. The store forgets them even if the consumer has not handled

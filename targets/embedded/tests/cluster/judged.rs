@@ -26,7 +26,7 @@ use super::*;
 
 /// The number of clients in a test. Each client connects to a different node.
 const CLIENTS: usize = 5;
-/// The number of calls that each client makes for each fault of the leader.
+/// The number of calls that each client makes per injected fault: in a test with three faults, it makes three times as many.
 const CALLS: i64 = 90;
 /// The pause after each call. It slows the clients down, so that each fault begins and ends while they are still making calls.
 const PAUSE: Duration = Duration::from_millis(8);
@@ -139,7 +139,7 @@ impl Running {
         let both = async { timeout(LONG, async { tokio::join!(a, b) }).await };
         self.runtime.block_on(both).unwrap()
     }
-    /// Kills all nodes and starts them again. Afterwards they only know what was on disk.
+    /// Kills all nodes and starts them again. Afterwards they know nothing except what was on disk.
     pub(crate) fn restart(&self) {
         let processes = self.service.system().processes().unwrap();
         for node in &self.nodes {
@@ -177,7 +177,8 @@ impl<O: history::Operation> Record<O> {
 type Ask<W> = fn(client: i64, nth: i64) -> CallOf<W>;
 
 /// Runs a workload, and injects the faults `troubles` into the leader one after the other. Asserts that the history satisfies the
-/// consistency model that the store promises.
+/// consistency model that the store promises. `calls` generates the calls that the clients make during the faults. `last` lists
+/// the final calls, which each client makes after all nodes have been restarted.
 fn judge<W: Workload>(troubles: &[Trouble], calls: Ask<W>, last: Vec<CallOf<W>>) {
     let up = Running::new(CONSENSUS);
     drop(up.client::<W>(0));
@@ -199,6 +200,7 @@ fn judge<W: Workload>(troubles: &[Trouble], calls: Ask<W>, last: Vec<CallOf<W>>)
                 let first = (0..rounds).map(|nth| calls(number as i64, nth));
                 for (nth, call) in first.chain(last).enumerate() {
                     if nth as i64 == rounds {
+                        // Wait first until all clients have reached their final calls, then until the nodes have restarted.
                         rest.wait().await;
                         rest.wait().await;
                     }
@@ -216,7 +218,7 @@ fn judge<W: Workload>(troubles: &[Trouble], calls: Ask<W>, last: Vec<CallOf<W>>)
                     record.note(process, Moment::Complete(outcome));
                     if is_lost {
                         // The call may still take effect at any time, so the checkers treat it as open forever. A process can
-                        // only have one open call, so the client continues as a new process.
+                        // have at most one open call, so the client continues as a new process.
                         process += CLIENTS;
                         client = None;
                     }
@@ -254,7 +256,8 @@ fn judge<W: Workload>(troubles: &[Trouble], calls: Ask<W>, last: Vec<CallOf<W>>)
         .iter()
         .filter(|span| matches!(span.outcome, Outcome::Ok(_)));
     let (went_well, all) = (went_well.count(), history.spans().len());
-    // Require only a fifth of the calls to succeed. Many calls fail for a good reason: the lock is taken, or the account is empty.
+    // More than a fifth of the calls must succeed. The limit is low, because many calls fail for a good reason: the lock is taken,
+    // or the account is empty.
     assert!(5 * went_well > all, "{went_well} of {all}");
     let assumed = Assumed {
         real_time: true,

@@ -145,7 +145,7 @@ fn nobody() -> Cluster {
     Cluster::new(Vec::new(), Vec::new())
 }
 
-/// Launches a cluster, but does not start its servers yet.
+/// Sets up a cluster in `dir`, but does not start its servers yet.
 fn prepare(dir: PathBuf, mode: Mode) -> Embedded {
     let exe = env::current_exe().unwrap();
     let nodes = 5;
@@ -533,7 +533,7 @@ fn slow_links() {
     assert!(milliseconds(0, 1) >= 130 && milliseconds(1, 0) >= 130);
     soon("other links stay quick", &|| milliseconds(1, 2) < 100);
     assert_eq!(run(&up.cluster.remaining(&nodes[0])), "f1");
-    // The delay of a second fault is added to that of the first, and each fault can be healed alone.
+    // The delay of a second fault is added to that of the first, and each fault can be healed without healing the other.
     struck("f2", &others[..1]);
     assert!(milliseconds(0, 1) >= 260);
     soon("f2 slows only one link", &|| milliseconds(0, 2) < 260);

@@ -26,8 +26,8 @@ fn clients_agree_on_a_leader_and_a_silent_leader_is_replaced() {
             sleep(Duration::from_millis(50)).await;
         };
         assert!(next.term > leader.term && next.leader != leader.leader);
-        // The first client's lease has expired, so this call registers the client as a new candidate, under a new name. The oldest
-        // candidate leads, so the second client stays the leader.
+        // The first client made no calls during the loop, so its lease has expired. This call therefore registers the client as a new
+        // candidate, under a new name. The oldest candidate leads, so the second client stays the leader.
         assert_eq!(first.leader().await.unwrap(), next);
     });
 }

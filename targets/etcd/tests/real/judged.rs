@@ -1,4 +1,4 @@
-//! Runs all workloads on a real etcd cluster at the same time, while members are killed and restarted. The checkers of the
+//! Runs six workloads on a real etcd cluster at the same time, while members are killed and restarted. The checkers of the
 //! workloads judge the results.
 
 use std::{cell::RefCell, time::Duration};
@@ -30,7 +30,7 @@ struct Turn {
     worker: i64,
     /// The number of calls that this worker made before.
     calls: i64,
-    /// The number of those calls that used the current client.
+    /// The number of calls that this worker has made since it last opened a client.
     age: i64,
 }
 

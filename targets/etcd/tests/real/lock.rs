@@ -1,4 +1,5 @@
-//! Tests locks on a real etcd cluster.
+//! Tests locks on a real etcd cluster. A client that acquires a lock gets a token, which it writes to the resource that the lock
+//! protects. If the last argument of `write` is `true`, the write is *fenced*: it is refused if the resource holds a larger token.
 
 use std::time::Duration;
 

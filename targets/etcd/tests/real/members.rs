@@ -20,7 +20,7 @@ use tempfile::TempDir;
 use tokio::{runtime::Runtime, time::timeout};
 use workloads::{Registers, Workload};
 
-/// A time limit that a test only reaches if it hangs.
+/// The time limit of a test. It is so long that only a hanging test reaches it.
 const LONG: Duration = Duration::from_secs(60);
 
 /// A cluster. Its members are killed when the last test that uses it has ended.
@@ -55,7 +55,7 @@ pub(crate) fn on_etcd_alone(how_many: u8, test: impl AsyncFnOnce(&Members)) {
     }
 }
 
-/// Opens a client of the member with this index. The index wraps around, so any index works for a cluster of one.
+/// Opens a client of the member with this index. The index wraps around, so any index is valid even if there is only one member.
 pub(crate) async fn client<W: Workload>(members: &Members, member: usize) -> EtcdClient {
     client_at::<W>(&members.nodes[member % members.nodes.len()]).await
 }
@@ -133,7 +133,7 @@ impl Members {
         command.spawn().expect("etcd starts")
     }
 
-    /// Kills the member with this index, and starts it again with its data on disk.
+    /// Kills the member with this index, and starts it again. The member keeps the data that it had written to disk.
     pub(crate) fn restart(&self, member: usize) {
         let mut processes = self.processes.lock().expect("nobody panicked");
         end(&mut processes[member]);

@@ -21,7 +21,7 @@ pub(crate) struct Relay {
 }
 
 impl Relay {
-    /// Starts a relay for a member, at the member's IP address with 100 added to its last octet.
+    /// Starts a relay for a member. The relay's IP address is the member's address plus 100 in the last octet.
     pub(crate) async fn to(member: &Node) -> Self {
         let (network, last) = member.address.rsplit_once('.').expect("an IPv4 address");
         let last: u8 = last.parse().expect("an IPv4 address");

@@ -1,4 +1,4 @@
-//! Tests watches on a real etcd cluster.
+//! Tests the client of the watch workload on a real etcd cluster. A watch is etcd's way to subscribe to changes.
 
 use std::time::Duration;
 

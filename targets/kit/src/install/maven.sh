@@ -1,5 +1,6 @@
-# Uses Maven to download the jars of version $3 of the system $1 into the directory $2/$3. Does nothing if they are already there.
-# $4 is the text of the pom.xml that lists the jars, and $5 has their checksums.
+# Uses Maven to download the jars of a system. Does nothing if the jars are already there and up to date.
+# Arguments: $1 is the name of the system, $2 is the directory for all its versions, and $3 is the version. The jars go into
+# $2/$3/libs. $4 is the text of the pom.xml that lists the jars, and $5 lists their SHA-256 checksums.
 system=$1 kept=$2 version=$3 project=$4 checksums=$5
 # Succeeds if the jars are there and up to date. They are out of date if the directory has a pom.xml that differs from $project.
 current() {

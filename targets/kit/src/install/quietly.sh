@@ -1,7 +1,7 @@
 # Defines the function `quietly PACKAGE...`, which installs Debian packages but starts none of their services.
-#
-# The function `temporary` creates the file $1, unless it exists. The other arguments are the lines of the file. After the
-# installation, the script `$clear` removes the file, but only if `quietly` has passed the file's path to that script.
+
+# Creates the temporary file $1, unless it exists. The other arguments are the lines of the file. After the installation, the
+# cleanup script `$clear` (see below) removes the file. For this to work, the path must be among those that `quietly` passes to it.
 temporary() {
   [ -e "$1" ] && return 0
   made=$1
@@ -30,7 +30,10 @@ quietly() {
   wait "$clearing"
   return $installed
 }
+# A hook that `quietly` calls just before the installation. A target can redefine it to create more temporary files.
 prepare() { :; }
+# The cleanup script. Its arguments are the directory with the lock, a file that lists the service links from before the
+# installation, and the paths of the temporary files.
 clear='
 notes=$1 before=$2
 shift 2

@@ -5,7 +5,7 @@ use serde_json::{Value, json};
 
 use crate::{PORT, Replication, patroni::system::HOME};
 
-/// The port at which the members of etcd serve Patroni.
+/// The client port of etcd. Patroni connects to this port.
 pub(super) const ETCD: u16 = 2379;
 /// The port at which the members of Patroni ask each other for their state.
 const REST: u16 = 8008;
@@ -44,8 +44,8 @@ pub(super) fn text(
     if let (Value::Object(common), true) = (&mut common, standbys > 0) {
         common.extend([
             ("synchronous_mode".to_owned(), json!(true)),
-            // With this setting, a primary without standbys acknowledges nothing. By default, it would acknowledge commits that
-            // no standby has.
+            // With this setting, a primary acknowledges no commit while no standby is available. Without the setting, the
+            // primary would acknowledge commits that no standby has received.
             ("synchronous_mode_strict".to_owned(), json!(true)),
             ("synchronous_node_count".to_owned(), json!(standbys)),
         ]);

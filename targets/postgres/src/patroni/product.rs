@@ -1,4 +1,4 @@
-//! The entry point of `schism run patroni`.
+//! The entry point of `schism run patroni`, which tests PostgreSQL under Patroni. Patroni replaces a failed primary automatically.
 
 use std::sync::Arc;
 

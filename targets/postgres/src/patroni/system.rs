@@ -18,14 +18,19 @@ const PID_FILE: &str = "/run/schism-patroni.pid";
 /// The port at which the members of etcd talk to each other.
 const PEERS: u16 = 2380;
 
-/// Creates the directory of a node. The script reads Patroni's configuration from its standard input.
+/// A script that creates the directory $1 on a node, and stores its standard input there as Patroni's configuration.
+///
+/// `Postgres::script` prepends definitions to each script in this file: `$user` is the user who runs the servers, and the function
+/// `binaries` sets `$bin` to the directory of PostgreSQL's programs.
 const PREPARE: &str = r#"
 binaries "" && umask 077 && mkdir -p "$1/etcd" && cat >"$1/patroni.yaml" && chown -R "$user" "$1"
 "#;
 
-/// Runs Patroni and a member of etcd. Patroni detaches the PostgreSQL server that it starts, so schism would not find the server
-/// among Patroni's children. Therefore Patroni runs as PID 1 of a new PID namespace, because PID 1 becomes the parent of all
-/// detached processes. Patroni is designed to run in this way.
+/// A script that runs Patroni and a member of etcd. $1 is the directory of the node, and the other arguments are passed to etcd.
+///
+/// Patroni detaches the PostgreSQL server that it starts, so schism would not find the server among Patroni's children. To avoid
+/// this, Patroni runs as PID 1 of a new PID namespace: PID 1 becomes the parent of all detached processes. Patroni is designed to
+/// run as PID 1.
 const RUN: &str = r#"
 home=$1
 binaries "" || exit 1
@@ -117,8 +122,8 @@ impl System for Patroni {
         })
     }
 
-    /// Returns the time that a recovery may take. Patroni replaces a primary only after the primary has not renewed its leader
-    /// lock for 20 seconds.
+    /// Returns the time that a recovery may take. Patroni cannot replace a primary until the primary's leader lock expires,
+    /// which happens 20 seconds after the last renewal.
     fn recovers_within(&self) -> Duration {
         Duration::from_secs(60)
     }

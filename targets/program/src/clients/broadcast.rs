@@ -1,4 +1,4 @@
-//! The client for the workload `broadcast`: it gives each message to one node, and all nodes must return the message later.
+//! The client for the workload `broadcast`: it gives each message to one node. Later, a read on any node must return the message.
 
 use std::time::Duration;
 
@@ -10,7 +10,7 @@ use crate::client::{Client, wrong};
 
 /// The longest time that all nodes may take to learn their neighbours.
 const INTRODUCING: Duration = Duration::from_secs(10);
-/// The pause between two checks of the nodes.
+/// The pause between two checks of whether all nodes have learned their neighbours.
 const LOOK: Duration = Duration::from_millis(10);
 
 /// A client that gives messages to a node to broadcast.

@@ -116,8 +116,8 @@ impl Consumer {
     }
 }
 
-/// Returns a JSON object that maps the name of each log to its offset. The names of logs are strings in JSON, even if they are
-/// numbers.
+/// Returns a JSON object that maps the name of each log to its offset. JSON keys must be strings, so a numeric name is also
+/// written as a string.
 fn by_log<'a>(logs: impl Iterator<Item = (&'a Key, i64)>) -> Map<String, Value> {
     logs.map(|(log, n)| (log.to_string(), n.into())).collect()
 }

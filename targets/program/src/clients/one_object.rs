@@ -26,7 +26,7 @@ impl UniqueIds for Client {
             None | Some(Value::Null) => {
                 Err(wrong("generate", &answer, "a `generate_ok` with an `id`"))
             }
-            // Any value may be an id.
+            // An id may have any other JSON type, too.
             Some(id) => Ok(id
                 .as_i64()
                 .map_or_else(|| Key::Text(id.to_string().into()), Key::Int)),

@@ -11,7 +11,8 @@ use super::{Load, Router};
 use crate::process::State;
 
 impl Router {
-    /// Carries out a command and returns its answer. Returns `None` if the answer follows later.
+    /// Carries out a command and returns its answer. `of` identifies the connection that sent the command. Returns `None` if
+    /// the command is `reaches`, which is answered later, when its test message has come back.
     pub(super) fn obey(&mut self, of: u64, line: &str) -> Option<Value> {
         let words: Vec<&str> = line.split_whitespace().collect();
         let result = match words[..] {
@@ -93,7 +94,8 @@ impl Router {
         }
     }
 
-    /// Tests a link with a message from one node to another. The message can be delayed or lost like any other.
+    /// Tests a link with a message from one node to another. The message can be delayed or lost like any other. `back` is true
+    /// if the message is on its way back. `of` identifies the connection that waits for the result.
     fn probe(&mut self, of: u64, back: bool, from: &str, to: &str) {
         if let Some(late) = self.network.fate(from, to).first() {
             self.post(*late, from, to, Load::Probe { of, back });

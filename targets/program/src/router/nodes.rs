@@ -1,6 +1,6 @@
 //! Starts and stops the program of each node. This module is part of the router, the process that forwards the nodes' messages.
 //! After starting a program, the router sends it the request `init`. The node is ready once the program has answered. For some
-//! workloads, the node must also answer the request `topology`, which lists its neighbours.
+//! workloads, the node must also answer the request `topology`, which lists the neighbours of every node.
 
 use std::{fs, io, path::Path};
 
@@ -147,14 +147,14 @@ impl Router {
         }
     }
 
-    /// Tells a node which nodes are neighbours. The node is ready once it has answered.
+    /// Sends a node the topology, which lists the neighbours of every node. The node is ready once it has answered.
     fn introduce(&mut self, node: usize, process: Process, topology: &serde_json::Value) {
         self.members[node].stage = Stage::Asked(process, "topology");
         let asked = json!({ "type": "topology", "msg_id": 1, "topology": topology });
         self.ask(node, asked);
     }
 
-    /// Tells every node which nodes are neighbours. A node that starts later is told after it has answered `init`.
+    /// Sends the topology to every node that is ready. A node that starts later gets it after it has answered `init`.
     pub(super) fn tell_neighbours(&mut self, topology: serde_json::Value) {
         self.topology = Some(topology.clone());
         for node in 0..self.members.len() {

@@ -15,7 +15,7 @@ use crate::{message::Body, network::share};
 pub(super) struct LastWriteWins {
     seed: u64,
     asked: u64,
-    /// The values of each replica, with the times at which they were written.
+    /// The values of each replica. Each value has a timestamp: the number of the request that wrote it.
     replicas: [BTreeMap<String, (u64, Value)>; 2],
 }
 

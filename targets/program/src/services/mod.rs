@@ -31,7 +31,7 @@ pub(crate) struct Services {
 }
 
 impl Services {
-    /// Returns services without data. If a store may give several answers to a request, the seed decides which one it gives.
+    /// Returns services without data. If a store's guarantee allows more than one answer to a request, the seed chooses the answer.
     pub(crate) fn new(seed: u64) -> Self {
         Self {
             linearizable: Linearizable::default(),

@@ -1,9 +1,9 @@
 //! The store `seq-kv`, a service that the programs under test can call. It is sequentially consistent: all nodes see the same
 //! changes in the same order, but not at the same time.
 //!
-//! A change always runs on the newest state. A request that changes nothing may run on an older state. However, a sender never
-//! goes back in time: once it has seen state 5, its requests run on state 5 or later. A `cas` from a value to the same value
-//! changes nothing, so it may run on an older state, too.
+//! The store keeps its recent states, and numbers them. A change is always applied to the newest state. A request that changes
+//! nothing may be answered from an older state. This includes a `cas` from a value to the same value. However, the sender of a
+//! request never goes back in time: once it has seen state 5, its requests are answered from state 5 or later.
 
 use std::collections::BTreeMap;
 

@@ -1,5 +1,5 @@
-//! A simulated store with a bug: it promises parallel snapshot isolation, but its sites do not check for write conflicts with
-//! each other before they commit. If two sites update one key, both updates commit, although neither has seen the other.
+//! A simulated store with a bug: it promises parallel snapshot isolation, but a site commits without checking whether its writes
+//! conflict with those of other sites. If two sites update one key, both updates commit, although neither has seen the other.
 
 use crate::txn::replicas::{Parallel, Past, Rules, Set};
 

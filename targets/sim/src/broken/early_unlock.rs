@@ -1,5 +1,5 @@
 //! A simulated store with a bug: it releases a write lock as soon as the write is done. The writes of transactions are therefore
-//! interleaved. By the time a rollback removes a value, other transactions may have read that value, or appended to its list.
+//! interleaved. By the time a rollback removes a value, other transactions may have read it, or appended more values after it.
 
 use crate::txn::locking::{Hold, Locking};
 

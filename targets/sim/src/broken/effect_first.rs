@@ -1,6 +1,5 @@
-//! A simulated causal store with a bug: a replica applies a transaction as soon as it arrives, without waiting for the
-//! transactions that it depends on. So a client may see an effect before its cause, such as a reply before the message that it
-//! answers.
+//! A simulated causal store with a bug: a replica applies each transaction on arrival, even if the transaction depends on others
+//! that have not arrived yet. So a client may see an effect before its cause, such as a reply before the original message.
 
 use crate::txn::replicas::{Causal, Past, Rules, Set};
 

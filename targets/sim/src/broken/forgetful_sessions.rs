@@ -1,5 +1,5 @@
 //! A simulated store with a bug: it promises strong session snapshot isolation, but does not remember what a session has done.
-//! If a client is moved to another node, it may miss its own writes.
+//! A client that is moved to another node may therefore fail to see its own writes.
 
 use crate::{
     system::Rng,

@@ -3,7 +3,7 @@
 
 use crate::services::election::Rules;
 
-/// The rules of nodes that write every fourth term to the disk.
+/// Election rules under which a node writes only every fourth term to the disk.
 pub(crate) struct EveryFourth;
 
 impl Rules for EveryFourth {

@@ -1,5 +1,5 @@
 //! A simulated leader election with a bug: votes are not written to the disk. After a crash, a node may vote again in the same
-//! term. So two candidates may get a majority.
+//! term. So two candidates may each get a majority in one term.
 
 use crate::services::election::Rules;
 

@@ -1,5 +1,6 @@
 //! A simulated store with a bug: it promises snapshot isolation, but its sites replicate their commits to each other
-//! asynchronously. Each site has its own order of independent commits, so two readers may see two writes in opposite orders.
+//! asynchronously. If two commits do not depend on each other, each site may apply them in a different order. So two readers may
+//! see two writes in opposite orders.
 
 use crate::txn::replicas::{Parallel, Past, Rules, Set};
 

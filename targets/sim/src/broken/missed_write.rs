@@ -6,7 +6,8 @@ use rand::RngExt;
 
 use crate::{services::snapshot::Rules, system::Rng};
 
-/// The rules of a store in which each shard has its own clock.
+/// The rules of a store in which each shard has its own clock. They simulate the effect, not the clocks: a read misses each of
+/// the three newest writes with a probability of 20%.
 pub(crate) struct ClockOfEachShard;
 
 impl Rules for ClockOfEachShard {

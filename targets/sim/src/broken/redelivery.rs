@@ -1,5 +1,5 @@
-//! A simulated queue with a bug: if a consumer is slow, its message is also delivered to another consumer. Yet the queue promises
-//! to deliver each message exactly once.
+//! A simulated queue with a bug: if a consumer is slow to acknowledge a message, the queue delivers the message again, to another
+//! consumer. Yet the queue promises to deliver each message exactly once.
 
 use crate::services::queue::Rules;
 

@@ -1,4 +1,4 @@
-//! A simulated causal store with a bug: a client may use any replica. The replica may not yet have the data that the client has
+//! A simulated causal store with a bug: a client can use any replica, even one that still lacks data that the client has
 //! already written or read.
 
 use crate::txn::replicas::{Causal, Past, Rules, Set};

@@ -1,6 +1,6 @@
-//! A simulated store with a bug: if its client driver gets no answer to a commit, the driver runs the transaction again, and
+//! A simulated store with a bug in its client driver: if a commit gets no answer, the driver runs the transaction again, and
 //! returns what the second attempt read. If the first attempt did commit, the second attempt sees the writes of the first. So a
-//! transaction may appear to read values that it only writes in a later step.
+//! transaction may appear to read a value before the step in which it writes that value.
 
 use std::collections::BTreeMap;
 

@@ -1,4 +1,5 @@
-//! A simulated store with a bug: it promises monotonic atomic view, but a commit becomes visible shard by shard.
+//! A simulated store with a bug: a commit becomes visible shard by shard. This breaks the store's promise of monotonic atomic
+//! view, which says that a transaction that has seen one write of a commit also sees the commit's other writes.
 
 use crate::txn::sharded::{Rules, ShardByShard};
 

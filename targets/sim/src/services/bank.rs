@@ -1,4 +1,5 @@
-//! Simulates a bank. Each transfer and each read happens at a single moment, and no account is ever overdrawn.
+//! Simulates a bank. Under the rules `Honest`, each transfer and each read happens at a single moment, and no account is ever
+//! overdrawn. Other rules give the bank a bug.
 
 use history::{
     Key, Process,

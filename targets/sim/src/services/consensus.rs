@@ -20,8 +20,8 @@ use crate::{
 
 /// The behaviour of a proposer and of the nodes. The default methods are those of honest nodes, which have no bug.
 pub(crate) trait Rules {
-    /// Returns the value that a proposer asks the nodes to accept. `own` is the proposer's value, and `accepted` is the value
-    /// that was accepted before with the highest ballot.
+    /// Returns the value that a proposer asks the nodes to accept. `own` is the proposer's value. Of the values that the
+    /// promising nodes have already accepted, `accepted` is the one with the highest ballot.
     fn choose(&self, own: i64, accepted: Option<i64>) -> i64 {
         accepted.unwrap_or(own)
     }

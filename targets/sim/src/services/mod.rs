@@ -1,5 +1,5 @@
-//! Simulated services of single objects, such as registers and queues, with the clients that call them. The services here are
-//! honest, which means that they have no bug. Each deliberately broken service is an honest service with one rule changed.
+//! Simulated services that store single objects, such as registers and queues, and the clients of these services. The services here
+//! are honest, which means that they have no bug. Each deliberately broken service is an honest service with one rule changed.
 
 pub(crate) mod bank;
 pub(crate) mod consensus;

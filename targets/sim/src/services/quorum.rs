@@ -1,7 +1,7 @@
 //! Simulates registers on five replicas without a leader (Attiya, Bar-Noy & Dolev 1995; for many writers, Lynch & Shvartsman
 //! 1997). A write asks a quorum for the highest timestamp, and then sends its value with a higher timestamp to a quorum. A read
 //! asks a quorum for the newest value, and writes this value back to a quorum before it returns. The registers are linearizable,
-//! because any two quorums have a replica in common. Each message is a separate step.
+//! because any two quorums have a replica in common. In each step of the simulation, a call contacts one replica.
 
 use std::collections::BTreeMap;
 

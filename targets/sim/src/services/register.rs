@@ -1,7 +1,7 @@
 //! Simulates registers in two forms. In the first form, a leader keeps a log of all writes and answers all calls. These
 //! registers are linearizable. In the second form, followers answer the calls. Each follower has a prefix of the log. These
-//! registers are sequentially consistent, because a client always uses the same follower, and its writes are acknowledged only
-//! after that follower has them.
+//! registers are sequentially consistent, because a client always uses the same follower, and a write is acknowledged only
+//! after the client's follower has the write.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -122,7 +122,7 @@ const FOLLOWERS: usize = NODES;
 #[derive(Default)]
 pub(crate) struct Followers {
     log: Log,
-    /// The length of the log that each follower has.
+    /// For each follower, the number of log entries that it has.
     applied: [usize; FOLLOWERS],
 }
 

@@ -1,4 +1,5 @@
-//! Simulates a table with a few rows that are written together. Each write becomes visible at a single moment, or not at all.
+//! Simulates a table with a few rows that are written together. Unless the table has a bug, each write becomes visible in all rows
+//! at a single moment, or not at all.
 
 use history::{
     Process,

@@ -43,7 +43,7 @@ impl Rules for Honest {}
 pub(crate) struct Registers<R> {
     rules: R,
     log: Vec<Write>,
-    /// The writes that have arrived at each node.
+    /// For each node, the positions in `log` of the writes that have arrived there.
     arrived: [std::collections::BTreeSet<usize>; NODES],
 }
 
@@ -90,7 +90,7 @@ impl<R: Rules> Service<Snapshot> for Registers<R> {
         })
     }
 
-    /// Lets a write arrive at a node.
+    /// Picks a random node, and delivers one more write to it. The write is a random one of those that the rules allow.
     fn background(&mut self, rng: &mut Rng) {
         let arrived = &mut self.arrived[rng.random_range(0..NODES)];
         let log = &self.log;

@@ -1,4 +1,4 @@
-//! Simulates a service that generates ids: it counts, and returns the count as an id.
+//! Simulates a service that generates ids: for each call, it increments a counter and returns the new value as the id.
 
 use history::{
     Key, Process,

@@ -25,6 +25,8 @@ use crate::{
 
 /// Returns all broken stores. Some bugs can only be seen with lists, because a register forgets its earlier values.
 pub(super) fn stores(objects: Objects) -> Vec<Simulated<Txn>> {
+    // The arguments are: the name, a description, the isolation level that the store claims, the code of the anomaly that its bug
+    // causes, the levels that it satisfies despite the bug, and its engine.
     macro_rules! store {
         ($name:literal, $does:literal, $promised:literal, $code:literal, [$($keeps:literal),*], $engine:expr) => {
             simulated($name, $does, bug($promised, $code, &[$($keeps),*]), objects, || $engine)

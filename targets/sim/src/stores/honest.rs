@@ -96,7 +96,7 @@ pub(super) fn stores(objects: Objects) -> Vec<Simulated<Txn>> {
         store!(
             "pram",
             "pram",
-            "replicas that deliver each session's transactions in its order",
+            "replicas that deliver each session's transactions in order",
             Replicas::new(replicas::Pram)
         ),
         store!(

@@ -1,4 +1,4 @@
-//! Lists all simulated stores for transactions.
+//! Lists all simulated transactional stores, both the correct ones and those with a deliberate bug.
 
 mod broken;
 mod honest;
@@ -10,7 +10,7 @@ use crate::{
     txn::engine::{Engine, Random, Transactions},
 };
 
-/// Returns all stores for transactions. The stores without a bug come first, from the strongest isolation level to the weakest.
+/// Returns all transactional stores. The stores without a bug come first, from the strongest isolation level to the weakest.
 /// `objects` decides whether the keys hold lists or registers.
 pub fn stores(objects: Objects) -> Vec<Simulated<Txn>> {
     let mut all = honest::stores(objects);

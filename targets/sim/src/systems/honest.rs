@@ -31,7 +31,7 @@ pub(super) fn registers() -> Vec<Simulated<Register>> {
         ),
         served(
             "majority-quorum",
-            "reads and writes of majorities, with write-back",
+            "reads and writes go to a majority, with write-back",
             linearizable,
             || (Quorum::new(Majority), register::Callers::new(false)),
         ),
@@ -87,13 +87,13 @@ pub(super) fn queues() -> Vec<Simulated<Queue>> {
     vec![
         served(
             "queue",
-            "each message once",
+            "delivers each message once",
             Promise::Honest("exactly-once"),
             || (queue::Broker::new(queue::Once), queue::Callers::default()),
         ),
         served(
             "at-least-once-queue",
-            "each message until it is acknowledged",
+            "delivers each message until it is acknowledged",
             Promise::Honest("at-least-once"),
             || {
                 (

@@ -58,7 +58,8 @@ pub fn counters() -> Vec<Simulated<Counter>> {
     both(honest::counters(), broken::counters())
 }
 
-/// Returns all simulated banks. Each has [`ACCOUNTS`](crate::ACCOUNTS) accounts, with a [`BALANCE`](crate::BALANCE) each.
+/// Returns all simulated banks. A bank has [`ACCOUNTS`](crate::ACCOUNTS) accounts, and each account starts with the amount
+/// [`BALANCE`](crate::BALANCE).
 pub fn banks() -> Vec<Simulated<Bank>> {
     both(honest::banks(), broken::banks())
 }
@@ -98,7 +99,7 @@ pub fn guarded_inserts() -> Vec<Simulated<Guarded>> {
     both(honest::guarded_inserts(), broken::guarded_inserts())
 }
 
-/// Returns all simulated tables whose rows are written together.
+/// Returns all simulated tables. Each write sets all rows of a table to one value.
 pub fn tables() -> Vec<Simulated<Rows>> {
     both(honest::tables(), broken::tables())
 }

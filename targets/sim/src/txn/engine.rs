@@ -35,7 +35,7 @@ pub(crate) trait Engine {
     fn crash(&mut self, _: &mut Rng) {}
 }
 
-/// The type of all keys of a store.
+/// The kind of object that a store holds under each key.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Objects {
     /// Lists: `append` and `r`.
@@ -134,7 +134,7 @@ impl System<Txn> for Transactions {
                 },
             },
             None => {
-                // After a client has requested the commit, it does not roll back any more.
+                // A client can roll back only before it has requested the commit.
                 let asked = txn.done > txn.steps.len();
                 if !asked && rng.random_range(0..1000) < ROLLED_BACK {
                     self.engine.abort(ticket);

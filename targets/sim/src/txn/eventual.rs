@@ -1,8 +1,8 @@
 //! Simulates a store with eventual consistency: each write is replicated separately, and each read goes to an arbitrary replica.
 //!
 //! Registers behave as in Cassandra. A transaction is a batch of writes with one timestamp from a clock that may be wrong, and
-//! the highest timestamp wins. Lists need another rule, because a late write with a low timestamp would insert its element
-//! before elements that were already read. The writes to a list are therefore ordered by commit, and arrive at
+//! the highest timestamp wins. Lists need another rule, because a write that arrives late with a low timestamp would insert its
+//! element in front of elements that were already read. The writes to a list are therefore ordered by commit, and arrive at
 //! every replica in that order.
 //!
 //! In the order of all writes, the writes of one transaction are never interleaved with those of another. This rules out write
@@ -26,7 +26,7 @@ struct Write {
 }
 
 const REPLICAS: usize = 3;
-/// The limit on clock skew: a clock is always behind by less than this.
+/// The limit on clock skew: a clock may be behind, but only by less than this. It is never ahead.
 const SKEW: u64 = 8;
 
 /// A store whose replicas converge.

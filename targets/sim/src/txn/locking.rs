@@ -1,4 +1,4 @@
-//! Simulates a store that locks items, writes in place, and undoes the writes on abort. Its levels are Gray's degrees of
+//! Simulates a store that locks items, writes in place, and undoes the writes on abort. Its isolation levels are Gray's degrees of
 //! consistency, as given by Berenson et al. 1995, table 2. The anomalies that a store allows depend only on how long it keeps
 //! each kind of lock. A *short* lock is kept only during the access, and a *long* lock until the end of the transaction:
 //!
@@ -31,7 +31,7 @@ pub(crate) enum Hold {
     Long,
 }
 
-/// The number of failed attempts to get locks after which a transaction gives up.
+/// The limit on a transaction's failed attempts to get locks. A transaction that reaches the limit aborts.
 const PATIENCE: u32 = 12;
 
 #[derive(Default)]

@@ -24,15 +24,15 @@ pub(crate) struct Ramp;
 
 impl Rules for Ramp {}
 
-/// The number of versions of a key that can be read.
+/// The largest number of versions that a reader chooses from when it reads a key.
 const KEPT: usize = 3;
 
 #[derive(Default)]
 struct Running {
     wrote: Vec<(usize, i64)>,
-    /// The version that was read, by key. Version `n` is the state of the key after the first `n` commits.
+    /// For each key, the version that was read. Version `n` is the state of the key after the first `n` commits.
     seen: BTreeMap<usize, usize>,
-    /// The oldest version that may still be read, by key. The transaction's reads of other keys determine this limit.
+    /// For each key, the oldest version that may still be read. The transaction's reads of other keys determine this limit.
     least: BTreeMap<usize, usize>,
 }
 

@@ -1,6 +1,6 @@
-//! Simulates a store with replicas that commit on their own, and send each other whole transactions later. A transaction reads
-//! from the replica of its session, or occasionally from another replica. It sees the state that the replica had when the
-//! transaction began.
+//! Simulates a replicated store. Each replica commits transactions on its own, and later sends each whole transaction to the other
+//! replicas. A transaction reads from the replica of its session, or occasionally from another replica. It sees the state that the
+//! replica had when the transaction began.
 //!
 //! All replicas agree on the order of the writes to a key: before a replica commits a write, it fetches the earlier writes to the
 //! same key. Otherwise, replicas could order the elements of a list differently, and the order of a register's versions would be
@@ -9,10 +9,10 @@
 //! Two rules decide the isolation level. The first says which transactions a replica must already have before it can receive a
 //! given transaction. The second says whether two concurrent writers of a key may both commit:
 //!
-//! | what the replica must have | both may commit | level |
+//! | what the receiving replica must have | both may commit | level |
 //! |---|---|---|
-//! | all that the transaction's own replica had | no | parallel snapshot isolation (Sovran et al. 2011) |
-//! | all that the transaction's own replica had, including all that the session wrote or saw | yes | causal (Lloyd et al. 2011, COPS) |
+//! | everything that the committing replica had | no | parallel snapshot isolation (Sovran et al. 2011) |
+//! | everything that the committing replica had, including what the session wrote or saw | yes | causal (Lloyd et al. 2011, COPS) |
 //! | the session's earlier writes, and the writes that the transaction overwrites | yes | PRAM (Lipton & Sandberg 1988) |
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -139,7 +139,7 @@ impl<R: Rules> Replicas<R> {
         }
     }
 
-    /// Delivers transactions to a replica, together with everything that they need.
+    /// Delivers transactions to a replica, together with all transactions that must be delivered before them.
     fn fetch(&mut self, replica: usize, wanted: &Set) {
         let has = &mut self.replicas[replica];
         let mut missing: Vec<usize> = wanted.difference(has).copied().collect();

@@ -1,6 +1,6 @@
 //! Simulates a sharded transactional store. A write locks its key until the transaction commits, but other transactions can still
-//! read the last committed value. If a commit becomes visible on all shards at once, the store provides monotonic atomic view
-//! (Bailis et al. 2013, 5.1.2). If a commit becomes visible shard by shard, the store provides read committed. A transaction that
+//! read the last committed value. If a commit becomes visible on all shards at once, the isolation level is *monotonic atomic view*
+//! (Bailis et al. 2013, 5.1.2). If a commit becomes visible shard by shard, the level is *read committed*. A transaction that
 //! has waited too long for locks gives up.
 
 use std::collections::BTreeMap;

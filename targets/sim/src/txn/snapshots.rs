@@ -1,6 +1,6 @@
 //! Simulates a store that keeps multiple versions of each key. A transaction reads from a snapshot, and its writes are invisible
 //! to others until it commits. At the commit, the store checks for conflicts with what was committed in the meantime (Berenson et
-//! al. 1995, 4.2). The isolation level depends on the choice of the snapshot, and on what counts as a conflict:
+//! al. 1995, section 4.2). The isolation level depends on the choice of the snapshot, and on what counts as a conflict:
 //!
 //! | snapshot | conflict | level |
 //! |---|---|---|
@@ -21,7 +21,7 @@ use crate::system::{Progress, Rng, Ticket};
 /// The rules that decide the isolation level.
 pub(crate) trait Rules {
     /// Returns the number of commits in a new transaction's snapshot. `all` is the number of commits so far, and `session` is the
-    /// number that the transaction's session has already seen.
+    /// number of commits that the transaction's session has already seen.
     fn snapshot(&self, all: usize, session: usize, rng: &mut Rng) -> usize;
 
     /// Returns whether a transaction must not commit, given what has changed since its snapshot.
@@ -40,7 +40,8 @@ pub(crate) trait Rules {
     }
 }
 
-/// The changes since a transaction's snapshot.
+/// The facts that decide whether a transaction conflicts. A key "has changed" if another transaction committed a write to it after
+/// this transaction's snapshot.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Changed {
     /// Whether something that the transaction read has changed.

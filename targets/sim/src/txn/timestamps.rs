@@ -4,7 +4,7 @@
 //! read the key. The order of timestamps is a serial order. Whether this order also follows real time depends on the clock that
 //! gives the timestamps:
 //!
-//! | clock | level |
+//! | clock | isolation level of the store |
 //! |---|---|
 //! | one shared by all nodes | strict serializable |
 //! | a skewed clock on each node, but the timestamps of a session always increase | strong session serializable |
@@ -33,7 +33,7 @@ pub(crate) trait Rules {
 /// A timestamp: a time and a transaction number. The number makes the timestamp unique.
 pub(crate) type Stamp = (u64, Ticket);
 
-/// The bound on clock skew: a wrong clock is behind by less than this amount.
+/// The bound on clock skew: a skewed clock is behind the true time by less than this amount.
 const SKEW: u64 = 12;
 
 /// The rules of a store with a single clock.
@@ -45,7 +45,7 @@ impl Rules for OneClock {
     }
 }
 
-/// The rules of a store with wrong clocks, in which the timestamps of each session still always increase.
+/// The rules of a store with skewed clocks. Despite the skew, the timestamps of each session always increase.
 pub(crate) struct SessionClocks;
 
 impl Rules for SessionClocks {
@@ -54,7 +54,7 @@ impl Rules for SessionClocks {
     }
 }
 
-/// The rules of a store with wrong clocks.
+/// The rules of a store with skewed clocks.
 pub(crate) struct WrongClocks;
 
 impl Rules for WrongClocks {

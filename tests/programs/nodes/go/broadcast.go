@@ -1,5 +1,5 @@
 // A node for the workload `broadcast`. It resends each message to each of its neighbours until that neighbour confirms the
-// message. In this way, every message reaches every node.
+// message. In this way, every message reaches every node. NewNode and On are defined in node.go.
 package main
 
 import (

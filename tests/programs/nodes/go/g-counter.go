@@ -1,5 +1,5 @@
 // A node of a grow-only counter (G-Counter). Each node adds only to its own sum, and keeps copies of the other nodes' sums.
-// Sums only grow, so the larger of two copies is the newer one.
+// A sum never decreases, so the larger of two copies is the newer one. NewNode, On and Body are defined in node.go.
 package main
 
 import (

@@ -1,5 +1,5 @@
 // A node of a grow-only set (G-Set). Each node has a copy of the set, and merges the other nodes' copies into its own. So all
-// copies eventually become equal.
+// copies eventually become equal. NewNode, On and Body are defined in node.go.
 package main
 
 import (

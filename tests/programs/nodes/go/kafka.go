@@ -26,7 +26,7 @@ func read[Value any](node *Node, key string) (Value, error) {
 	return answer.Value, err
 }
 
-// change replaces a value. If another request changed the value first, change reads it again and retries.
+// change replaces the value of a key with update(value). If another request changes the value in the meantime, it retries.
 func change[Value any](node *Node, key string, update func(Value) Value) (Value, error) {
 	for {
 		from, err := read[Value](node, key)

@@ -1,4 +1,5 @@
-// A store that behaves like a single copy: it keeps all values in the service lin-kv, which is linearizable.
+// A store that behaves like a single copy: it keeps all values in lin-kv, a linearizable key-value service that schism
+// provides to node programs.
 package main
 
 func main() {

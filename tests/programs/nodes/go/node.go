@@ -139,8 +139,7 @@ func (n *Node) Ask(dest string, body Body, answer any) error {
 	}
 }
 
-// Every starts a timer that calls the function action periodically, with pause as the interval. The calls begin once the node
-// knows its name.
+// Every starts a timer that calls `action` at intervals of `pause`. The timer starts once the node knows its name.
 func (n *Node) Every(pause time.Duration, action func()) {
 	go func() {
 		<-n.ready

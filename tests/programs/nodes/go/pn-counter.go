@@ -1,5 +1,6 @@
-// A replicated counter that goes up and down. Every node sums its increments and its decrements separately, and sends all the sums
-// that it knows to the other nodes. A sum only grows, so the larger of two copies of a sum is the newer one.
+// A replicated counter that goes up and down. Every node sums its increments and its decrements separately. It regularly sends the
+// other nodes its own sums and the sums that it has received. A sum never shrinks, so the larger of two copies is the newer one.
+// NewNode and On are defined in node.go.
 package main
 
 import (

@@ -1,5 +1,5 @@
 // A test node that speaks Maelstrom's protocol and implements a linearizable key-value store. It forwards every request to the
-// service lin-kv, which is itself linearizable.
+// service lin-kv, a linearizable store that schism provides to all nodes.
 "use strict";
 
 const { Node } = require("./node.js");

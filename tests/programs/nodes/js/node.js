@@ -1,5 +1,5 @@
 // A small library for nodes that speak Maelstrom's protocol. It reads incoming messages, and pairs each answer with its request
-// by message ID. A program only has to provide a handler for each type of request.
+// by message ID. A program that uses the library provides a handler for each type of request.
 "use strict";
 
 const readline = require("node:readline");
@@ -53,7 +53,7 @@ class Node {
     });
   }
 
-  /** Calls a function at regular intervals, once the node knows its name. */
+  /** Calls `action` at regular intervals. The calls begin after the node has learned its own ID from the `init` message. */
   every(milliseconds, action) {
     const timer = setInterval(() => this.id && action(), milliseconds);
     timer.unref(); // This timer must not keep the program alive after standard input closes.

@@ -1,5 +1,6 @@
 // A node for the workload `pn-counter`, a counter that goes up and down. Every node sums its increments and its decrements
-// separately. Both sums only grow, so the larger of two copies of a sum is the newer one.
+// separately, and regularly sends all sums that it knows to the other nodes. A sum never decreases. So a node that has two values
+// for the same sum keeps the larger one, which is the newer one.
 "use strict";
 
 const { Node } = require("./node.js");

@@ -1,4 +1,4 @@
-// An example node that generates unique ids. Each id consists of the node's name, its start time and a counter.
+// An example node that generates unique ids. Each id consists of the node's name, the node's start time and a counter.
 "use strict";
 
 const { Node } = require("./node.js");

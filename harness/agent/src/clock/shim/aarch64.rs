@@ -14,7 +14,7 @@ pub(in crate::clock) const MACHINE: object::elf::Machine = object::elf::EM_AARCH
 const BTI_C: u32 = 0xd503_245f;
 
 /// Returns the bytes that replace the start of a function at `from`, so that the code at `to` runs instead: `bti c; b to`.
-/// Returns `None` if `to` is too far away for a branch, or not at a multiple of four.
+/// Returns `None` if `to` is too far away for a branch, or if the distance is not a multiple of four.
 #[cfg_attr(
     not(target_arch = "aarch64"),
     allow(dead_code, reason = "tested everywhere")

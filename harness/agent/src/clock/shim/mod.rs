@@ -1,5 +1,5 @@
-//! The *shim*: code that replaces the clock functions in another process, so that they return a wrong time. These functions are
-//! in the vDSO, a small library that the kernel maps into the memory of each process.
+//! The *shim*: code that replaces the clock functions in another process, so that the process reads a wrong time. The original
+//! functions are in the vDSO, a small library that the kernel maps into the memory of each process.
 //!
 //! The shim has its own versions of `clock_gettime`, `gettimeofday` and `time`. They get the time from the kernel, with a system
 //! call. For `CLOCK_REALTIME` and `CLOCK_REALTIME_COARSE`, they add `offset + (t - base) * rate` to the kernel's time `t`.
@@ -8,9 +8,9 @@
 //!
 //! # Changing the parameters of a running process
 //! The parameters are `offset`, `base` and `rate`. There are two slots for them, and a one-byte counter called the *turn*. The
-//! lowest bit of the turn selects the slot in use. To change the parameters, a writer fills the other slot, and then adds one to
-//! the turn in a second write. A reader reads the turn, the slot, and the turn again. If the turn has changed, the reader starts
-//! over.
+//! lowest bit of the turn selects the slot in use. To change the parameters, the writer (schism) fills the other slot, and then
+//! adds one to the turn in a second write. A reader (a thread that runs the shim) reads the turn, the slot, and the turn again.
+//! If the turn has changed, the reader starts over.
 //!
 //! This protocol has three advantages. The process keeps running during a change. No reader sees a mixture of two slots. If a
 //! writer dies halfway, the old parameters stay in force. (The idea is from Lamport, "Concurrent reading and writing", CACM

@@ -53,7 +53,7 @@ mod here {
         let at = |symbol: *const u8| symbol.addr() - begin.addr();
         let length = at(&raw const schism_shim_end);
         Shim {
-            // SAFETY: the assembler puts both symbols into one read-only section, in this order.
+            // SAFETY: the assembler puts `schism_shim_begin` and `schism_shim_end` into one read-only section, in this order.
             code: unsafe { std::slice::from_raw_parts(begin, length) },
             functions: vec![
                 (

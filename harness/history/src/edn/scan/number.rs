@@ -2,7 +2,8 @@
 
 use crate::Datum;
 
-/// Parses long or hexadecimal integers, big integers such as `7N`, ratios, decimals and floating-point numbers.
+/// Parses integers of more than 18 digits, hexadecimal integers, big integers such as `7N`, ratios, exact decimals such as `1.5M`,
+/// and floating-point numbers.
 pub(super) fn rare(token: &[u8]) -> Option<Datum> {
     let text = std::str::from_utf8(token).ok()?;
     let whole = |digits: &str| {

@@ -73,7 +73,8 @@ impl Scanner<'_> {
         })
     }
 
-    /// Parses four hexadecimal digits, or two such groups: Java writes characters beyond U+FFFF as pairs of surrogates.
+    /// Parses the four hexadecimal digits of the `\u` escape that begins at `start`. If they are a high surrogate, also parses
+    /// the escape of the low surrogate: Java writes characters beyond U+FFFF as such pairs.
     fn unicode(&mut self, start: usize) -> Scan<char> {
         let high = self.hex(start)?;
         if !(0xd800..0xdc00).contains(&high) {
