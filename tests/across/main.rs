@@ -155,7 +155,7 @@ fn an_accepted_finding_is_known_until_it_expires_and_hides_no_other_result() {
     shell
         .schism(&["accept", "latest/1"])
         .code(2)
-        .says("latest/1 names no finding");
+        .says("latest/1 matches no finding");
     shell.write(
         "baseline.yaml",
         "version: 1\nfindings: [{ fingerprint: nonsense }]\n",
