@@ -27,6 +27,8 @@ pub(super) struct Found {
 pub(super) struct State {
     /// The state in one word, such as `running` or `exited`.
     pub(super) status: String,
+    /// The time of the last start.
+    pub(super) started_at: String,
 }
 
 #[derive(Debug, Clone, Default, Deserialize)]

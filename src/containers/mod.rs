@@ -138,7 +138,9 @@ pub(crate) fn find(cluster: &ClusterConfig, usual: u16, ui: &Ui) -> Result<Nodes
         ));
         let node = Node::new(name, host);
         let container = Container::new(node, engine.clone(), &found.id, port, inside);
-        let container = container.restarted_before(found.restart_count);
+        let container = container
+            .restarted_before(found.restart_count)
+            .running_since(&found.state.started_at);
         let nothing = Command::new(["true"]);
         if !machine.exec(&container.within(nothing))?.success() {
             return Err(Failure::usage(format!(

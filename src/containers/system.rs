@@ -4,7 +4,8 @@
 use std::{sync::Arc, time::Duration};
 
 use control::{
-    Cluster, Command, Container, Error, Net, Node, Primaries, Processes, Remote as _, System,
+    Cluster, Command, Container, Error, Excuse, Net, Node, Primaries, Processes, Remote as _,
+    Replicas, System,
 };
 
 /// The container engine or the Kubernetes cluster that runs the containers of the nodes.
@@ -18,6 +19,10 @@ pub(super) trait Housing: Send + Sync {
     /// Returns a way to cut links between the containers, or `None` if this machine's packet filter can cut them.
     fn net(&self) -> Option<&dyn Net> {
         None
+    }
+    /// Returns the failures of nodes that the engine or the cluster causes on purpose.
+    fn excuses(&self) -> Vec<Excuse> {
+        Vec::new()
     }
 }
 
@@ -70,6 +75,15 @@ impl System for Contained {
     fn primaries(&self) -> Option<&dyn Primaries> {
         self.system.primaries()
     }
+    fn replicas(&self) -> Option<&dyn Replicas> {
+        self.system.replicas()
+    }
+    fn excuses(&self) -> Vec<Excuse> {
+        [self.system.excuses(), self.housing.excuses()].concat()
+    }
+    fn leads(&self) -> Vec<String> {
+        self.system.leads()
+    }
     fn log_files(&self, _: &Node) -> Vec<String> {
         vec![Container::LOG.to_owned()]
     }
@@ -109,6 +123,9 @@ impl Processes for Engines {
     }
     fn restarted(&self, node: &Node) -> Option<Command> {
         Some(self.of(node).restarted())
+    }
+    fn ending(&self, node: &Node) -> Option<Command> {
+        Some(self.of(node).ending())
     }
     fn serves(&self, node: &Node, port: u16) -> Option<Command> {
         Some(self.of(node).serves(port))

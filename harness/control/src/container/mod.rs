@@ -16,7 +16,7 @@ use std::{
 
 use serde::{Deserialize, Serialize};
 
-use crate::{Command, Error, Local, Node, Output, Remote, RemoteExt, quote};
+use crate::{Command, ENDED_AT_ONCE, Error, Local, Node, Output, Remote, RemoteExt, quote};
 
 const ENGINE: &str = include_str!("engine.sh");
 
@@ -53,6 +53,9 @@ pub struct Container {
     inside: u16,
     /// The container's restart count at the start of the run: how often its restart policy had restarted it by then.
     restarts: u64,
+    /// The time of the container's last start before the run, as the engine writes it in JSON. Empty if it is unknown.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    since: String,
     /// The addresses of the container in its networks, as last reported by the engine.
     #[serde(skip)]
     known: Known,
@@ -88,6 +91,7 @@ impl Container {
             port,
             inside,
             restarts: 0,
+            since: String::new(),
             known: Known::default(),
             host: None,
         }
@@ -113,6 +117,13 @@ impl Container {
     #[must_use]
     pub fn restarted_before(mut self, times: u64) -> Self {
         self.restarts = times;
+        self
+    }
+
+    /// Sets the time of the container's last start before the run: `State.StartedAt` in the engine's JSON.
+    #[must_use]
+    pub fn running_since(mut self, time: impl Into<String>) -> Self {
+        self.since = time.into();
         self
     }
 
@@ -216,9 +227,10 @@ impl Container {
         stop.deadline(Duration::from_secs(60))
     }
 
-    /// Returns a command that starts the container with the data that it has, unless it is already running.
+    /// Returns a command that starts the container with the data that it has, unless it is already running. The command exits
+    /// with [`ENDED_AT_ONCE`] if the container ends right after its start.
     pub fn start(&self) -> Command {
-        self.script(include_str!("start.sh"), [])
+        self.script(include_str!("start.sh"), [ENDED_AT_ONCE.to_string()])
     }
 
     /// Returns a command that freezes all processes of the container.
@@ -236,11 +248,17 @@ impl Container {
         self.script(include_str!("state.sh"), [])
     }
 
-    /// Returns a command that prints `restarted` if the container's restart policy has started it since the run began.
-    /// Whenever schism itself starts the container, earlier restarts are forgotten.
+    /// Returns a command that prints `restarted` and the time of the restart, if the container's restart policy has started it
+    /// since the run began. Whenever schism itself starts the container, earlier restarts are forgotten: the command then prints
+    /// nothing until the next restart.
     pub fn restarted(&self) -> Command {
         let script = include_str!("restarted.sh");
-        self.script(script, [self.restarts.to_string()])
+        self.script(script, [self.restarts.to_string(), self.since.clone()])
+    }
+
+    /// Returns a command that prints how the container last ended. See [`Processes::ending`](crate::Processes::ending).
+    pub fn ending(&self) -> Command {
+        self.script(include_str!("ending.sh"), [])
     }
 
     /// Returns a command that checks whether any process in the container accepts connections from clients at this port. See

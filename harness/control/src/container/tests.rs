@@ -4,8 +4,9 @@ use std::{fs, os::unix::fs::PermissionsExt as _};
 
 use super::*;
 
-/// A container whose engine is a script. The script appends its arguments to the file `told`. It answers a query for the
-/// container's status with `exited`, and any other `inspect` command with the text of the file `says`.
+/// A container whose engine is a script. The script appends its arguments to the file `told`. It answers a query for only
+/// the container's status with `exited`, any other `inspect` command with the text of the file `says`, and `events` with the text
+/// of the file `events`.
 struct Told {
     dir: tempfile::TempDir,
     container: Container,
@@ -16,7 +17,7 @@ fn told(says: &str) -> Told {
     let engine = dir.path().join("engine");
     fs::write(
         &engine,
-        "#!/bin/sh\necho \"$@\" >>\"${0%/*}/told\"\ncase $* in *Status*) echo exited ;; *inspect*) cat \"${0%/*}/says\" ;; esac\n",
+        "#!/bin/sh\necho \"$@\" >>\"${0%/*}/told\"\ncase $* in *'-f {{.State.Status}} 0'*) echo exited ;; *inspect*) cat \"${0%/*}/says\" ;; events*) cat \"${0%/*}/events\" ;; esac\n",
     )
     .unwrap();
     fs::set_permissions(&engine, fs::Permissions::from_mode(0o755)).unwrap();
@@ -79,4 +80,41 @@ fn the_published_client_port_maps_to_the_port_inside_the_container() {
         [12379, 2380].map(|port| container.inside(port)),
         [2379, 2380]
     );
+}
+
+#[test]
+fn each_restart_by_the_policy_is_told_apart_and_an_explicit_start_is_none() {
+    // Before the run, the policy had restarted the container once, at T0.
+    let restarted = |says: &str| {
+        let told = told(says);
+        let container = told.container.clone().restarted_before(1);
+        run(&told, container.running_since("T0").restarted()).text()
+    };
+    assert_eq!(restarted(r#"running 1 "T0""#), "");
+    assert_eq!(restarted(r#"exited 1 "T0""#), "");
+    assert_eq!(restarted(r#"restarting 2 "T0""#), "");
+    assert_eq!(restarted(r#"running 2 "T1""#), "restarted at T1");
+    // Schism kills the container and starts it, which resets the count.
+    assert_eq!(restarted(r#"exited 2 "T1""#), "restarted at T1");
+    assert_eq!(restarted(r#"running 0 "T2""#), "");
+    // The count is the same as before the run, but this is another restart.
+    assert_eq!(restarted(r#"running 1 "T3""#), "restarted at T3");
+}
+
+#[test]
+fn the_ending_is_the_exit_code_or_a_lack_of_memory() {
+    let ending = |says: &str, events: &str| {
+        let told = told(says);
+        fs::write(told.dir.path().join("events"), events).unwrap();
+        run(&told, told.container.ending()).text()
+    };
+    assert_eq!(ending("exited 134 false", ""), "134");
+    assert_eq!(ending("restarting 2 false", ""), "2");
+    assert_eq!(ending("exited 137 true", ""), "out of memory");
+    // The state of a container that runs again says nothing about its last end.
+    let again = |events| ending("running 0 false", events);
+    assert_eq!(again(""), "");
+    assert_eq!(again("die 1\noom\ndie 137\n"), "out of memory");
+    assert_eq!(again("die 137\noom\n"), "out of memory");
+    assert_eq!(again("oom\ndie 137\ndie 134\n"), "134");
 }
