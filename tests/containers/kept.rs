@@ -2,7 +2,7 @@
 
 use std::{process::Stdio, thread, time::Duration};
 
-use crate::{Members, in_project, support::eventually};
+use crate::{Members, crash, in_project, support::eventually};
 
 /// The longest time that a test waits. Most waits are much shorter, except on a busy machine.
 const PATIENCE: Duration = Duration::from_secs(120);
@@ -30,16 +30,35 @@ pub(crate) fn serializable_reads_are_stale_in_containers_too(members: &Members) 
     members.are_healed();
 }
 
-pub(crate) fn a_restart_by_the_containers_policy_is_reported(members: &Members) {
-    let of_n3 = |format: &str| {
-        let id = members.does("docker-compose", &["ps", "-q", "n3"]);
-        let said = members.does("docker", &["inspect", "-f", format, id.trim()]);
-        said.trim().to_owned()
-    };
-    members.does(
-        "docker",
-        &["update", "--restart", "always", &of_n3("{{.Id}}")],
-    );
+pub(crate) fn a_container_that_aborts_fails_the_run(members: &Members) {
+    let crash = signalled(members, "-ABRT");
+    assert!(crash.contains("n3"), "{crash}");
+    assert!(members.read("nodes/n3/container.log").contains("SIGABRT"));
+    members.are_healed();
+}
+
+pub(crate) fn a_restart_by_the_containers_policy_fails_the_run(members: &Members) {
+    let id = of_n3(members, "{{.Id}}");
+    members.does("docker", &["update", "--restart", "always", &id]);
+    let crash = signalled(members, "-KILL");
+    assert!(crash.contains("n3"), "{crash}");
+
+    // That restart was before the next run, and a kill by schism is no crash.
+    members.shell.write("kill.yaml", KILL);
+    members
+        .schism(&["run", "kill.yaml", "--progress", "none"])
+        .code(0);
+}
+
+const KILL: &str = "
+target: etcd
+cluster: { compose: docker-compose.yml }
+run: { time: 8s, rate: 100/s }
+schedule: { script: [{ at: 2s, inject: kill@n3, for: 2s }] }
+";
+
+/// Sends a signal to the server of n3 during a run without faults. The run must fail. Returns the explanation of the crash.
+fn signalled(members: &Members, signal: &str) -> String {
     let calls = || {
         members
             .latest("history.jsonl")
@@ -48,16 +67,20 @@ pub(crate) fn a_restart_by_the_containers_policy_is_reported(members: &Members) 
     let runs = || members.latest("meta.json");
     let before = runs();
     thread::scope(|scope| {
-        let quiet = ["--faults", "none", "--time", "6s"];
+        let quiet = ["--faults", "none", "--time", "5s", "--rate", "100/s"];
         let run = scope.spawn(move || members.schism(&[&RUN[..], &quiet].concat()));
         assert!(eventually(PATIENCE, || runs() != before && calls() > 10));
-        members.does("kill", &["-9", &of_n3("{{.State.Pid}}")]);
-        let ended = run.join().expect("the thread does not panic");
-        ended
-            .code(0)
-            .says("etcd on n3 had exited on its own")
-            .says("restart policy");
+        members.does("kill", &[signal, &of_n3(members, "{{.State.Pid}}")]);
+        run.join().expect("the thread does not panic").code(1);
     });
+    crash(&members.read("verdict.json"))
+}
+
+/// Returns what `docker inspect` prints about the container of n3.
+fn of_n3(members: &Members, format: &str) -> String {
+    let id = members.does("docker-compose", &["ps", "-q", "n3"]);
+    let said = members.does("docker", &["inspect", "-f", format, id.trim()]);
+    said.trim().to_owned()
 }
 
 /// A run with two faults, which are both still active when the test kills schism.

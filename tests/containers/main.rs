@@ -65,8 +65,11 @@ fn inside_the_private_engine() {
     timed("stale", || {
         kept::serializable_reads_are_stale_in_containers_too(&members)
     });
+    timed("aborted", || {
+        kept::a_container_that_aborts_fails_the_run(&members)
+    });
     timed("policy", || {
-        kept::a_restart_by_the_containers_policy_is_reported(&members)
+        kept::a_restart_by_the_containers_policy_fails_the_run(&members)
     });
     timed("killed", || {
         kept::containers_heal_themselves_when_schism_is_killed(&members)
@@ -164,6 +167,19 @@ impl Members {
         assert!(!self.tables().contains("schism"), "{}", self.tables());
         assert!(!Path::new("/run/schism-containers").exists());
     }
+}
+
+/// Returns the explanation of the only finding in a verdict, which must be `crashed`.
+#[track_caller]
+fn crash(verdict: &str) -> String {
+    let verdict: Value = serde_json::from_str(verdict).expect("JSON");
+    let findings = verdict["findings"].as_array().expect("a list");
+    let codes: Vec<_> = findings.iter().map(|finding| &finding["code"]).collect();
+    assert_eq!(codes, ["crashed"], "{findings:#?}");
+    findings[0]["explanation"]
+        .as_str()
+        .expect("words")
+        .to_owned()
 }
 
 fn in_project(command: &mut Command) -> &mut Command {

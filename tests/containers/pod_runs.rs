@@ -11,6 +11,7 @@ use std::{
 };
 
 use crate::{
+    crash,
     pods::{ADDRESSES, Pods},
     root,
     support::{eventually, have},
@@ -113,6 +114,23 @@ fn faults_on_pods_are_seen_to_take_effect_and_to_heal() {
     );
 }
 
+#[test]
+#[ignore = "long"]
+fn a_container_that_aborts_in_a_pod_fails_the_run() {
+    if !have(&["etcd"]) {
+        return;
+    }
+    let _alone = ADDRESSES.lock().unwrap_or_else(PoisonError::into_inner);
+    let pods = Pods::new().with("aborted", "etcd-1");
+    let _members = Members::start(pods.shell.path());
+    let run =
+        "run etcd --pods default/app=etcd --faults none --time 3s --rate 100/s --progress none";
+    pods.schism(&run.split(' ').collect::<Vec<_>>()).code(1);
+    let crash = crash(&pods.read("verdict.json"));
+    assert!(crash.contains("etcd-1"), "{crash}");
+    assert!(pods.read("nodes/etcd-1/container.log").contains("SIGABRT"));
+}
+
 const LONG: &str = "
 target: etcd
 cluster: { pods: default/app=etcd, debug_image: lab/tools, lease: 3s }
@@ -127,7 +145,8 @@ fn cuts_in_pods_are_healed_when_schism_is_killed() {
         return;
     }
     let _alone = ADDRESSES.lock().unwrap_or_else(PoisonError::into_inner);
-    let pods = Pods::new();
+    // These pods do not run as root, so the cuts need a container that does.
+    let pods = Pods::new().with("user", "1000");
     let _members = Members::start(pods.shell.path());
     pods.shell.write("long.yaml", LONG);
     let mut command = pods.command(&["run", "long.yaml"]);

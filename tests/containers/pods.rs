@@ -104,6 +104,13 @@ fn what_the_cluster_or_the_pods_do_not_allow_is_refused_before_the_run() {
         .code(2)
         .says("kubectl is not allowed to add containers to pods in the namespace default of the context lab");
     Pods::new()
+        .with("user", "1000")
+        .with("old", "")
+        .run(&cut)
+        .code(2)
+        .says("the pod etcd-0 does not run as root")
+        .says("nothing was changed");
+    Pods::new()
         .with("forbidden", "create pods --subresource=exec")
         .run(&cut)
         .code(2)

@@ -8,7 +8,7 @@ use history::{
     ops::{Log, LogCall, LogReturn, LogSeen, LogStep, Record},
 };
 
-use super::orders::Logs;
+use super::{notices::Notice, orders::Logs};
 use crate::{
     findings::{CERTAIN, Findings, Told},
     words::Words,
@@ -29,6 +29,8 @@ struct Consumer {
     /// For each log: the last offset that the consumer received, and the call that returned it. If an `Assign` call moved the
     /// consumer to the start of the log and nothing has arrived since, the entry holds no offset and refers to that call.
     position: BTreeMap<u32, (Option<i64>, usize)>,
+    /// The offset in the highest progress notice since the consumer chose its logs, and the call that returned the notice.
+    progress: Option<(i64, usize)>,
 }
 
 /// Reports illegal jumps, and returns how many legal jumps occurred, such as those after a rebalance.
@@ -59,7 +61,10 @@ pub(super) fn judge(
             }
             (LogCall::Do(steps), _) if !steps.contains(&LogStep::Poll) => {}
             // It is unknown which messages the consumer received, so its position is unknown, too.
-            (LogCall::Do(_), _) => consumer.position.clear(),
+            (LogCall::Do(_), _) => {
+                consumer.position.clear();
+                consumer.progress = None;
+            }
             (LogCall::Assign { .. } | LogCall::Subscribe(_) | LogCall::Crash, _) => {
                 *consumer = Consumer::default();
             }
@@ -76,6 +81,7 @@ impl Consumer {
             self.position.clear();
         }
         self.mode = Mode::Assigned;
+        self.progress = None;
         if from_start {
             self.position = keys().map(|key| (key, (None, at))).collect();
             return;
@@ -120,6 +126,9 @@ impl Judge<'_, '_, '_> {
                     at,
                     in_answer: false,
                 });
+                if let Some(progress) = consumer.progress.filter(|_| stays) {
+                    self.after_progress(log, records, progress, at);
+                }
                 for record in records {
                     before = self.record(key, before, record, at, stays);
                 }
@@ -128,10 +137,93 @@ impl Judge<'_, '_, '_> {
                     None => consumer.position.remove(&key),
                 };
             }
+            for notice in polled.iter().filter_map(Notice::of) {
+                match notice {
+                    _ if consumer.mode != Mode::Assigned => {}
+                    Notice::Progress(offset) => self.progress(consumer, offset, at),
+                    Notice::Compacted(log, offset) => self.compacted(consumer, log, offset, at),
+                }
+            }
         }
         if consumer.mode == Mode::Unknown {
             consumer.position.clear();
         }
+    }
+
+    /// Checks that the consumer has received all messages up to the offset in a progress notice.
+    fn progress(&mut self, consumer: &mut Consumer, offset: i64, at: usize) {
+        consumer.progress = consumer.progress.max(Some((offset, at)));
+        for (&key, &(last, before)) in &consumer.position {
+            let due = self
+                .logs
+                .between(key, last.unwrap_or(i64::MIN), offset.saturating_add(1));
+            let Some(missed) = due.first() else {
+                continue;
+            };
+            let (log, words) = (self.logs.keys[key as usize], &self.words);
+            self.findings.add("poll-skip", &[missed.at, before, at], || Told {
+                title: format!("progress announced past a message of log {log}"),
+                explanation: format!(
+                    "{} {} So {} was told that it had everything up to offset {offset}, but it had not got {} at offset {} of log {log}.",
+                    words.call(missed.at), told(words, before, at), words.who(at), missed.value, missed.offset
+                ),
+                key: Some(log.clone()),
+                confidence: CERTAIN,
+                minimal: true,
+            });
+        }
+    }
+
+    /// Checks that no record is at or below the offset of an earlier progress notice.
+    fn after_progress(
+        &mut self,
+        log: &Key,
+        records: &[Record],
+        (progress, before): (i64, usize),
+        at: usize,
+    ) {
+        let mut offsets = records.iter().filter_map(|record| record.offset);
+        let Some(offset) = offsets.find(|offset| *offset <= progress) else {
+            return;
+        };
+        let words = &self.words;
+        self.findings.add("nonmonotonic-poll", &[before, at], || Told {
+            title: format!("message of log {log} after its progress notice"),
+            explanation: format!(
+                "{} So {} was told that it had everything up to offset {progress}, and then got offset {offset} of log {log}.",
+                told(words, before, at),
+                words.who(at)
+            ),
+            key: Some(log.clone()),
+            confidence: CERTAIN,
+            minimal: true,
+        });
+    }
+
+    /// Moves the consumer past the compacted part of a log. If the consumer is already past that part, the notice shows that the
+    /// system has moved the consumer back.
+    fn compacted(&mut self, consumer: &mut Consumer, log: &str, offset: i64, at: usize) {
+        let mut logs = self.logs.keys.iter().zip(0..);
+        let Some((&log, key)) = logs.find(|(key, _)| key.to_string() == log) else {
+            return;
+        };
+        let known = consumer.position.insert(key, (Some(offset), at));
+        let Some((Some(last), before)) = known.filter(|(last, _)| *last > Some(offset)) else {
+            return;
+        };
+        consumer.position.insert(key, (Some(last), before));
+        let words = &self.words;
+        self.findings.add("nonmonotonic-poll", &[before, at], || Told {
+            title: format!("log {log} went back into its compacted part"),
+            explanation: format!(
+                "{} So {} was at offset {last} of log {log}, and was then told that it had fallen behind the compaction at offset {offset}.",
+                told(words, before, at),
+                words.who(at)
+            ),
+            key: Some(log.clone()),
+            confidence: CERTAIN,
+            minimal: true,
+        });
     }
 
     /// Compares a record with the previous record that the consumer received from this log. `stays` is true if the consumer

@@ -31,6 +31,10 @@
 //! caller can use [`Streams::allowing`] to tolerate all findings with a given code. The checker ignores gaps between the offsets that
 //! one transaction wrote, since Kafka does not promise consecutive offsets.
 //!
+//! **Notices.** A watch may also announce [progress](Streams::progress) or a [compaction](Streams::compacted). Progress past a
+//! message that the consumer has not received is a `poll-skip`. A message at or below the announced offset is a `nonmonotonic-poll`,
+//! and so is a compaction notice for messages that the consumer has already received. Compacted messages do not count as lost.
+//!
 //! **Sound** (all reported violations are real) if offsets and messages are reported correctly. One rule needs further
 //! assumptions, and its findings say so. This rule reports a message as lost if it was never polled although a later one was.
 //! The loss is certain only if each consumer begins at the start of a log or where another consumer stopped. The rule also needs
@@ -43,6 +47,7 @@
 mod circles;
 mod consumers;
 mod lag;
+mod notices;
 mod orders;
 mod producers;
 #[cfg(test)]
@@ -50,7 +55,10 @@ mod tests;
 
 use std::{collections::BTreeSet, time::Duration};
 
-use history::{History, Index, ops::Log};
+use history::{
+    History, Index, Key,
+    ops::{Log, Record},
+};
 
 use crate::{
     Budget, Cause, Checker, Finding, Verdict,
@@ -69,6 +77,26 @@ impl Streams {
     pub fn allowing(mut self, code: &str) -> Self {
         self.allowed.insert(code.to_owned());
         self
+    }
+
+    /// Returns the entry of a poll which says that all messages up to `offset`, of all the consumer's logs, have been delivered.
+    /// The entry counts as received after the messages of the same poll.
+    pub fn progress(offset: i64) -> (Key, Vec<Record>) {
+        notices::entry(notices::PROGRESS.to_owned(), offset)
+    }
+
+    /// Returns the entry of a poll which says that a log was compacted up to `offset` before the consumer got there. The consumer
+    /// continues after that offset. The entry counts as received after the messages of the same poll.
+    pub fn compacted(log: &Key, offset: i64) -> (Key, Vec<Record>) {
+        notices::entry(format!("{}{log}", notices::COMPACTED), offset)
+    }
+
+    /// Returns whether an entry of a poll was made by [`progress`](Self::progress).
+    pub fn is_progress(entry: &(Key, Vec<Record>)) -> bool {
+        matches!(
+            notices::Notice::of(entry),
+            Some(notices::Notice::Progress(_))
+        )
     }
 }
 
@@ -142,7 +170,7 @@ impl Streams {
             let (key, Index(at)) = (logs.keys[lag.key as usize], lag.poll);
             notes.push(format!("the worst lag was {behind}: log {key}, call {at}"));
         }
-        Verdict::Pass(evidence(
+        let mut evidence = evidence(
             [
                 ("logs", logs.keys.len() as u64),
                 ("acknowledged sends", logs.acknowledged),
@@ -151,6 +179,15 @@ impl Streams {
                 ("allowed jumps by subscribed consumers", jumps),
             ],
             notes,
-        ))
+        );
+        let notices = [
+            ("progress notices", logs.progress),
+            ("compaction notices", logs.compactions),
+        ];
+        let notices = notices.into_iter().filter(|(_, count)| *count > 0);
+        evidence
+            .counts
+            .extend(notices.map(|(what, count)| (what.to_owned(), count)));
+        Verdict::Pass(evidence)
     }
 }

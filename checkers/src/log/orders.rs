@@ -7,6 +7,7 @@ use history::{
     ops::{Log, LogCall, LogReturn, LogSeen, LogStep},
 };
 
+use super::notices::Notice;
 use crate::{
     findings::{CERTAIN, Findings, Told, UNLESS_MISREPORTED},
     words::Words,
@@ -50,6 +51,12 @@ pub(super) struct Logs<'a> {
     pub(super) polled: u64,
     /// The number of messages that were sent more than once.
     pub(super) repeated: u64,
+    /// The number of progress notices.
+    pub(super) progress: u64,
+    /// The number of compaction notices.
+    pub(super) compactions: u64,
+    /// For the name of each log, the highest offset in a compaction notice.
+    compacted: BTreeMap<&'a str, i64>,
 }
 
 /// Returns the steps of a successful call, with their results.
@@ -73,6 +80,9 @@ impl<'a> Logs<'a> {
             acknowledged: 0,
             polled: 0,
             repeated: 0,
+            progress: 0,
+            compactions: 0,
+            compacted: BTreeMap::new(),
         };
         for (at, span) in history.spans().iter().enumerate() {
             if let LogCall::Do(steps) = &span.call {
@@ -118,7 +128,11 @@ impl<'a> Logs<'a> {
             }));
         }
         if let Some(LogSeen::Polled(logs)) = did {
-            for (key, records) in logs {
+            for entry @ (key, records) in logs {
+                if let Some(notice) = Notice::of(entry) {
+                    self.note(notice);
+                    continue;
+                }
                 let key = self.number(key);
                 self.polled += records.len() as u64;
                 for record in records {
@@ -133,6 +147,23 @@ impl<'a> Logs<'a> {
                 }
             }
         }
+    }
+
+    fn note(&mut self, notice: Notice<'a>) {
+        match notice {
+            Notice::Progress(_) => self.progress += 1,
+            Notice::Compacted(log, offset) => {
+                self.compactions += 1;
+                let highest = self.compacted.entry(log).or_insert(offset);
+                *highest = offset.max(*highest);
+            }
+        }
+    }
+
+    /// Returns whether a consumer was told that this offset of a log was compacted.
+    fn is_compacted(&self, key: u32, offset: i64) -> bool {
+        let highest = self.compacted.get(&*self.keys[key as usize].to_string());
+        highest.is_some_and(|highest| offset <= *highest)
     }
 
     fn number(&mut self, key: &'a Key) -> u32 {
@@ -331,7 +362,10 @@ fn below_the_highest(logs: &Logs<'_>, history: &History<Log>, findings: &mut Fin
         };
         // Ignore messages that were sent more than once. If another message was seen at this offset, `inconsistent` reports
         // that separately.
-        if offset < most && logs.senders(sent.key, sent.value).len() == 1 {
+        if offset < most
+            && !logs.is_compacted(sent.key, offset)
+            && logs.senders(sent.key, sent.value).len() == 1
+        {
             let (key, value) = (logs.keys[sent.key as usize], sent.value);
             findings.add("lost-write", &[sent.at, by], || Told {
                 title: format!("lost message in log {key}"),

@@ -7,7 +7,7 @@ use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
 use serde::{Deserialize, Serialize};
 
-use crate::{Command, Error, Node, Remote};
+use crate::{Command, Error, Excuse, Node, Remote, Replicas};
 
 /// The nodes of a run, with a way to reach each of them.
 #[derive(Clone)]
@@ -136,6 +136,19 @@ pub trait System: Send + Sync {
     fn membership(&self) -> Option<&dyn Membership> {
         None
     }
+    /// Returns the capability to compare the nodes' copies of the data, if the system has a digest or a local read.
+    fn replicas(&self) -> Option<&dyn Replicas> {
+        None
+    }
+    /// Returns the failures of nodes that are part of the system's design, as it is configured.
+    fn excuses(&self) -> Vec<Excuse> {
+        Vec::new()
+    }
+    /// Returns regular expressions for log lines that suggest a bug in this system, such as a digest mismatch. Schism already
+    /// knows the panics and failed assertions of common languages.
+    fn leads(&self) -> Vec<String> {
+        Vec::new()
+    }
     /// Returns the files to keep from a node after a run, such as its log.
     fn log_files(&self, _node: &Node) -> Vec<String> {
         Vec::new()
@@ -162,7 +175,8 @@ pub trait Processes: Send + Sync {
         None
     }
     /// Returns a command that starts the system's process on a node with the data that the node has. The command does nothing if
-    /// the process is already running. It exits with zero once the process exists.
+    /// the process is already running. It exits with zero once the process exists, and with
+    /// [`ENDED_AT_ONCE`](crate::ENDED_AT_ONCE) if the process was started and then ended by itself.
     fn start(&self, node: &Node) -> Command;
     /// Returns a command that stops all threads of the process with SIGSTOP.
     fn pause(&self, node: &Node) -> Command;
@@ -172,8 +186,14 @@ pub trait Processes: Send + Sync {
     /// Returns a command that prints the state of the process (`running`, `paused` or `gone`) and exits with zero.
     fn state(&self, node: &Node) -> Command;
     /// Returns a command that prints `restarted` if the process ended during the run and something other than schism started it
-    /// again. Returns `None` if only schism ever starts the process.
+    /// again. More words may follow, such as a count: schism takes each change of them for another end. Returns `None` if only
+    /// schism ever starts the process.
     fn restarted(&self, _node: &Node) -> Option<Command> {
+        None
+    }
+    /// Returns a command that prints how the process last ended: its exit status as a shell reports it (`134` for SIGABRT), or
+    /// `out of memory` if the kernel killed it for lack of memory. The command prints nothing if it does not know.
+    fn ending(&self, _node: &Node) -> Option<Command> {
         None
     }
     /// Returns a command that checks whether any process accepts connections at a port of a node. The command prints

@@ -45,7 +45,8 @@ impl Daemon {
     }
 
     /// Returns a command that starts the daemon, unless it is already running. The command exits with zero if the daemon is still
-    /// alive a moment after its start. Otherwise, the command prints the last lines of the daemon's log to standard error.
+    /// alive a moment after its start. Otherwise, the command prints the last lines of the daemon's log to standard error, and
+    /// exits with [`ENDED_AT_ONCE`](crate::ENDED_AT_ONCE).
     ///
     /// If two such commands run at the same time, one waits for the other. This can happen if a connection is lost and the
     /// command is sent again.
@@ -113,6 +114,11 @@ find || { echo gone; exit 0; }
         self.script(STATE, [])
     }
 
+    /// Returns a command that prints how the daemon last ended. See [`Processes::ending`].
+    pub fn ending(&self) -> Command {
+        self.script(include_str!("daemon/ending.sh"), [])
+    }
+
     /// Returns a command that removes the directory of the daemon with everything in it. If a filesystem is mounted on a
     /// subdirectory, that subdirectory is emptied but not removed.
     pub fn remove(&self) -> Command {
@@ -152,6 +158,11 @@ pub trait Daemons: Send + Sync {
     fn remove_strays(&self) -> Option<Command> {
         None
     }
+    /// Returns a command that tells whether the daemon has replaced one of its own processes that ended, as a supervisor does. See
+    /// [`Processes::restarted`].
+    fn replaced(&self, _node: &Node) -> Option<Command> {
+        None
+    }
 }
 
 impl<T: Daemons> Processes for T {
@@ -169,6 +180,12 @@ impl<T: Daemons> Processes for T {
     }
     fn state(&self, node: &Node) -> Command {
         self.daemon(node).state()
+    }
+    fn restarted(&self, node: &Node) -> Option<Command> {
+        self.replaced(node)
+    }
+    fn ending(&self, node: &Node) -> Option<Command> {
+        Some(self.daemon(node).ending())
     }
     fn terminate(&self, node: &Node) -> Option<Command> {
         Some(self.daemon(node).end_by(self.ends_by()))

@@ -6,6 +6,7 @@ mod capability;
 mod command;
 mod container;
 mod daemon;
+mod health;
 mod local;
 mod node;
 mod quote;
@@ -20,6 +21,7 @@ pub use capability::{
 pub use command::{Command, Output};
 pub use container::{Container, Engine};
 pub use daemon::{Daemon, Daemons};
+pub use health::{Digest, ENDED_AT_ONCE, Excuse, Excused, Replicas};
 pub use local::Local;
 pub use node::Node;
 pub use quote::{Unquotable, quote};

@@ -22,7 +22,7 @@ pub use codec::{Codec, Fields};
 pub use datum::Datum;
 pub use event::{Event, Moment, NodeId, Nodes};
 pub use history::{History, Malformed, Span};
-pub use op::{Index, Key, Nanos, Operation, Outcome, Process, Reason};
+pub use op::{CORRUPT_VALUE, Index, Key, Nanos, Operation, Outcome, Process, Reason};
 pub use reading::ClockReading;
 pub use register::{Register, RegisterCall, RegisterOp, RegisterReturn};
 pub use txn::{Reads, Seen, Txn, TxnCall, TxnOp, TxnReturn, TxnStep};

@@ -102,6 +102,10 @@ pub enum Outcome<R> {
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Reason(Arc<(Box<str>, Box<str>)>);
 
+/// The error class of a call that received a stored value which no client could have written, such as `4x2` where clients
+/// write only numbers. The class is reserved: every call that has it is a finding.
+pub const CORRUPT_VALUE: &str = "corrupt-value";
+
 impl Reason {
     /// Returns a reason with a class only.
     pub fn new(class: &str) -> Self {

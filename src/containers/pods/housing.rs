@@ -6,7 +6,8 @@
 use std::{collections::BTreeMap, net::SocketAddr, sync::Arc, time::Duration};
 
 use control::{
-    Cluster, Command, Container, Error, Net, Node, Output, Peer, Processes, Remote, quote,
+    Cluster, Command, Container, ENDED_AT_ONCE, Error, Excuse, Excused, Net, Node, Output, Peer,
+    Processes, Remote, quote,
 };
 use reports::escape::inert;
 use tempfile::TempDir;
@@ -18,6 +19,8 @@ use crate::containers::system::Housing;
 const FUNCTIONS: &str = include_str!("scripts/pods.sh");
 /// The script that inspects processes from inside a pod.
 const PROCESSES: &str = include_str!("scripts/processes.sh");
+/// The function that tells how the system in a pod last ended.
+const ENDING: &str = include_str!("scripts/ending.sh");
 /// The name of the container that schism adds to a pod. The scripts use this name, too.
 const ADDED: &str = "schism";
 /// The timeout of a command that may wait for a new pod.
@@ -31,10 +34,10 @@ pub(crate) struct Pods {
     pub(super) part: String,
     /// The port at which the pods serve.
     pub(super) port: u16,
-    /// The number of times that Kubernetes had restarted each node's container before the run.
-    pub(super) restarts: BTreeMap<String, u64>,
+    /// The ID of each node's container at the start of the run. Every restart makes a container with a new ID.
+    pub(super) first: BTreeMap<String, String>,
     /// Whether the container has a liveness probe, with which Kubernetes restarts a container that does not answer. If so, a
-    /// restart does not show that the system crashed.
+    /// restart during a fault does not show that the system crashed.
     pub(super) watched: bool,
     /// Whether the processes of the system can be paused and inspected.
     pub(super) visible: bool,
@@ -59,16 +62,25 @@ pub(super) fn shared(
 ) -> [String; 5] {
     let line = |words: &[String]| quote(words).expect("no argument of a program has a NUL byte");
     let list = ["get", "pods", "-l", selector, "-o", &columns(part)].map(str::to_owned);
-    let (with, image) = match tools {
-        Some(Tools::Own) => (part, ""),
-        Some(Tools::Added(image)) => (ADDED, image.as_str()),
-        None => (ADDED, ""),
+    let (with, options) = match tools {
+        Some(Tools::Own) => (part, Vec::new()),
+        Some(Tools::Added { image, as_root }) => {
+            let custom = as_root.then(|| "--custom=/dev/stdin".to_owned());
+            (
+                ADDED,
+                [format!("--image={image}")]
+                    .into_iter()
+                    .chain(custom)
+                    .collect(),
+            )
+        }
+        None => (ADDED, Vec::new()),
     };
     [
         line(&kubectl.words),
         line(&[&kubectl.words[..], &list].concat()),
         with.to_owned(),
-        image.to_owned(),
+        line(&options),
         names.path().display().to_string(),
     ]
 }
@@ -119,6 +131,18 @@ impl Pods {
             .deadline(PATIENCE)
     }
 
+    /// Returns a `kubectl` output format with the facts about the last end of a pod's system, for `ending.sh`.
+    fn last_end(&self) -> String {
+        let own = format!(".status.containerStatuses[?(@.name==\"{}\")]", self.part);
+        let ends = ["state", "lastState"].map(|state| {
+            format!("{{{own}.{state}.terminated.exitCode}}|{{{own}.{state}.terminated.reason}}")
+        });
+        format!(
+            "jsonpath={{.metadata.deletionTimestamp}}{{.status.reason}}|{}",
+            ends.join("|")
+        )
+    }
+
     /// Returns the script that inspects processes, or an empty text if they are not visible.
     fn processes_script(&self) -> &'static str {
         if self.visible { PROCESSES } else { "" }
@@ -167,6 +191,14 @@ impl Housing for Pods {
     fn net(&self) -> Option<&dyn Net> {
         Some(self)
     }
+    fn excuses(&self) -> Vec<Excuse> {
+        let why = "Kubernetes restarts a container that fails its liveness probe";
+        let faults = ["partition", "pause", "kill", "terminate", "crash-loop"];
+        let excuse = self
+            .watched
+            .then(|| Excuse::new(Excused::Exit, why).after(&faults));
+        excuse.into_iter().collect()
+    }
 }
 
 impl Processes for Pods {
@@ -178,7 +210,12 @@ impl Processes for Pods {
         Some("kill by deleting the pod")
     }
     fn start(&self, node: &Node) -> Command {
-        self.script(node, include_str!("scripts/start.sh"), [])
+        let script = format!("{ENDING}{}", include_str!("scripts/start.sh"));
+        self.script(
+            node,
+            &script,
+            [&self.last_end(), &ENDED_AT_ONCE.to_string()],
+        )
     }
     fn pause(&self, node: &Node) -> Command {
         let stop = [PROCESSES, "STOP"];
@@ -193,9 +230,12 @@ impl Processes for Pods {
         self.script(node, include_str!("scripts/state.sh"), look)
     }
     fn restarted(&self, node: &Node) -> Option<Command> {
-        let before = self.restarts.get(&node.name).copied().unwrap_or_default();
-        let script = include_str!("scripts/restarted.sh");
-        (!self.watched).then(|| self.script(node, script, [&before.to_string()]))
+        let first = self.first.get(&node.name)?;
+        Some(self.script(node, include_str!("scripts/restarted.sh"), [first]))
+    }
+    fn ending(&self, node: &Node) -> Option<Command> {
+        let script = format!("{ENDING}last_end \"$1\"\n");
+        Some(self.script(node, &script, [&self.last_end()]))
     }
     fn terminate(&self, node: &Node) -> Option<Command> {
         Some(self.script(node, include_str!("scripts/delete.sh"), []))

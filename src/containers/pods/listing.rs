@@ -62,6 +62,14 @@ struct Spec {
     volumes: Vec<BTreeMap<String, Value>>,
     host_network: bool,
     share_process_namespace: bool,
+    security_context: Security,
+}
+
+#[derive(Debug, Clone, Default, Deserialize)]
+#[serde(rename_all = "camelCase", default)]
+struct Security {
+    run_as_user: i64,
+    run_as_non_root: bool,
 }
 
 /// A container of a pod.
@@ -101,7 +109,8 @@ struct Status {
 #[serde(rename_all = "camelCase", default)]
 struct PartStatus {
     name: String,
-    restart_count: u64,
+    #[serde(rename = "containerID")]
+    id: String,
     state: BTreeMap<String, Value>,
 }
 
@@ -176,9 +185,16 @@ impl Pod {
         state.is_some_and(|status| status.state.contains_key("running"))
     }
 
-    /// Returns how often Kubernetes has restarted the container named `part`.
-    pub(super) fn restarts(&self, part: &str) -> u64 {
-        self.state(part).map_or(0, |status| status.restart_count)
+    /// Returns the ID of the container named `part`.
+    pub(super) fn container_id(&self, part: &str) -> &str {
+        self.state(part).map_or("", |status| &status.id)
+    }
+
+    /// Returns whether the pod keeps its containers from running as root. This applies to added containers too, unless they have
+    /// settings of their own.
+    pub(super) fn avoids_root(&self) -> bool {
+        let security = &self.spec.security_context;
+        security.run_as_non_root || security.run_as_user != 0
     }
 
     fn state(&self, part: &str) -> Option<&PartStatus> {
@@ -252,6 +268,16 @@ pub(super) mod tests {
         assert!(pod.runs("etcd") && !pod.runs("other") && !pod.is_ending());
         assert!(pod.comes_back() && pod.replica_set().is_none());
         assert!(!pod.shares_network() && !pod.shares_processes() && !part.is_watched());
+    }
+
+    #[test]
+    fn a_pod_avoids_root_by_a_user_or_by_a_prohibition() {
+        let avoids = |settings: &str| {
+            let context = format!("\"securityContext\": {{ {settings} }}");
+            recorded(&[("\"securityContext\": {}", &context)])[0].avoids_root()
+        };
+        assert!(avoids("\"runAsUser\": 1000") && avoids("\"runAsNonRoot\": true"));
+        assert!(!avoids("") && !avoids("\"runAsUser\": 0, \"runAsNonRoot\": false"));
     }
 
     #[test]

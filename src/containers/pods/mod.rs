@@ -112,7 +112,7 @@ pub(crate) fn find(
         names.join(", "),
         kubectl.place
     ));
-    if let Some(Tools::Added(image)) = &tools {
+    if let Some(Tools::Added { image, .. }) = &tools {
         ui.note(&format!(
             "faults need tools in the pods, so each pod gets a container with the image {image}, which stays until the pod is \
              deleted"
@@ -142,14 +142,14 @@ pub(crate) fn find(
             Container::new(node, engine, pod.name(), at.port(), port)
         })
         .collect();
-    let restarts = pods.iter().map(|pod| {
-        let restarts = pod.restarts(&part.name);
-        (pod.name().to_owned(), restarts)
+    let first = pods.iter().map(|pod| {
+        let id = pod.container_id(&part.name);
+        (pod.name().to_owned(), id.to_owned())
     });
     let pods = Pods {
         nodes: containers.clone(),
         port,
-        restarts: restarts.collect(),
+        first: first.collect(),
         watched: part.is_watched(),
         visible: has(Kind::Pause),
         shared: housing::shared(&kubectl, &spec.selector, &part.name, tools.as_ref(), &place),

@@ -14,8 +14,12 @@ use crate::exit::Failure;
 pub(super) enum Tools {
     /// The container of the system itself.
     Own,
-    /// A container that schism adds to the pod, with this image.
-    Added(String),
+    /// A container that schism adds to the pod.
+    Added {
+        image: String,
+        /// Whether the container needs settings of its own to run as root. Only root gets the right to change the packet filter.
+        as_root: bool,
+    },
 }
 
 /// The pods, and what the user wants to do with them.
@@ -179,6 +183,25 @@ impl Wish<'_> {
                     .to_owned(),
             )));
         }
-        Ok(Ok(Tools::Added(image.to_owned())))
+        let rootless = self.pods.iter().find(|pod| pod.avoids_root());
+        if let Some(pod) = rootless
+            && !self
+                .kubectl
+                .ask(["debug", "--help"])?
+                .text()
+                .contains("--custom")
+        {
+            return Ok(Err((
+                format!(
+                    "the pod {} does not run as root, and this kubectl cannot add a container that does",
+                    pod.name()
+                ),
+                "install a kubectl whose `debug` has the option `--custom`, or use kill".to_owned(),
+            )));
+        }
+        Ok(Ok(Tools::Added {
+            image: image.to_owned(),
+            as_root: rootless.is_some(),
+        }))
     }
 }

@@ -45,10 +45,11 @@ impl Remote for Pod {
         let pod = self.pods.known.pod(&self.node().name);
         let ask = ["logs", &pod, "-c", &self.pods.part, "--tail=100000"];
         let ask = self.pods.kubectl.command(ask);
+        // After a restart, the reason for it is in the log of the container before. There may be no such container.
         // kubectl cannot print the last bytes of a log, only the last lines. So write those lines to a temporary file, and
         // copy at most `limit` bytes from the end of that file.
         let file = format!("{}.whole", to.display());
-        let write = "file=$1; shift; exec \"$@\" >\"$file\"";
+        let write = r#"file=$1; shift; { "$@" --previous 2>/dev/null; "$@"; } >"$file""#;
         let write = Command::script(write, [file.clone()].into_iter().chain(ask.argv));
         let written = machine.run(&write.deadline(ask.deadline));
         let size = written.and_then(|_| machine.download(&file, to, limit));

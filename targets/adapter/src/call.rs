@@ -4,6 +4,8 @@
 use history::{Codec, Fields, Key, Outcome, Reason, RegisterReturn};
 use serde_json::{Value, json, value::RawValue};
 
+use crate::garbage::{self, Unreadable};
+
 /// A call, with the fields that it has in the journal of a run.
 #[derive(Debug, Clone, PartialEq)]
 pub(crate) struct Call {
@@ -59,6 +61,15 @@ impl Call {
         }
     }
 
+    /// Returns the outcome of a call that was answered, but not with a usable result. Unless the call only reads, it may have
+    /// changed something, so its outcome cannot be `fail`.
+    pub(crate) fn without_result<R>(&self, reason: Reason) -> Outcome<R> {
+        match self.only_reads() {
+            true => Outcome::Fail(reason),
+            false => Outcome::Info(reason),
+        }
+    }
+
     /// Returns whether a successful answer contains a value, and not only the fact that the call happened.
     pub(crate) fn tells(&self) -> bool {
         const TELL: [&str; 6] = ["generate", "dequeue", "drain", "txn", "send", "propose"];
@@ -78,7 +89,12 @@ impl Asked<Value> {
     }
 
     /// Converts the untyped answer in `self` into the typed return value of `call`.
-    pub(crate) fn to<O: Codec>(self, call: &O::Call, reading: Reading) -> Asked<O::Return> {
+    pub(crate) fn to<O: Codec>(
+        self,
+        call: &O::Call,
+        reading: Reading,
+        unreadable: Unreadable,
+    ) -> Asked<O::Return> {
         let Self {
             request,
             response,
@@ -86,16 +102,21 @@ impl Asked<Value> {
             mut rule,
         } = self;
         let outcome = match outcome {
-            Outcome::Ok(value) => match returned::<O>(call, value, reading) {
+            Outcome::Ok(value) => match returned::<O>(call, &value, reading) {
                 Ok(answer) => Outcome::Ok(answer),
                 Err(why) => {
-                    let reason = Reason::with_detail("strange-answer", &why);
                     rule = format!("{rule}, but {why}");
-                    // The call succeeded, but its answer makes no sense. Unless the call only reads, it has changed
-                    // something, so its outcome cannot be `fail`.
-                    match Call::of::<O>(call).only_reads() {
-                        true => Outcome::Fail(reason),
-                        false => Outcome::Info(reason),
+                    let said = Call::of::<O>(call);
+                    let reads =
+                        |value: &Value| returned::<O>(call, value, Reading::Lenient).is_ok();
+                    let is_corrupt = match unreadable {
+                        Unreadable::Auto => garbage::is_in(&value, &said, reads),
+                        Unreadable::Corrupt => true,
+                        Unreadable::Strange => false,
+                    };
+                    match is_corrupt {
+                        true => garbage::corrupt(&said, &value.to_string()),
+                        false => garbage::strange(&said, &why),
                     }
                 }
             },
@@ -116,16 +137,20 @@ pub(crate) fn raw(value: &Value) -> Box<RawValue> {
     serde_json::value::to_raw_value(value).expect("a value has a JSON form")
 }
 
-fn returned<O: Codec>(call: &O::Call, value: Value, reading: Reading) -> Result<O::Return, String> {
+fn returned<O: Codec>(
+    call: &O::Call,
+    value: &Value,
+    reading: Reading,
+) -> Result<O::Return, String> {
     let read = |value: &Value| O::decode_return(call, Some(&raw(value)));
-    let why = match read(&value) {
+    let why = match read(value) {
         Ok(answer) => return Ok(answer),
         Err(why) if reading == Reading::Strict => return Err(why),
         Err(why) => why,
     };
     let others = match value {
         Value::Null => vec![json!([]), json!(0)],
-        value => vec![numbers(value)],
+        value => vec![numbers(value.clone())],
     };
     others.iter().find_map(|other| read(other).ok()).ok_or(why)
 }
@@ -147,7 +172,7 @@ fn numbers(value: Value) -> Value {
 mod tests {
     use history::{
         Register, RegisterCall, RegisterOp, RegisterReturn, Txn,
-        ops::{Bank, BankCall, Set, SetCall, SetOp, SetReturn},
+        ops::{Bank, BankCall, Queue, Set, SetCall, SetOp, SetReturn},
     };
 
     use super::*;
@@ -159,7 +184,7 @@ mod tests {
             outcome: Outcome::Ok(value),
             rule: "it says ok".to_owned(),
         };
-        asked.to::<O>(call, reading).outcome
+        asked.to::<O>(call, reading, Unreadable::Auto).outcome
     }
 
     #[test]
@@ -174,16 +199,83 @@ mod tests {
         assert_eq!(ask(json!(-3), Reading::Strict), holds(Some(-3)));
         assert!(matches!(ask(json!("3"), Reading::Strict), Outcome::Fail(_)));
         assert_eq!(ask(json!("3"), Reading::Lenient), holds(Some(3)));
-        for strange in [json!(1.5), json!("x"), json!([1])] {
-            let told = ask(strange, Reading::Lenient);
-            assert!(matches!(told, Outcome::Fail(why) if why.class() == "strange-answer"));
-        }
         let all = SetCall {
             key: None,
             op: SetOp::Read,
         };
         let empty = told::<Set>(&all, json!(null), Reading::Lenient);
         assert_eq!(empty, Outcome::Ok(SetReturn::Elements(Vec::new())));
+    }
+
+    /// Returns the error class of an answer to a call, which is given as in a journal.
+    fn class<O: Codec>(f: &str, argument: &Value, answer: &Value, reading: Reading) -> String {
+        let argument = (!argument.is_null()).then(|| raw(argument));
+        let call = O::decode_call(f, None, argument.as_deref());
+        let call = call.or_else(|_| O::decode_call(f, Some(Key::Int(1)), argument.as_deref()));
+        match told::<O>(&call.unwrap(), answer.clone(), reading) {
+            Outcome::Ok(_) => "ok".to_owned(),
+            Outcome::Fail(why) | Outcome::Info(why) => why.class().to_owned(),
+        }
+    }
+
+    #[test]
+    fn garbage_in_place_of_a_stored_value_is_corrupt_and_another_form_is_strange() {
+        type Class = fn(&str, &Value, &Value, Reading) -> String;
+        let (corrupt, strange) = ("corrupt-value", "strange-answer");
+        let (register, set, txn): (Class, Class, Class) =
+            (class::<Register>, class::<Set>, class::<Txn>);
+        let (none, steps) = (json!(null), json!([["append", 1, 2], ["r", 1, null]]));
+        let cases = [
+            (register, "read", &none, json!("4x2"), corrupt),
+            (register, "read", &none, json!(""), corrupt),
+            (register, "read", &none, json!(1.5), corrupt),
+            (register, "read", &none, json!(u64::MAX), corrupt),
+            (register, "read", &none, json!(3.0), strange),
+            (register, "read", &none, json!("null"), strange),
+            (register, "read", &none, json!([1]), strange),
+            (
+                register,
+                "read",
+                &none,
+                json!({ "error": "bad gateway" }),
+                strange,
+            ),
+            (set, "read", &none, json!([1, "4x2"]), corrupt),
+            (set, "read", &none, json!("4x2"), corrupt),
+            (set, "read", &none, json!("[1,2]"), strange),
+            (
+                class::<Bank>,
+                "read",
+                &none,
+                json!({ "0": 5, "1": "4x2" }),
+                corrupt,
+            ),
+            (class::<Queue>, "dequeue", &none, json!("4x2"), corrupt),
+            (
+                txn,
+                "txn",
+                &steps,
+                json!([["append", 1, 2], ["r", 1, ["4x2", 2]]]),
+                corrupt,
+            ),
+            (
+                txn,
+                "txn",
+                &steps,
+                json!([["add", 1, 2], ["r", 1, [2]]]),
+                strange,
+            ),
+            (txn, "txn", &steps, json!("done"), strange),
+        ];
+        for (class, f, argument, answer, expected) in cases {
+            for reading in [Reading::Strict, Reading::Lenient] {
+                assert_eq!(class(f, argument, &answer, reading), expected, "{answer}");
+            }
+        }
+        assert_eq!(
+            register("read", &none, &json!("3"), Reading::Strict),
+            strange
+        );
     }
 
     #[test]

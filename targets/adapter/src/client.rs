@@ -16,6 +16,7 @@ use workloads::Workload;
 use crate::{
     AdapterFile, Address, Means,
     call::{Asked, Call, Reading},
+    garbage::Unreadable,
     http::HttpClient,
     spoken,
     stdio::{Opening, READY, StdioClient},
@@ -232,19 +233,23 @@ impl AdapterClient {
     /// Makes a call of any type, and returns the result in full detail. Waits until the call ends, without a time limit.
     pub async fn call<O: Codec>(&mut self, call: &O::Call) -> Asked<O::Return> {
         let mut said = Call::of::<O>(call);
-        let (asked, reading) = match &mut self.asks {
+        let (asked, reading, unreadable) = match &mut self.asks {
             Asks::Http(client) => {
                 shift(&mut said, self.first_key);
-                (client.ask(&said).await, Reading::Lenient)
+                (
+                    client.ask(&said).await,
+                    Reading::Lenient,
+                    client.unreadable(said.f),
+                )
             }
             Asks::Stdio(client) => {
                 if !client.has_spaces() {
                     shift(&mut said, self.first_key);
                 }
-                (client.ask(&said).await, Reading::Strict)
+                (client.ask(&said).await, Reading::Strict, Unreadable::Auto)
             }
         };
-        asked.to::<O>(call, reading)
+        asked.to::<O>(call, reading, unreadable)
     }
 
     /// Returns whether the adapter supports calls with this name.

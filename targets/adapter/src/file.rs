@@ -11,7 +11,7 @@
 //!
 //! `ops` maps each kind of call, such as `read`, to an HTTP request. It may cover the calls of any workload; see [`Ops`]. Instead of
 //! `ops`, a file may specify a program that makes the calls: `stdio: python3 adapter.py`. The optional section `launch` says how
-//! schism can start a node.
+//! schism can start a node. The keys `recovers_within`, `leads`, `excuses` and `digest` help to judge the nodes themselves.
 
 use std::{
     io,
@@ -25,7 +25,12 @@ use serde::{Deserialize, Deserializer, de};
 use serde_json::{Value, json};
 use serde_json_path::JsonPath;
 
-use crate::{Address, Ops, Outcomes, rules::OutcomesSection, template::Template};
+use crate::{
+    Address, Ops, Outcomes,
+    health::{Checked, DigestCommand, Health, Pattern},
+    rules::OutcomesSection,
+    template::Template,
+};
 
 /// An adapter, as its file describes it.
 #[derive(Debug, Clone)]
@@ -43,6 +48,7 @@ pub struct AdapterFile {
     pub primary: Option<Primary>,
     /// The directory that contains the adapter file. The programs that the file names run in this directory.
     pub dir: PathBuf,
+    pub(crate) health: Health,
 }
 
 /// The way in which clients call the database.
@@ -93,6 +99,12 @@ struct Section {
     stdio: Option<Words>,
     launch: Option<Launch>,
     primary: Option<Primary>,
+    recovers_within: Option<Seconds>,
+    #[serde(default)]
+    leads: Vec<Pattern>,
+    #[serde(default)]
+    excuses: Vec<Checked>,
+    digest: Option<DigestCommand>,
 }
 
 impl AdapterFile {
@@ -158,6 +170,12 @@ impl AdapterFile {
             launch: said.launch,
             primary: said.primary,
             dir,
+            health: Health {
+                recovers_within: said.recovers_within.map(|time| time.0).unwrap_or_default(),
+                leads: said.leads.into_iter().map(|pattern| pattern.0).collect(),
+                excuses: said.excuses.into_iter().map(|excuse| excuse.0).collect(),
+                digest: said.digest,
+            },
         })
     }
 
@@ -371,7 +389,7 @@ impl Primary {
 }
 
 /// Returns an address that can be followed by a colon and a port. An IPv6 address gets brackets.
-fn bracketed(address: &str) -> String {
+pub(crate) fn bracketed(address: &str) -> String {
     match address.contains(':') {
         true => format!("[{address}]"),
         false => address.to_owned(),
@@ -430,6 +448,51 @@ launch:
             "--all=n1@10.0.0.1:7001,n2@[fe80::1]:7001",
         ];
         assert_eq!(argv, expected);
+    }
+
+    #[test]
+    fn the_keys_about_health_are_read_and_checked() {
+        let keys = "
+recovers_within: 30s
+leads: ['bad checksum \\d+']
+excuses: [{ covers: exit, after: [pause], says: lost the lease, why: it ends without a lease }]
+digest: mydb digest {address}:{port} {data}
+";
+        let health = read(&format!("{GOOD}{keys}")).unwrap().health;
+        assert_eq!(health.recovers_within, Duration::from_secs(30));
+        assert_eq!(health.leads, [r"bad checksum \d+"]);
+        let excuse = control::Excuse::new(control::Excused::Exit, "it ends without a lease");
+        assert_eq!(
+            health.excuses,
+            [excuse.after(&["pause"]).saying("lost the lease")]
+        );
+        let command = health
+            .digest
+            .unwrap()
+            .of(&Node::new("n1", "::1"), 7000, "/d", "/");
+        assert!(
+            command
+                .argv
+                .ends_with(&["mydb", "digest", "[::1]:7000", "/d"].map(String::from))
+        );
+        for (from, to, told) in [
+            (
+                "bad checksum",
+                "bad (checksum",
+                "not a valid regular expression: unclosed group",
+            ),
+            ("bad checksum", "|bad checksum", "matches an empty line"),
+            (
+                "says: lost",
+                "says: lost)",
+                "`says`: \"lost) the lease\" is not a valid",
+            ),
+            ("covers: exit", "covers: crash", "unknown variant `crash`"),
+            ("{data}", "{dir}", "unknown placeholder {dir}"),
+        ] {
+            let said = read(&format!("{GOOD}{}", keys.replace(from, to))).unwrap_err();
+            assert!(said.contains(told), "{said}");
+        }
     }
 
     #[test]

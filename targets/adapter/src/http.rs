@@ -10,13 +10,14 @@ use tokio::{net::TcpStream, time::timeout};
 use crate::{
     Address, Ops, Outcomes, Symptom, Verdict,
     call::{Asked, Call},
+    garbage::{self, Unreadable},
     ops::{Body, Functions, PREPARE, Request},
 };
 
 /// The time limit for opening a connection. A node that is cut off does not even refuse connections, so without a limit,
 /// clients would keep waiting for that node.
 const CONNECT: Duration = Duration::from_secs(1);
-/// The maximum size of an answer in bytes. The rest is ignored.
+/// The maximum size of an answer in bytes. The value in a longer answer is not read.
 const LIMIT: usize = 1 << 20;
 /// The error class for a call that the database refused because of the stored data, such as a transfer without enough money.
 /// A report groups errors by their class.
@@ -75,6 +76,15 @@ impl HttpClient {
     /// Returns whether the file has a request for this function.
     pub(crate) fn offers(&self, f: &str) -> bool {
         self.functions.contains_key(f) || f == "drain" && self.functions.contains_key("dequeue")
+    }
+
+    /// Returns what it means if a successful answer to this function cannot be read.
+    pub(crate) fn unreadable(&self, f: &str) -> Unreadable {
+        let dequeue = || self.functions.get("dequeue").filter(|_| f == "drain");
+        let request = self.functions.get(f).or_else(dequeue);
+        request
+            .map(|request| request.unreadable)
+            .unwrap_or_default()
     }
 
     /// Creates the objects that the calls need, such as tables.
@@ -173,7 +183,7 @@ impl HttpClient {
         let (told, answer) = self.exchange(request, places).await;
         let (outcome, rule) = self.judge(request, call, &answer);
         let response = match answer {
-            Answer::Whole { status, text } => format!("HTTP {status}  {}", brief(&text)),
+            Answer::Whole { status, text, .. } => format!("HTTP {status}  {}", brief(&text)),
             Answer::None(symptom, why) => format!("{symptom}: {why}"),
         };
         Asked {
@@ -212,12 +222,17 @@ impl HttpClient {
                 loop {
                     match response.chunk().await {
                         Err(e) => break lost(&e),
-                        Ok(Some(chunk)) if bytes.len() + chunk.len() <= LIMIT => {
+                        Ok(Some(chunk)) if bytes.len() <= LIMIT => {
                             bytes.extend_from_slice(&chunk);
                         }
                         Ok(_) => {
                             let text = String::from_utf8_lossy(&bytes).into_owned();
-                            break Answer::Whole { status, text };
+                            let too_long = bytes.len() > LIMIT;
+                            break Answer::Whole {
+                                status,
+                                text,
+                                too_long,
+                            };
                         }
                     }
                 }
@@ -228,9 +243,13 @@ impl HttpClient {
 
     fn judge(&self, request: &Request, call: &Call, answer: &Answer) -> (Outcome<Value>, String) {
         let (symptom, detail) = match answer {
-            Answer::Whole { status, text } => (Symptom::Status(*status), brief(text)),
+            Answer::Whole { status, text, .. } => (Symptom::Status(*status), brief(text)),
             Answer::None(symptom, why) => (*symptom, why.clone()),
         };
+        if request.corrupt.contain(symptom) {
+            let said = format!("HTTP {symptom} {detail}");
+            return (garbage::corrupt(call, &said), format!("corrupt: {symptom}"));
+        }
         if request.absent.contain(symptom) {
             return (Outcome::Ok(Value::Null), format!("absent: {symptom}"));
         }
@@ -245,13 +264,18 @@ impl HttpClient {
         let reason = Reason::with_detail(&symptom.class(), &detail);
         let reads = call.only_reads();
         let outcome = match (verdict, answer) {
+            (Verdict::Ok, Answer::Whole { too_long: true, .. })
+                if call.tells() || request.value.is_some() =>
+            {
+                let why = format!("the answer is longer than {} MiB", LIMIT >> 20);
+                return (garbage::strange(call, &why), format!("{rule}, but {why}"));
+            }
             (Verdict::Ok, Answer::Whole { text, .. }) => match value_in(request, call, text) {
                 Ok(value) => Outcome::Ok(value),
                 Err(why) => {
-                    let reason = Reason::with_detail("strange-answer", &why);
-                    let outcome = match reads {
-                        true => Outcome::Fail(reason),
-                        false => Outcome::Info(reason),
+                    let outcome = match request.unreadable {
+                        Unreadable::Corrupt => garbage::corrupt(call, &format!("{text:?}")),
+                        Unreadable::Auto | Unreadable::Strange => garbage::strange(call, &why),
                     };
                     return (outcome, format!("{rule}, but {why}"));
                 }
@@ -275,7 +299,11 @@ impl HttpClient {
 }
 
 enum Answer {
-    Whole { status: u16, text: String },
+    Whole {
+        status: u16,
+        text: String,
+        too_long: bool,
+    },
     None(Symptom, String),
 }
 
@@ -296,11 +324,16 @@ fn value_in(request: &Request, call: &Call, text: &str) -> Result<Value, String>
     let Some(place) = &request.value else {
         // If the file gives no JSON path, the value is the whole answer, and the answer `null` counts as the string "null". Only
         // a null that is found at a path means "no value".
-        return Ok(match serde_json::from_str(text) {
-            _ if !call.tells() => Value::Null,
-            Ok(Value::Null) | Err(_) => Value::String(text.trim().to_owned()),
-            Ok(value) => value,
-        });
+        let text = text.trim();
+        return match serde_json::from_str(text) {
+            _ if !call.tells() => Ok(Value::Null),
+            // A proxy may send its own page with the status 200, and may cut a document off.
+            Err(_) if text.is_empty() || text.starts_with(['<', '{', '[', '"']) => {
+                Err(format!("the response is not a value: {:?}", brief(text)))
+            }
+            Ok(Value::Null) | Err(_) => Ok(Value::String(text.to_owned())),
+            Ok(value) => Ok(value),
+        };
     };
     let json: Value =
         serde_json::from_str(text).map_err(|e| format!("the response is not valid JSON: {e}"))?;
@@ -320,5 +353,84 @@ fn brief(text: &str) -> String {
     match text.char_indices().nth(TOLD) {
         Some((at, _)) => format!("{}…", &text[..at]),
         None => text.trim_end().to_owned(),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use history::{Register, RegisterCall, RegisterOp};
+
+    use super::*;
+    use crate::call::Reading;
+
+    /// Returns the error class of a read that got this answer. `keys` are further keys of the read's request.
+    fn class(keys: &str, status: u16, text: &str) -> String {
+        let yaml = format!("{{ read: {{ get: /, {keys} }}, write: {{ put: / }} }}");
+        let ops: Ops = serde_yaml::from_str(&yaml).unwrap();
+        let client = HttpClient {
+            http: reqwest::Client::new(),
+            base: String::new(),
+            functions: ops.of("register").unwrap().clone(),
+            space: String::new(),
+            outcomes: Arc::default(),
+        };
+        let read = RegisterCall {
+            key: Key::Int(7),
+            op: RegisterOp::Read,
+        };
+        let answer = Answer::Whole {
+            status,
+            text: text.to_owned(),
+            too_long: text.len() > LIMIT,
+        };
+        let call = Call::of::<Register>(&read);
+        let (outcome, rule) = client.judge(&client.functions["read"], &call, &answer);
+        let asked = Asked {
+            outcome,
+            ..Asked::unsupported(rule)
+        };
+        match asked
+            .to::<Register>(&read, Reading::Lenient, client.unreadable("read"))
+            .outcome
+        {
+            Outcome::Ok(_) => "ok".to_owned(),
+            Outcome::Fail(why) | Outcome::Info(why) => why.class().to_owned(),
+        }
+    }
+
+    #[test]
+    fn a_stored_value_can_be_corrupt_but_the_page_of_a_proxy_cannot() {
+        let (corrupt, strange) = ("corrupt-value", "strange-answer");
+        let page = "<html><body>Bad Gateway</body></html>";
+        for (keys, status, text, expected) in [
+            ("", 200, "42\n", "ok"),
+            ("", 200, "4x2", corrupt),
+            ("", 200, page, strange),
+            ("", 200, "", strange),
+            ("", 200, r#"{"val"#, strange),
+            ("", 502, page, "http-502"),
+            ("", 502, "4x2", "http-502"),
+            ("value: $.v", 200, r#"{"v":"4x2"}"#, corrupt),
+            ("value: $.v", 200, r#"{"error":"no upstream"}"#, strange),
+            ("value: $.v", 200, "4x2", strange),
+            ("value: $.v, unreadable: corrupt", 200, "4x2", corrupt),
+            (
+                "value: $.v, unreadable: corrupt",
+                200,
+                r#"{"v":{}}"#,
+                corrupt,
+            ),
+            ("unreadable: corrupt", 502, page, "http-502"),
+            ("unreadable: corrupt", 200, &"1".repeat(LIMIT + 1), strange),
+            ("unreadable: strange", 200, "try later", strange),
+            ("corrupt: 422, absent: 4xx", 422, "bad checksum", corrupt),
+        ] {
+            assert_eq!(
+                class(keys, status, text),
+                expected,
+                "{keys}: {status} {}",
+                brief(text)
+            );
+        }
     }
 }

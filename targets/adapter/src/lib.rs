@@ -9,13 +9,15 @@
 //!
 //! An adapter maps each call to `ok`, to `fail` (it certainly did not happen) or to `info` (it may have happened). If the
 //! adapter cannot tell how a write ended, the outcome is `info`. An unsuccessful read is always `fail`, which is safe because a
-//! read changes nothing.
+//! read changes nothing. A stored value that no client could have written fails the run.
 
 mod address;
 mod call;
 mod client;
 pub mod conformance;
 mod file;
+mod garbage;
+mod health;
 pub mod http;
 mod ops;
 mod rules;

@@ -26,7 +26,8 @@ use serde_json::Value;
 use serde_json_path::JsonPath;
 
 use crate::{
-    rules::Symptoms,
+    garbage::Unreadable,
+    rules::{Symptom, Symptoms},
     spoken::{self, Spoken},
     template::{Shape, Template},
 };
@@ -309,6 +310,8 @@ struct RequestSection {
     value: Option<String>,
     absent: Option<Symptoms>,
     mismatch: Option<Symptoms>,
+    corrupt: Option<Symptoms>,
+    unreadable: Option<Unreadable>,
     each: Option<String>,
 }
 
@@ -323,6 +326,9 @@ pub struct Request {
     pub(crate) value: Option<Place>,
     pub(crate) absent: Symptoms,
     pub(crate) mismatch: Symptoms,
+    /// The statuses with which the database says that the stored value is damaged.
+    pub(crate) corrupt: Symptoms,
+    pub(crate) unreadable: Unreadable,
     /// The name of the setting that says how many times the request is sent, such as `accounts`.
     pub(crate) each: Option<String>,
 }
@@ -396,6 +402,18 @@ impl Request {
                     .to_owned(),
             );
         }
+        if said.unreadable.is_some() && SILENT.contains(&f) {
+            return Err(
+                "`unreadable` applies only to `read` and other functions that return a value"
+                    .to_owned(),
+            );
+        }
+        let corrupt = said.corrupt.unwrap_or_default();
+        if let Some(other) = corrupt.0.iter().find(|s| !matches!(s, Symptom::Status(_))) {
+            return Err(format!(
+                "`corrupt`: {other} does not prove that a stored value is damaged; name single statuses, such as 422"
+            ));
+        }
         if said.mismatch.is_some() && f == "read" {
             return Err(
                 "`mismatch` applies only to `cas` and other functions that can be refused"
@@ -413,6 +431,8 @@ impl Request {
             value: said.value.as_deref().map(Place::parse).transpose()?,
             absent: said.absent.unwrap_or_default(),
             mismatch: said.mismatch.unwrap_or_default(),
+            corrupt,
+            unreadable: said.unreadable.unwrap_or_default(),
             each: said.each,
         })
     }
@@ -519,6 +539,14 @@ mod tests {
             (
                 format!("bank: {{ {} }}", READ.trim()),
                 "bank: `transfer` is missing",
+            ),
+            (
+                "read: { get: /, corrupt: 5xx }".to_owned(),
+                "5xx does not prove that a stored value is damaged",
+            ),
+            (
+                "write: { put: /, unreadable: corrupt }".to_owned(),
+                "`unreadable` applies only to `read`",
             ),
             (format!("{READ}{READ}"), "duplicate field `read`"),
             (

@@ -24,6 +24,8 @@
 //! ← {"id":3,"fail":"mismatch"}
 //! ```
 //!
+//! In both versions, the reply `{"id":2,"corrupt":"4x2"}` says that the call met a stored value which no client could have written.
+//!
 //! The program should print only protocol lines to its standard output. Other lines have no effect, but the first few are kept to
 //! show to the user. If the program exits or misses a deadline, the outcome of its call is `info`, and the program is started
 //! again for the next call.
@@ -43,6 +45,7 @@ use tokio::{
 use crate::{
     Address,
     call::{Asked, Call},
+    garbage,
     spoken::Spoken,
 };
 
@@ -117,6 +120,7 @@ enum Reply {
     Ok(Value),
     Fail(String),
     Info(String),
+    Corrupt(String),
 }
 
 impl StdioClient {
@@ -307,7 +311,7 @@ impl StdioClient {
             },
             // The program has nothing to prepare.
             Reply::Fail(why) if why == "unsupported" => Ok(Vec::new()),
-            Reply::Fail(why) | Reply::Info(why) => Err(why),
+            Reply::Fail(why) | Reply::Info(why) | Reply::Corrupt(why) => Err(why),
         }
     }
 
@@ -351,6 +355,11 @@ impl StdioClient {
                     "it says fail".to_owned(),
                 )
             }
+            Ok(Reply::Corrupt(what)) => (
+                json!({ "corrupt": what }).to_string(),
+                garbage::corrupt(call, &what),
+                "it says corrupt".to_owned(),
+            ),
             Ok(Reply::Info(why)) if reads => {
                 let rule = "it says info; a failed read changes nothing, so it is recorded as fail"
                     .to_owned();
@@ -381,7 +390,7 @@ impl StdioClient {
     pub(crate) async fn refuses(&mut self, op: &str) -> Result<bool, String> {
         match self.exchange(op, json!({ "key": 0 })).await.1? {
             Reply::Fail(_) => Ok(true),
-            Reply::Ok(_) | Reply::Info(_) => Ok(false),
+            Reply::Ok(_) | Reply::Info(_) | Reply::Corrupt(_) => Ok(false),
         }
     }
 
@@ -494,6 +503,7 @@ fn read(line: &str) -> Option<(u64, Reply)> {
         [Some(value), None, None] => Reply::Ok(value),
         [None, Some(why), None] => Reply::Fail(words(why)),
         [None, None, Some(why)] => Reply::Info(words(why)),
+        [None, None, None] => Reply::Corrupt(words(reply.remove("corrupt")?)),
         _ => return None,
     };
     Some((id, reply))
@@ -520,6 +530,8 @@ fn reason(verdict: &str, why: &str) -> Reason {
     match word {
         "mismatch" => Reason::new("cas-mismatch"),
         "" => Reason::new(&format!("adapter-{verdict}")),
+        // Only the reply `corrupt` fails a run, whatever the words of an error are.
+        kit::CORRUPT_VALUE => Reason::with_detail(&format!("adapter-{verdict}"), why),
         word => {
             let short: String = word.chars().take(40).collect();
             Reason::with_detail(short.trim_end_matches('-'), why)
@@ -543,6 +555,13 @@ mod tests {
         assert!(
             matches!(read(r#"{"id":2,"info":{"a":1}}"#), Some((2, Reply::Info(w))) if w == r#"{"a":1}"#)
         );
+        assert!(
+            matches!(read(r#"{"id":3,"corrupt":"4x2"}"#), Some((3, Reply::Corrupt(w))) if w == "4x2")
+        );
+        assert!(matches!(
+            read(r#"{"id":3,"ok":1,"corrupt":false}"#),
+            Some((3, Reply::Ok(_)))
+        ));
         for stray in [
             "",
             "null",
@@ -569,5 +588,9 @@ mod tests {
             "errno-111"
         );
         assert_eq!(reason("fail", "").class(), "adapter-fail");
+        assert_eq!(
+            reason("info", "corrupt value: in the response").class(),
+            "adapter-info"
+        );
     }
 }

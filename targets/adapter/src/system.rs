@@ -10,12 +10,12 @@ use std::{
 };
 
 use control::{
-    Cluster, Command, Daemon, Daemons, DataFiles, Error, Node, Primaries, Processes, RemoteExt,
-    System,
+    Cluster, Command, Daemon, Daemons, DataFiles, Digest, Error, Excuse, Local, Node, Primaries,
+    Processes, RemoteExt, Replicas, System,
 };
 use history::{Key, Outcome, RegisterCall, RegisterOp};
 
-use crate::{AdapterFile, AdapterTarget, Address, Launch, stdio::REGISTER};
+use crate::{AdapterFile, AdapterTarget, Address, Launch, health, stdio::REGISTER};
 
 /// The pause between two attempts to reach a node.
 const PAUSE: Duration = Duration::from_millis(100);
@@ -171,6 +171,39 @@ exit 1
     fn log_files(&self, _: &Node) -> Vec<String> {
         vec![self.log()]
     }
+
+    fn replicas(&self) -> Option<&dyn Replicas> {
+        self.file.health.digest.as_ref().map(|_| self as _)
+    }
+
+    fn recovers_within(&self) -> Duration {
+        self.file.health.recovers_within
+    }
+
+    fn excuses(&self) -> Vec<Excuse> {
+        self.file.health.excuses.clone()
+    }
+
+    fn leads(&self) -> Vec<String> {
+        self.file.health.leads.clone()
+    }
+}
+
+impl Replicas for Launched {
+    /// Runs the file's digest command on each node.
+    fn digests(&self, cluster: &Cluster) -> Result<Vec<Digest>, Error> {
+        let Some(digest) = &self.file.health.digest else {
+            return Ok(Vec::new());
+        };
+        let each = cluster.on_each(&self.nodes, |node, remote| {
+            remote.run(
+                &digest
+                    .of(node, self.file.port, &self.data(), &self.home())
+                    .root(),
+            )
+        });
+        health::digests(&self.nodes, each)
+    }
 }
 
 impl Daemons for Launched {
@@ -302,6 +335,36 @@ impl System for Attached {
             .get(&node.name)
             .map_or(self.file.port, |a| a.port)
     }
+    fn replicas(&self) -> Option<&dyn Replicas> {
+        let digest = self.file.health.digest.as_ref();
+        digest
+            .filter(|digest| !digest.needs_data())
+            .map(|_| self as _)
+    }
+    fn recovers_within(&self) -> Duration {
+        self.file.health.recovers_within
+    }
+    fn excuses(&self) -> Vec<Excuse> {
+        self.file.health.excuses.clone()
+    }
+    fn leads(&self) -> Vec<String> {
+        self.file.health.leads.clone()
+    }
+}
+
+impl Replicas for Attached {
+    /// Runs the file's digest command once for each node. schism cannot run commands on these nodes, so the command runs on this
+    /// machine, in the directory of the file.
+    fn digests(&self, _: &Cluster) -> Result<Vec<Digest>, Error> {
+        let Some(digest) = &self.file.health.digest else {
+            return Ok(Vec::new());
+        };
+        let within = self.file.dir.to_string_lossy();
+        let each = self.nodes.iter().map(|node| {
+            Local::new(node.clone()).run(&digest.of(node, self.client_port(node), "", &within))
+        });
+        health::digests(&self.nodes, each.collect())
+    }
 }
 
 /// Waits until every node answers through the adapter.
@@ -363,6 +426,8 @@ async fn answers(target: &AdapterTarget, node: &Node, at: &Address) -> Result<bo
     };
     match client.ask(&call).await.outcome {
         Outcome::Ok(_) => Ok(client.offers("cas")),
+        // The node serves. This key may belong to someone else, so only the calls of the run can show corruption.
+        Outcome::Fail(why) if why.class() == kit::CORRUPT_VALUE => Ok(client.offers("cas")),
         Outcome::Fail(why) | Outcome::Info(why) => Err(why.to_string()),
     }
 }

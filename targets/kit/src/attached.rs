@@ -6,7 +6,7 @@ use std::{
     time::{Duration, Instant},
 };
 
-use control::{Cluster, Error, Node, Primaries, System};
+use control::{Cluster, Error, Excuse, Node, Primaries, Replicas, System};
 
 use crate::{Server, block_on, within};
 
@@ -32,6 +32,18 @@ pub trait Attachment: Send + Sync + 'static {
     /// Returns the interface for finding the leader, if the system has a leader and the servers report it.
     fn primaries(&self) -> Option<&dyn Primaries> {
         None
+    }
+    /// Returns the interface for comparing the servers' copies of the run's data, if the servers offer a digest or a local read.
+    fn replicas(&self) -> Option<&dyn Replicas> {
+        None
+    }
+    /// Returns the failures of nodes that are part of the system's design. See [`System::excuses`].
+    fn excuses(&self) -> Vec<Excuse> {
+        Vec::new()
+    }
+    /// Returns regular expressions for log lines that suggest a bug. See [`System::leads`].
+    fn leads(&self) -> Vec<String> {
+        Vec::new()
     }
 }
 
@@ -117,6 +129,18 @@ impl<A: Attachment> System for Attached<A> {
 
     fn primaries(&self) -> Option<&dyn Primaries> {
         self.attachment.primaries()
+    }
+
+    fn replicas(&self) -> Option<&dyn Replicas> {
+        self.attachment.replicas()
+    }
+
+    fn excuses(&self) -> Vec<Excuse> {
+        self.attachment.excuses()
+    }
+
+    fn leads(&self) -> Vec<String> {
+        self.attachment.leads()
     }
 
     fn client_port(&self, node: &Node) -> u16 {

@@ -25,6 +25,17 @@ impl CallError {
             text: text.into(),
         }
     }
+
+    /// Returns an error for a call that received a stored value which no client could have written. The run fails with the
+    /// finding `corrupt-value`, which quotes `text`. Never use this for an answer that is not the stored value, such as the
+    /// error page of a proxy or a response that was cut off.
+    pub fn corrupt(text: impl Into<String>) -> Self {
+        Self {
+            certainty: Certainty::MayHaveHappened,
+            class: history::CORRUPT_VALUE,
+            text: text.into(),
+        }
+    }
 }
 
 impl fmt::Display for CallError {

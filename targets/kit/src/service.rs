@@ -12,7 +12,7 @@ use control::{Node, System};
 use runner::{BoxFuture, Clients};
 use workloads::{Lacks, Workload};
 
-use crate::Speaks;
+use crate::{Caveat, Speaks};
 
 /// A system with its clients.
 ///
@@ -25,7 +25,9 @@ use crate::Speaks;
 pub struct Service {
     system: Arc<dyn System>,
     doors: BTreeMap<TypeId, Door>,
-    caveats: Vec<String>,
+    caveats: Vec<Caveat>,
+    /// The texts of `caveats`.
+    caveat_texts: Vec<String>,
     connects_within: Option<Duration>,
 }
 
@@ -93,6 +95,7 @@ impl Service {
             system,
             doors: BTreeMap::new(),
             caveats: Vec::new(),
+            caveat_texts: Vec::new(),
             connects_within: None,
         }
     }
@@ -154,11 +157,18 @@ impl Service {
         self
     }
 
-    /// Adds information that the reader of a report must know before blaming the system for an error.
+    /// Adds documented behaviour that can explain findings. A report shows it only beside the findings that meet its conditions.
     #[must_use]
-    pub fn with_caveat(mut self, caveat: impl Into<String>) -> Self {
-        self.caveats.push(caveat.into());
+    pub fn explaining(mut self, caveat: Caveat) -> Self {
+        self.caveat_texts.push(caveat.text.clone());
+        self.caveats.push(caveat);
         self
+    }
+
+    /// Adds a caveat without conditions. Prefer [`explaining`](Self::explaining), which says when the caveat applies.
+    #[must_use]
+    pub fn with_caveat(self, caveat: impl Into<String>) -> Self {
+        self.explaining(Caveat::new(caveat))
     }
 
     /// Gives clients this much time to connect. This is for clients that do more than open a connection before they are ready.
@@ -200,6 +210,11 @@ impl Service {
 
     /// Returns the information that the reader of a report must know before blaming the system for an error.
     pub fn caveats(&self) -> &[String] {
+        &self.caveat_texts
+    }
+
+    /// Returns the caveats with their conditions.
+    pub fn explanations(&self) -> &[Caveat] {
         &self.caveats
     }
 

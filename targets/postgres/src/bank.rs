@@ -9,6 +9,7 @@ use crate::{
     PostgresClient, Writes,
     client::{Value, id},
     errors::PostgresError,
+    stored,
 };
 
 impl Bank for PostgresClient {
@@ -37,8 +38,14 @@ impl Bank for PostgresClient {
 
     async fn balances(&mut self) -> Result<BTreeMap<Key, i64>, PostgresError> {
         let rows = self.rows("SELECT id, balance FROM ~.accounts", &[]).await?;
-        let balance = |row: &tokio_postgres::Row| (Key::Int(row.get(0)), row.get(1));
-        Ok(rows.iter().map(balance).collect())
+        let balance = |row| {
+            let id = stored::number(row, 0, "the key of an account")?;
+            Ok((
+                Key::Int(id),
+                stored::number(row, 1, format_args!("account {id}"))?,
+            ))
+        };
+        rows.iter().map(balance).collect()
     }
 
     async fn transfer(&mut self, from: &Key, to: &Key, amount: i64) -> Result<bool, PostgresError> {
@@ -81,7 +88,7 @@ impl PostgresClient {
             let rows = self.step(read, &[(&account, Type::INT8)]).await?;
             let row = rows.first();
             let there = row.ok_or_else(|| PostgresError::unsent("no-account", "no such account"));
-            *balance = there?.get::<_, i64>(0);
+            *balance = stored::number(there?, 0, format_args!("account {account}"))?;
         }
         let [left, more] = [balances[0] - amount, balances[1] + amount];
         if left < 0 {

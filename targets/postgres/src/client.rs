@@ -173,9 +173,8 @@ impl PostgresClient {
 
     /// Begins a transaction on the primary.
     pub(crate) async fn begin(&mut self) -> Result<(), PostgresError> {
-        let begin = format!("BEGIN ISOLATION LEVEL {}", self.options.isolation.sql());
         let connection = self.primary().await?;
-        let begun = connection.client.batch_execute(&begin).await;
+        let begun = connection.client.batch_execute(&connection.begin).await;
         begun.map_err(|e| PostgresError::before_commit(&e))
     }
 

@@ -7,7 +7,7 @@ use openssl::ssl::{SslConnector, SslMethod, SslVerifyMode};
 use postgres_openssl::MakeTlsConnector;
 use tokio::task::JoinHandle;
 use tokio_postgres::{
-    Client, Config, NoTls,
+    Client, Config, NoTls, SimpleQueryMessage,
     config::{SslMode, TargetSessionAttrs},
 };
 
@@ -17,7 +17,7 @@ use crate::{Isolation, errors::words};
 const CONNECT: Duration = Duration::from_secs(1);
 /// The statement that limits how long a transaction may wait for its client. Without the limit, a client that
 /// was cut off would keep its locks.
-const IDLE: &str = "SET idle_in_transaction_session_timeout = '5s'";
+const IDLE: &str = "SET LOCAL idle_in_transaction_session_timeout = '5s'";
 
 /// The addresses of the servers, and the credentials for them.
 #[derive(Clone)]
@@ -27,6 +27,8 @@ pub(crate) struct Access {
     password: Option<control::Password>,
     database: String,
     tls: Option<Arc<MakeTlsConnector>>,
+    /// Whether a session may outlive its client and serve other applications, as it does behind a pooler.
+    shares_sessions: bool,
 }
 
 /// The server that a connection should lead to.
@@ -42,6 +44,28 @@ pub(crate) enum To {
 pub(crate) struct Connection {
     pub(crate) client: Client,
     driving: JoinHandle<()>,
+    /// The statement that begins a transaction.
+    pub(crate) begin: String,
+}
+
+impl Connection {
+    /// Sends a statement, and returns the first value of the answer. Returns `None` for no row and for `NULL`.
+    pub(crate) async fn value(&self, statement: &str) -> Result<Option<String>, String> {
+        let said = self.client.simple_query(statement).await;
+        let said = said.map_err(|e| words(&e))?;
+        Ok(said.iter().find_map(|message| match message {
+            SimpleQueryMessage::Row(row) => row.get(0).map(str::to_owned),
+            _ => None,
+        }))
+    }
+
+    /// Sends a statement that other databases with PostgreSQL's protocol may not know. Returns whether the server accepted it.
+    async fn wish(&self, statement: &str) -> Result<bool, String> {
+        match self.client.batch_execute(statement).await {
+            Err(e) if e.as_db_error().is_none() => Err(words(&e)),
+            answer => Ok(answer.is_ok()),
+        }
+    }
 }
 
 impl Drop for Connection {
@@ -64,7 +88,16 @@ impl Access {
             password: login.password.clone(),
             servers: at.into_iter().map(|s| (s.node.name.clone(), s)).collect(),
             user,
+            shares_sessions: false,
         })
+    }
+
+    /// Keeps clients from changing any setting of a session. This is for servers that other people run.
+    pub(crate) fn sharing_sessions(self) -> Self {
+        Self {
+            shares_sessions: true,
+            ..self
+        }
     }
 
     /// Opens a connection for a client of this node.
@@ -100,26 +133,32 @@ impl Access {
                 (client, tokio::spawn(async { drop(connection.await) }))
             }
         };
-        Ok(Connection { client, driving })
+        Ok(Connection {
+            client,
+            driving,
+            begin: "BEGIN".to_owned(),
+        })
     }
 
-    /// Opens a connection whose transactions have this isolation level.
+    /// Opens a connection whose transactions have this isolation level. If sessions are shared, a statement that is a transaction
+    /// by itself has the server's default level instead. PostgreSQL makes such a statement atomic at every level.
     pub(crate) async fn session(
         &self,
         node: &Node,
         to: To,
         isolation: Isolation,
     ) -> Result<Connection, String> {
-        let connection = self.connect(node, to).await?;
-        // Send each setting in a separate statement, and ignore refusals. Other databases that speak PostgreSQL's protocol may
-        // know only one of the two settings, or none.
-        let isolated = format!("SET default_transaction_isolation = '{}'", isolation.sql());
-        for wish in [&isolated, IDLE] {
-            match connection.client.batch_execute(wish).await {
-                Err(e) if e.as_db_error().is_none() => return Err(words(&e)),
-                _ => {}
-            }
+        let mut connection = self.connect(node, to).await?;
+        let level = isolation.sql();
+        if !self.shares_sessions {
+            let default = format!("SET default_transaction_isolation = '{level}'");
+            connection.wish(&default).await?;
         }
+        let plain = format!("BEGIN ISOLATION LEVEL {level}");
+        let limited = format!("{plain}; {IDLE}");
+        let knows_limit = connection.wish(&limited).await?;
+        connection.wish("ROLLBACK").await?;
+        connection.begin = if knows_limit { limited } else { plain };
         Ok(connection)
     }
 

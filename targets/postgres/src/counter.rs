@@ -1,9 +1,9 @@
 //! The counter workload on PostgreSQL, with one row for each counter. In the SQL statements, `~` stands for the schema.
 
 use kit::{Counter, Key};
-use tokio_postgres::types::Type;
+use tokio_postgres::{Row, types::Type};
 
-use crate::{PostgresClient, Writes, client::id, errors::PostgresError};
+use crate::{PostgresClient, Writes, client::id, errors::PostgresError, stored};
 
 impl Counter for PostgresClient {
     async fn create(&mut self) -> Result<(), PostgresError> {
@@ -19,7 +19,7 @@ impl Counter for PostgresClient {
         if self.options.writes == Writes::Upsert {
             let add = "INSERT INTO ~.counters AS t (id, n) VALUES ($1, $2) \
                        ON CONFLICT (id) DO UPDATE SET n = t.n + excluded.n RETURNING n";
-            return Ok(self.change_one(add, &values).await?.map(|row| row.get(0)));
+            return held(self.change_one(add, &values).await?.as_ref(), counter);
         }
         self.begin().await?;
         let done = async {
@@ -27,7 +27,7 @@ impl Counter for PostgresClient {
                 Writes::ReadThenUpdate => {
                     let read = "SELECT n FROM ~.counters WHERE id = $1";
                     let rows = self.step(read, &values[..1]).await?;
-                    let sum = rows.first().map(|row| row.get::<_, i64>(0) + amount);
+                    let sum = held(rows.first(), counter)?.map(|n| n.saturating_add(amount));
                     if let Some(sum) = &sum {
                         let values = [(&id as _, Type::INT8), (sum as _, Type::INT8)];
                         let write = "UPDATE ~.counters SET n = $2 WHERE id = $1";
@@ -38,7 +38,7 @@ impl Counter for PostgresClient {
                 Writes::Upsert | Writes::UpdateOrInsert => {
                     let add = "UPDATE ~.counters SET n = n + $2 WHERE id = $1 RETURNING n";
                     let rows = self.step(add, &values).await?;
-                    rows.first().map(|row| row.get(0))
+                    held(rows.first(), counter)?
                 }
             };
             if sum.is_none() {
@@ -54,6 +54,11 @@ impl Counter for PostgresClient {
     async fn sum(&mut self, counter: &Key) -> Result<i64, PostgresError> {
         let values = [(&id(counter)? as _, Type::INT8)];
         let rows = self.rows("SELECT n FROM ~.counters WHERE id = $1", &values);
-        Ok(rows.await?.first().map_or(0, |row| row.get(0)))
+        Ok(held(rows.await?.first(), counter)?.unwrap_or(0))
     }
+}
+
+/// Returns the value of a counter, if it has a row.
+fn held(row: Option<&Row>, counter: &Key) -> Result<Option<i64>, PostgresError> {
+    stored::found(row, format_args!("counter {counter}"))
 }

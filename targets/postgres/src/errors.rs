@@ -2,13 +2,14 @@
 //!
 //! If a statement fails, the server answers with a SQLSTATE. The transaction has then been rolled back, or will be (PostgreSQL's
 //! documentation, "Message Flow" and "Transactions"). So if an error comes before `COMMIT` is sent, the transaction certainly has
-//! no effect. For later errors, [`STATES`] says whether the transaction may have taken effect.
+//! no effect. For later errors, [`STATES`] says whether the transaction may have taken effect. But an error that ends the session
+//! proves nothing, whatever its code: a full disk causes a `PANIC` when the commit may already be in the log.
 
 use std::fmt;
 
 use Certainty::{DidNotHappen, MayHaveHappened};
 use kit::{Certainty, NO_CONNECTION};
-use tokio_postgres::error::SqlState;
+use tokio_postgres::error::{Severity, SqlState};
 
 /// An error of a call.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -54,7 +55,7 @@ const RETRIES: &str = "PostgreSQL's documentation, Serialization Failure Handlin
 const SHUTDOWN: &str =
     "src/backend/tcop/postgres.c, ProcessInterrupts: it can occur between a commit and its answer";
 
-/// The SQLSTATEs with a known special meaning. All others are errors of a statement, and roll back its transaction.
+/// The SQLSTATEs with a known special meaning. After any other error, a commit may have happened.
 pub const STATES: &[State] = &[
     state("08", MayHaveHappened, "connection-lost", APPENDIX),
     state("08001", DidNotHappen, "refused", APPENDIX),
@@ -91,7 +92,15 @@ fn look_up(code: &str) -> (Certainty, &'static str) {
     let known = STATES.iter().filter(|state| code.starts_with(state.code));
     match known.max_by_key(|state| state.code.len()) {
         Some(state) => (state.certainty, state.class),
-        None => (DidNotHappen, "refused"),
+        None => (MayHaveHappened, "error"),
+    }
+}
+
+/// Returns the same as [`look_up`], but for an error that may have ended the session.
+fn at_commit(code: &str, ends_session: bool) -> (Certainty, &'static str) {
+    match look_up(code) {
+        (_, class) if ends_session => (MayHaveHappened, class),
+        known => known,
     }
 }
 
@@ -113,7 +122,7 @@ impl PostgresError {
     /// Converts the error of a statement that commits.
     pub(crate) fn of_commit(error: &tokio_postgres::Error) -> Self {
         let (certainty, class) = match error.code() {
-            Some(code) => look_up(code.code()),
+            Some(code) => at_commit(code.code(), ends_session(error)),
             None => (MayHaveHappened, "connection-lost"),
         };
         Self {
@@ -134,7 +143,8 @@ impl PostgresError {
 
     /// Returns whether the same transaction may succeed if it is tried again.
     pub(crate) fn is_conflict(&self) -> bool {
-        ["serialization-failure", "deadlock"].contains(&self.class)
+        self.certainty == DidNotHappen
+            && ["serialization-failure", "deadlock"].contains(&self.class)
     }
 }
 
@@ -145,8 +155,14 @@ pub(crate) fn is_duplicate(error: &tokio_postgres::Error) -> bool {
 
 /// Returns whether the server ended the session with this error.
 fn ends_session(error: &tokio_postgres::Error) -> bool {
-    let severity = error.as_db_error().map(|e| e.severity().to_owned());
-    error.is_closed() || severity.is_some_and(|s| s == "FATAL" || s == "PANIC")
+    // `severity` is in the server's language. Old servers send only that.
+    let fatal = error
+        .as_db_error()
+        .is_some_and(|e| match e.parsed_severity() {
+            Some(severity) => matches!(severity, Severity::Fatal | Severity::Panic),
+            None => matches!(e.severity(), "FATAL" | "PANIC"),
+        });
+    error.is_closed() || fatal
 }
 
 /// Returns the server's error message if the server answered. Otherwise returns the text of the error and of its causes.
@@ -177,7 +193,20 @@ mod tests {
         assert_eq!(look_up("40002"), (DidNotHappen, "rolled-back"));
         assert_eq!(look_up("57P01"), (MayHaveHappened, "shutting-down"));
         assert_eq!(look_up("57P03"), (DidNotHappen, "not-ready"));
-        assert_eq!(look_up("0A000"), (DidNotHappen, "refused"));
+        assert_eq!(look_up("0A000"), (MayHaveHappened, "error"));
+    }
+
+    #[test]
+    fn a_commit_may_have_happened_if_its_error_ended_the_session() {
+        assert_eq!(
+            at_commit("53100", true),
+            (MayHaveHappened, "out-of-resources")
+        );
+        assert_eq!(
+            at_commit("53100", false),
+            (DidNotHappen, "out-of-resources")
+        );
+        assert_eq!(at_commit("40001", true).0, MayHaveHappened);
     }
 
     #[test]

@@ -1,6 +1,6 @@
 //! Replaces the PostgreSQL primary when its process is gone, and only then. The standby with the longest log takes over.
 //!
-//! A primary that is paused or cut off keeps leading, because replacing it would create a second primary. A failover first writes
+//! A primary that is paused or cut off keeps leading, because replacing it would create a second primary. Before a promotion, a failover writes
 //! the address of the new primary to a file on the old primary's node. A lock keeps the old server from starting during this step.
 //! When that server starts later, the file makes it a standby. So there is never a second primary.
 
@@ -25,6 +25,9 @@ use crate::{
 const BEAT: Duration = Duration::from_millis(250);
 /// The time for which the process of a primary must be gone before the primary is replaced.
 const PATIENCE: Duration = Duration::from_secs(1);
+
+/// The time limit for one attempt to promote a standby.
+const PROMOTION: Duration = Duration::from_secs(12);
 
 /// The script that writes the address of the primary (`$2`) to the file `leader` in the directory `$1`.
 pub(crate) const NAME_LEADER: &str = r#"printf '%s' "$2" >"$1/leader.new" && chown --reference="$1" "$1/leader.new" && mv "$1/leader.new" "$1/leader""#;
@@ -64,6 +67,7 @@ impl Operator {
             access,
             daemon,
             needed,
+            promoted: true,
         };
         let thread = std::thread::Builder::new().name("schism-operator".to_owned());
         Self {
@@ -82,6 +86,8 @@ struct Watch {
     daemon: Daemon,
     needed: usize,
     leader: Node,
+    /// Whether `leader` has accepted writes. A fault may strike between the choice of a standby and its promotion.
+    promoted: bool,
     ends: Arc<AtomicBool>,
 }
 
@@ -92,6 +98,7 @@ impl Watch {
             std::thread::sleep(BEAT);
             if !self.is_gone() {
                 gone_since = None;
+                self.promoted = self.promoted || self.promote();
                 continue;
             }
             let since: Instant = *gone_since.get_or_insert_with(Instant::now);
@@ -108,7 +115,7 @@ impl Watch {
         state.is_ok_and(|state| state.text() == "gone")
     }
 
-    /// Promotes the standby with the longest log, or finds a server that already leads. Returns `None` if the attempt must be
+    /// Chooses the standby with the longest log, or finds a server that already leads. Returns `None` if the attempt must be
     /// repeated.
     fn replace(&mut self) -> Option<()> {
         let others: Vec<Node> = self
@@ -122,6 +129,7 @@ impl Watch {
         if let Some((_, leader)) = standbys.iter().find(|(position, _)| position.leads) {
             // Another server was promoted by hand.
             self.leader = leader.clone();
+            self.promoted = true;
             return Some(());
         }
         if standbys.len() < self.needed {
@@ -131,33 +139,28 @@ impl Watch {
             .into_iter()
             .max_by_key(|(position, _)| position.log)?;
         let names = |node: &Node| [HOME.to_owned(), node.address.clone()];
-        let old = self.cluster.remote(&self.leader.name);
-        old.run(&self.daemon.while_gone(NAME_LEADER, names(&next)))
-            .ok()?;
         let named = self.cluster.on_all(&others, |_, remote| {
             let name = control::Command::script(NAME_LEADER, names(&next));
             remote.run(&name.root().idempotent())
         });
         named.ok()?;
+        // The old primary is told last, because it never leads again after this step.
+        let old = self.cluster.remote(&self.leader.name);
+        old.run(&self.daemon.while_gone(NAME_LEADER, names(&next)))
+            .ok()?;
         self.leader = next;
-        self.promote();
+        self.promoted = self.promote();
         Some(())
     }
 
-    /// Promotes the new primary. Retries for up to 30 seconds, but stops early if the server's process is gone or the watch ends.
-    fn promote(&self) {
-        let deadline = Instant::now() + Duration::from_secs(30);
-        while !self.ends.load(Ordering::Relaxed) && Instant::now() < deadline && !self.is_gone() {
-            let promoted = kit::block_on(async {
-                let connection = self.access.connect(&self.leader, To::Itself).await?;
-                let ask = "SELECT pg_is_in_recovery() AND NOT pg_promote(true, 10)";
-                let row = connection.client.query_typed_one(ask, &[]).await;
-                row.map(|row| !row.get::<_, bool>(0)).map_err(|e| words(&e))
-            });
-            if promoted == Ok(true) {
-                return;
-            }
-            std::thread::sleep(BEAT);
-        }
+    /// Tries to promote the new primary, and returns whether it accepts writes.
+    fn promote(&self) -> bool {
+        let promoted = kit::block_on(kit::within(PROMOTION, async {
+            let connection = self.access.connect(&self.leader, To::Itself).await?;
+            let ask = "SELECT pg_is_in_recovery() AND NOT pg_promote(true, 10)";
+            let row = connection.client.query_typed_one(ask, &[]).await;
+            row.map(|row| !row.get::<_, bool>(0)).map_err(|e| words(&e))
+        }));
+        promoted == Ok(true)
     }
 }

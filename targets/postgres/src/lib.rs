@@ -9,20 +9,25 @@
 
 mod administration;
 mod bank;
+mod caveats;
 mod client;
 mod connection;
 mod counter;
 pub mod errors;
 mod failover;
 mod groups;
+mod health;
 mod options;
 mod others;
 pub mod patroni;
 mod product;
 mod queue;
 mod registers;
+mod replicas;
 mod set;
+mod settings;
 mod snapshot;
+mod stored;
 mod system;
 mod transactions;
 mod unique_ids;

@@ -3,11 +3,12 @@
 
 use std::sync::Arc;
 
-use kit::{Attachment, Node};
+use kit::{Attachment, Node, Replicas};
 
 use crate::{
     connection::{Access, To},
-    errors::words,
+    health,
+    replicas::Copies,
 };
 
 /// Existing servers, and the means to reach them.
@@ -15,19 +16,14 @@ pub(crate) struct Others {
     pub(crate) access: Arc<Access>,
     /// The schema of the run.
     pub(crate) space: String,
+    pub(crate) copies: Copies,
 }
 
 impl Others {
     /// Sends a statement to the server that accepts writes, and returns the first value of the answer.
     async fn ask(&self, node: &Node, statement: &str) -> Result<String, String> {
         let connection = self.access.connect(node, To::Primary).await?;
-        let said = connection.client.simple_query(statement).await;
-        let said = said.map_err(|e| words(&e))?;
-        let value = said.iter().find_map(|message| match message {
-            tokio_postgres::SimpleQueryMessage::Row(row) => row.get(0),
-            _ => None,
-        });
-        Ok(value.unwrap_or_default().to_owned())
+        Ok(connection.value(statement).await?.unwrap_or_default())
     }
 }
 
@@ -53,5 +49,13 @@ impl Attachment for Others {
 
     fn made(&self) -> String {
         format!("the schema {}", self.space)
+    }
+
+    fn replicas(&self) -> Option<&dyn Replicas> {
+        self.copies.several()
+    }
+
+    fn leads(&self) -> Vec<String> {
+        health::leads()
     }
 }

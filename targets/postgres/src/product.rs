@@ -3,25 +3,23 @@
 use std::{sync::Arc, time::Duration};
 
 use control::{Node, System};
-use kit::{Attached, Login, Servers, Service};
+use kit::{Attached, Caveat, Login, Servers, Service};
 use workloads::{
     Banks, Counters, ListAppend, Queues, Registers, RwRegister, Sets, Snapshots, UniqueIds,
     WriteSkew,
 };
 
 use crate::{
-    Isolation, Options, Postgres, Replication, Writes, client::Clients, connection::Access,
-    others::Others,
+    Isolation, Options, Postgres, Replication, Writes, caveats, client::Clients,
+    connection::Access, others::Others, replicas::Copies, settings::Settings,
 };
 
 /// The time within which a client must connect. It is generous, because a server forks a process for each client, and many
 /// clients connect at once when a run begins.
 const CONNECTED: Duration = Duration::from_secs(5);
 
-/// A note for reports of runs with asynchronous replication. It explains why acknowledged data may be missing after a standby
-/// took over.
-pub(crate) const ASYNCHRONOUS: &str = "replication is asynchronous: acknowledged writes may be lost when the primary fails, as \
-                                       PostgreSQL documents";
+/// The schema of a run on servers that schism has started.
+pub(crate) const SPACE: &str = "schism";
 
 /// The target for PostgreSQL.
 #[derive(Debug)]
@@ -78,14 +76,26 @@ impl kit::Product for Product {
         let replicated = nodes.len() > 1;
         let postgres = Postgres::new(nodes, options.clone())?;
         let access = Arc::clone(&postgres.access);
-        let service = serving(postgres, access, &options, "schism");
-        Ok(match options.replication {
-            Replication::Asynchronous if replicated => service.with_caveat(ASYNCHRONOUS),
-            _ => service,
-        })
+        let mut known = Vec::new();
+        if replicated {
+            let failovers = match options.failover {
+                true => caveats::RESTARTS,
+                false => &["move-leader"],
+            };
+            known.push(match options.replication {
+                Replication::Asynchronous => caveats::asynchronous(failovers),
+                Replication::Quorum | Replication::Synchronous => {
+                    caveats::unacknowledged(failovers)
+                }
+            });
+        }
+        if replicated && options.standby_reads {
+            known.extend(caveats::standby_reads());
+        }
+        Ok(serving(postgres, access, &options, SPACE, known))
     }
 
-    fn attached(options: Options, servers: Servers) -> Result<Service, String> {
+    fn attached(mut options: Options, servers: Servers) -> Result<Service, String> {
         if !options.binaries.is_empty() || !options.upgrade.is_empty() {
             return Err(
                 "binaries, upgrade: cannot be set for a server that is already running".to_owned(),
@@ -105,13 +115,27 @@ impl kit::Product for Product {
             "" => said("PGDATABASE").unwrap_or_default(),
             database => database.to_owned(),
         };
-        let access = Arc::new(Access::new(servers.at.clone(), &login, &database)?);
+        let access = Access::new(servers.at.clone(), &login, &database)?;
+        let access = Arc::new(access.sharing_sessions());
+        let nodes: Vec<Node> = servers.at.iter().map(|at| at.node.clone()).collect();
+        let settings = nodes.first().map(|node| Settings::read(&access, node));
+        let settings = settings.unwrap_or_default();
+        options.isolation = settings.isolation(options.isolation);
+        let mut known = settings.caveats(nodes.len() > 1);
+        if options.standby_reads {
+            known.extend(caveats::standby_reads());
+        }
         let others = Others {
             access: Arc::clone(&access),
             space: servers.space.clone(),
+            copies: Copies {
+                access: Arc::clone(&access),
+                nodes,
+                space: servers.space.clone(),
+            },
         };
         let others = Attached::new(servers.at, others);
-        Ok(serving(others, access, &options, &servers.space))
+        Ok(serving(others, access, &options, &servers.space, known))
     }
 
     fn variant(options: &Options) -> Option<String> {
@@ -134,12 +158,14 @@ impl kit::Product for Product {
 }
 
 /// Returns the workloads that the system serves, and the guarantee that it gives for each with these settings. The isolation
-/// level matters only for calls with several statements, because a single statement is atomic at every level.
+/// level matters only for calls with several statements, because a single statement is atomic at every level. `known` are the
+/// caveats that follow from how the servers are set up.
 pub(crate) fn serving(
     system: impl System + 'static,
     access: Arc<Access>,
     options: &Options,
     space: &str,
+    mut known: Vec<Caveat>,
 ) -> Service {
     let clients = Clients {
         access,
@@ -189,13 +215,50 @@ pub(crate) fn serving(
                 .promising::<ListAppend>(level)
                 .promising::<RwRegister>(level)
                 .promising::<Sets>("eventual")
-                .with_caveat("reads go to standbys, which may lag behind the primary, as PostgreSQL documents")
+                .promising::<Counters>("eventual")
         }
     };
-    match (options.writes, options.isolation) {
-        (Writes::ReadThenUpdate, Isolation::ReadCommitted) => service.with_caveat(
-            "clients read, compute and write back, which is not safe at read committed: updates may be lost, as documented",
-        ),
-        _ => service,
+    if (options.writes, options.isolation) == (Writes::ReadThenUpdate, Isolation::ReadCommitted) {
+        known.push(caveats::read_then_update());
+    }
+    known.into_iter().fold(service, Service::explaining)
+}
+
+#[cfg(test)]
+mod tests {
+    use kit::Product as _;
+
+    use super::*;
+
+    fn service(nodes: usize, options: Options) -> Service {
+        let node = |n| Node::new(format!("n{n}"), format!("10.77.0.{n}"));
+        Product::service(options, (1..=nodes).map(node).collect()).unwrap()
+    }
+
+    /// Returns the texts of the caveats that explain findings with this code.
+    fn explaining(service: &Service, code: &str) -> String {
+        let all = service.explanations().iter();
+        let fitting = all.filter(|caveat| caveat.explains.iter().any(|listed| listed == code));
+        fitting.map(|caveat| caveat.text.as_str()).collect()
+    }
+
+    #[test]
+    fn lag_weakens_the_promise_for_counters_and_does_not_explain_a_long_fork() {
+        let options = Options {
+            standby_reads: true,
+            ..Options::default()
+        };
+        let service = service(2, options);
+        assert_eq!(service.promise("counter"), Some("eventual"));
+        assert!(explaining(&service, "stale-read").contains("may lag"));
+        let fork = explaining(&service, "long-fork");
+        assert!(fork.contains("another order") && !fork.contains("may lag"));
+    }
+
+    #[test]
+    fn only_a_primary_with_standbys_may_lose_what_it_showed_after_a_restart() {
+        let lost = |nodes| explaining(&service(nodes, Options::default()), "lost-element");
+        assert!(lost(3).contains("when a primary restarts"));
+        assert_eq!(lost(1), "");
     }
 }

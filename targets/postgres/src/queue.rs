@@ -4,7 +4,7 @@
 use kit::{Key, Queue};
 use tokio_postgres::types::Type;
 
-use crate::{PostgresClient, client::id, errors::PostgresError};
+use crate::{PostgresClient, client::id, errors::PostgresError, stored};
 
 /// The maximum number of attempts to take a message. A client tries again when another client has taken the message first.
 const TRIES: usize = 100;
@@ -33,7 +33,9 @@ impl Queue for PostgresClient {
         loop {
             tries += 1;
             match self.change_one(take, &values).await {
-                Ok(row) => return Ok(row.map(|row| row.get(0))),
+                Ok(row) => {
+                    return stored::found(row.as_ref(), format_args!("a message of queue {queue}"));
+                }
                 // At isolation levels above read committed, this error means that another client took the message after the
                 // statement began.
                 Err(e) if e.is_conflict() && tries < TRIES => {}

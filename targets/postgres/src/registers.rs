@@ -6,7 +6,7 @@
 use kit::{Key, Registers};
 use tokio_postgres::types::Type;
 
-use crate::{Writes, client::id, errors::PostgresError};
+use crate::{Writes, client::id, errors::PostgresError, stored};
 
 impl Registers for crate::PostgresClient {
     async fn create(&mut self) -> Result<(), PostgresError> {
@@ -20,7 +20,8 @@ impl Registers for crate::PostgresClient {
     async fn read(&mut self, key: &Key) -> Result<Option<i64>, PostgresError> {
         let values = [(&id(key)? as _, Type::INT8)];
         let rows = self.rows("SELECT val FROM ~.registers WHERE @ = $1", &values);
-        Ok(rows.await?.first().map(|row| row.get(0)))
+        let rows = rows.await?;
+        stored::found(rows.first(), format_args!("register {key}"))
     }
 
     async fn write(&mut self, key: &Key, value: i64) -> Result<(), PostgresError> {

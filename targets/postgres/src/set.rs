@@ -3,7 +3,7 @@
 use kit::{Key, Set};
 use tokio_postgres::types::Type;
 
-use crate::{PostgresClient, client::id, errors::PostgresError};
+use crate::{PostgresClient, client::id, errors::PostgresError, stored};
 
 impl Set for PostgresClient {
     async fn create(&mut self) -> Result<(), PostgresError> {
@@ -24,6 +24,7 @@ impl Set for PostgresClient {
         let values = [(&id(set)? as _, Type::INT8)];
         let select = "SELECT element FROM ~.elements WHERE owner = $1";
         let rows = self.rows(select, &values).await?;
-        Ok(rows.iter().map(|row| row.get(0)).collect())
+        let element = |row| stored::number(row, 0, format_args!("an element of set {set}"));
+        rows.iter().map(element).collect()
     }
 }

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use kit::{Key, Registers, Snapshot};
 use tokio_postgres::types::Type;
 
-use crate::{PostgresClient, client::id, errors::PostgresError};
+use crate::{PostgresClient, client::id, errors::PostgresError, stored};
 
 impl Snapshot for PostgresClient {
     async fn create(&mut self) -> Result<(), PostgresError> {
@@ -21,7 +21,11 @@ impl Snapshot for PostgresClient {
         let values = [(&ids as _, Type::INT8_ARRAY)];
         let select = "SELECT id, val FROM ~.registers WHERE id = ANY($1)";
         let rows = self.rows(select, &values).await?;
-        let held: BTreeMap<i64, i64> = rows.iter().map(|row| (row.get(0), row.get(1))).collect();
+        let mut held = BTreeMap::new();
+        for row in &rows {
+            let id = stored::number(row, 0, "the key of a register")?;
+            held.insert(id, stored::number(row, 1, format_args!("register {id}"))?);
+        }
         Ok(ids.iter().map(|id| held.get(id).copied()).collect())
     }
 }

@@ -10,8 +10,8 @@ use std::{
 };
 
 use control::{
-    Administration, Cluster, Command, Daemon, Daemons, DataFiles, Error, Node, Password, Primaries,
-    Processes, RemoteExt, System,
+    Administration, Cluster, Command, Daemon, Daemons, DataFiles, Error, Excuse, Node, Password,
+    Primaries, Processes, RemoteExt, Replicas, System,
 };
 use kit::{Login, Server, Tls};
 
@@ -20,6 +20,9 @@ use crate::{
     connection::{Access, To},
     errors::words,
     failover::Operator,
+    health::{self, COUNT_STARVED},
+    product::SPACE,
+    replicas::Copies,
 };
 
 /// The port at which servers serve clients and each other.
@@ -68,7 +71,7 @@ quietly postgresql
 const PREPARE: &str = r#"
 home=$1 leader=$2
 mkdir -p "$home/data" && cat >"$home/pgpass" && printf '%s' "$leader" >"$home/leader" || exit 1
-chmod 600 "$home/pgpass" && chmod 700 "$home/data" && chown -R "$user" "$home"
+chmod 600 "$home/pgpass" && chmod 700 "$home/data" && chown -R "$user" "$home" || exit 1
 "#;
 
 /// Creates an empty database on the first primary.
@@ -124,12 +127,13 @@ pub struct Postgres {
     options: Arc<Options>,
     password: Password,
     pub(crate) access: Arc<Access>,
+    copies: Copies,
     /// The thread that promotes a standby when the primary is gone.
     operator: Mutex<Option<Operator>>,
 }
 
 /// The state of a server, as the server itself reports it.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Position {
     /// Whether the server accepts writes.
     pub(crate) leads: bool,
@@ -137,8 +141,8 @@ pub(crate) struct Position {
     pub(crate) timeline: i64,
     /// The length of the log that the server has, in bytes.
     pub(crate) log: i64,
-    /// The number of standbys that follow the server.
-    pub(crate) followers: i64,
+    /// The names of the standbys that follow the server.
+    pub(crate) followers: Vec<String>,
 }
 
 impl Postgres {
@@ -154,8 +158,14 @@ impl Postgres {
             node: node.clone(),
             port: PORT,
         });
+        let access = Arc::new(Access::new(at.collect(), &login, "postgres")?);
         Ok(Self {
-            access: Arc::new(Access::new(at.collect(), &login, "postgres")?),
+            copies: Copies {
+                access: Arc::clone(&access),
+                nodes: nodes.clone(),
+                space: SPACE.to_owned(),
+            },
+            access,
             nodes,
             options: Arc::new(options),
             password,
@@ -225,7 +235,10 @@ impl System for Postgres {
         let first = &self.nodes[0];
         let home = || HOME.to_owned();
         cluster.on_all(&self.nodes, |_, remote| {
-            let prepare = Self::script(PREPARE, [home(), first.address.clone()]);
+            let prepare = Self::script(
+                &format!("{PREPARE}{COUNT_STARVED}"),
+                [home(), first.address.clone()],
+            );
             let line = format!("*:*:*:*:{}", self.password.reveal());
             remote.run(&prepare.stdin(line))
         })?;
@@ -261,9 +274,9 @@ impl System for Postgres {
     }
 
     fn await_healthy(&self, cluster: &Cluster, within: Duration) -> Result<(), Error> {
-        let healthy = || whole(&self.access, &self.nodes).map(drop);
+        let healthy = || health::whole(positions(&self.access, &self.nodes)).map(drop);
         let runs = || kit::all_run(cluster, self, &self.nodes);
-        kit::await_healthy("PostgreSQL", &self.nodes[0], LOG, within, healthy, runs)
+        health::await_healthy("PostgreSQL", &self.nodes[0], LOG, within, healthy, runs)
     }
 
     fn stop(&self, cluster: &Cluster) -> Result<(), Error> {
@@ -290,6 +303,18 @@ impl System for Postgres {
 
     fn data_files(&self) -> Option<&dyn DataFiles> {
         Some(self)
+    }
+
+    fn replicas(&self) -> Option<&dyn Replicas> {
+        self.copies.several()
+    }
+
+    fn excuses(&self) -> Vec<Excuse> {
+        health::excuses(self.nodes.len())
+    }
+
+    fn leads(&self) -> Vec<String> {
+        health::leads()
     }
 
     fn log_files(&self, _: &Node) -> Vec<String> {
@@ -329,6 +354,10 @@ impl Daemons for Postgres {
     fn ends_by(&self) -> &str {
         "INT"
     }
+
+    fn replaced(&self, _: &Node) -> Option<Command> {
+        Some(health::replaced(HOME, LOG))
+    }
 }
 
 impl DataFiles for Postgres {
@@ -356,27 +385,6 @@ pub(crate) fn leaders(access: &Arc<Access>, nodes: &[Node]) -> Vec<Node> {
     newest.map(|(_, node)| node).collect()
 }
 
-/// Returns the primary if all other nodes follow it.
-pub(crate) fn whole(access: &Arc<Access>, nodes: &[Node]) -> Result<Node, String> {
-    let mut leaders = Vec::new();
-    for (node, position) in positions(access, nodes) {
-        match position {
-            Ok(position) if position.leads => leaders.push((node, position.followers)),
-            Ok(_) => {}
-            Err(why) => return Err(format!("{node}: {why}")),
-        }
-    }
-    let standbys = nodes.len() as i64 - 1;
-    match &leaders[..] {
-        [(leader, followers)] if *followers >= standbys => Ok(leader.clone()),
-        [(_, followers)] => Err(format!(
-            "{followers} of {standbys} standbys follow the primary"
-        )),
-        [] => Err("no server accepts writes".to_owned()),
-        _ => Err("several servers accept writes".to_owned()),
-    }
-}
-
 /// Returns the number of synchronous standbys of a primary. Commits can wait for the acknowledgements of these standbys.
 pub(crate) fn synchronous(access: &Arc<Access>, leader: &Node) -> Result<usize, String> {
     const ASK: &str = "SELECT count(*) FROM pg_stat_replication WHERE sync_state <> 'async'";
@@ -399,7 +407,7 @@ pub(crate) fn positions(
         (CASE WHEN pg_is_in_recovery() \
               THEN greatest(pg_last_wal_receive_lsn(), pg_last_wal_replay_lsn()) \
               ELSE pg_current_wal_lsn() END - '0/0')::bigint, \
-        (SELECT count(*) FROM pg_stat_replication WHERE state = 'streaming')";
+        ARRAY(SELECT application_name FROM pg_stat_replication WHERE state = 'streaming')";
     kit::ask_all(nodes, Duration::from_secs(2), async |node| {
         let connection = access.connect(node, To::Itself).await?;
         let row = connection.client.query_typed_one(ASK, &[]).await;

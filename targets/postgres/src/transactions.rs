@@ -12,6 +12,7 @@ use crate::{
     PostgresClient, Writes,
     client::{Value, id},
     errors::{PostgresError, is_duplicate},
+    stored,
 };
 
 /// The result of a read.
@@ -63,7 +64,7 @@ impl PostgresClient {
             match step.op {
                 TxnOp::Read => {
                     let rows = self.step(select, &[(&id, Type::INT8)]).await?;
-                    reads.push(self.seen(&rows)?);
+                    reads.push(self.seen(id, &rows)?);
                 }
                 TxnOp::Append(value) => self.append(id, value).await?,
                 TxnOp::Write(value) => self.write_value("cells", id, value).await?,
@@ -76,14 +77,18 @@ impl PostgresClient {
     async fn read_nearby(&mut self, steps: &[TxnStep]) -> Result<Vec<Read>, PostgresError> {
         let select = self.sql(self.select());
         let mut all = Vec::new();
-        let client = &self.reading().await?.client;
+        let connection = self.reading().await?;
+        let client = &connection.client;
         let failed = |e| PostgresError::before_commit(&e);
-        client.batch_execute("BEGIN").await.map_err(failed)?;
+        client
+            .batch_execute(&connection.begin)
+            .await
+            .map_err(failed)?;
         for step in steps {
             let id = id(&step.key)?;
             let rows = client.query_typed(&select, &[(&id, Type::INT8)]).await;
             match rows {
-                Ok(rows) => all.push(rows),
+                Ok(rows) => all.push((id, rows)),
                 Err(e) => {
                     let _ = client.batch_execute("ROLLBACK").await;
                     return Err(failed(e));
@@ -91,7 +96,7 @@ impl PostgresClient {
             }
         }
         client.batch_execute("COMMIT").await.map_err(failed)?;
-        all.iter().map(|rows| self.seen(rows)).collect()
+        all.iter().map(|(id, rows)| self.seen(*id, rows)).collect()
     }
 
     fn select(&self) -> &'static str {
@@ -101,22 +106,14 @@ impl PostgresClient {
         }
     }
 
-    fn seen(&self, rows: &[Row]) -> Result<Read, PostgresError> {
+    fn seen(&self, id: i64, rows: &[Row]) -> Result<Read, PostgresError> {
         let Some(row) = rows.first() else {
             return Ok(Read::Nothing);
         };
-        if !self.has_lists() {
-            return Ok(Read::Value(row.get(0)));
+        match self.has_lists() {
+            true => stored::list(row, id).map(Read::List),
+            false => stored::number(row, 0, format_args!("register {id}")).map(Read::Value),
         }
-        let text: &str = row.get(0);
-        let elements = text.split(',').map(|element| element.parse());
-        let list: Result<_, _> = elements.collect();
-        list.map(Read::List).map_err(|_| {
-            PostgresError::unsent(
-                "bad-list",
-                format!("a list holds {text:?}, which nobody wrote"),
-            )
-        })
     }
 
     /// Appends an element to a list, in the open transaction.
@@ -137,7 +134,9 @@ impl PostgresClient {
                 let Some(row) = rows.first() else {
                     return self.update(insert, &values).await.map(drop);
                 };
-                let longer = format!("{},{element}", row.get::<_, &str>(0));
+                let longer = stored::list(row, id)?.into_iter().chain([value]);
+                let longer: Vec<String> = longer.map(|element| element.to_string()).collect();
+                let longer = longer.join(",");
                 let values: [Value<'_>; 2] = [(&id, Type::INT8), (&longer, Type::TEXT)];
                 let replace = "UPDATE ~.lists SET val = $2 WHERE @ = $1";
                 self.update(replace, &values).await.map(drop)

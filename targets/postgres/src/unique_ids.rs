@@ -2,7 +2,7 @@
 
 use kit::{Key, UniqueIds};
 
-use crate::{PostgresClient, errors::PostgresError};
+use crate::{PostgresClient, errors::PostgresError, stored};
 
 impl UniqueIds for PostgresClient {
     async fn create(&mut self) -> Result<(), PostgresError> {
@@ -13,6 +13,6 @@ impl UniqueIds for PostgresClient {
         let next = self.change_one("SELECT nextval('~.ids')", &[]).await?;
         let next =
             next.ok_or_else(|| PostgresError::unsent("no-id", "the sequence returned no value"))?;
-        Ok(Key::Int(next.get(0)))
+        stored::number(&next, 0, "the sequence").map(Key::Int)
     }
 }

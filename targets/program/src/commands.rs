@@ -3,7 +3,7 @@
 //!
 //! ```text
 //! route     --dir D                       exec  --parent PID -- PROGRAM…
-//! start|kill|terminate|pause|resume|state|remaining --dir D NODE
+//! start|kill|terminate|pause|resume|state|ending|remaining --dir D NODE
 //! cut       --dir D NODE FAULT FROM…      heal|dropped --dir D NODE FAULT
 //! slow      --dir D NODE FAULT SEED FROM=DELAY,JITTER,LOSS…
 //! reaches|round-trip|loss --dir D NODE TO
@@ -27,6 +27,10 @@ use crate::{layout::at_socket, process, router};
 
 /// The longest time that a process may take to die or to pause after a signal.
 const SIGNAL: Duration = Duration::from_secs(10);
+/// The longest time that the command `start` watches a program that has not answered its first request yet.
+const AT_ONCE: Duration = Duration::from_millis(500);
+/// The exit status of a process that could not run its program, as in a shell.
+const CANNOT_RUN: u8 = 127;
 /// The pause between two checks of a process.
 const LOOK: Duration = Duration::from_millis(2);
 /// The number of messages that the command `loss` sends.
@@ -38,6 +42,15 @@ const ANSWER: Duration = Duration::from_secs(10);
 /// The longest time that the commands `round-trip` and `loss` wait for answers to their messages.
 const PATIENCE: Duration = Duration::from_secs(3);
 
+/// The reason why a command failed, and its exit status.
+struct Failed(String, u8);
+
+impl<T: Into<String>> From<T> for Failed {
+    fn from(why: T) -> Self {
+        Self(why.into(), 1)
+    }
+}
+
 /// Runs the command `schism node program ARGS`.
 pub fn node_main(args: &[OsString]) -> ExitCode {
     let words: Option<Vec<String>> = args
@@ -46,11 +59,11 @@ pub fn node_main(args: &[OsString]) -> ExitCode {
         .collect();
     let result = match words {
         Some(words) => perform(&words),
-        None => Err("the arguments are not valid UTF-8".to_owned()),
+        None => Err("the arguments are not valid UTF-8".into()),
     };
     let (said, code) = match result {
         Ok(text) => (io::stdout().write_all(text.as_bytes()), ExitCode::SUCCESS),
-        Err(why) => (complain(&why), ExitCode::FAILURE),
+        Err(Failed(why, status)) => (complain(&why), ExitCode::from(status)),
     };
     said.map_or(ExitCode::FAILURE, |()| code)
 }
@@ -59,30 +72,33 @@ fn complain(why: &str) -> io::Result<()> {
     writeln!(io::stderr(), "schism: {why}")
 }
 
-fn perform(words: &[String]) -> Result<String, String> {
+fn perform(words: &[String]) -> Result<String, Failed> {
     let words: Vec<&str> = words.iter().map(String::as_str).collect();
     match words[..] {
         ["exec", "--parent", parent, "--", ref program @ ..] => {
             let parent = parent.parse().map_err(|_| "--parent is not a number")?;
             let program: Vec<String> = program.iter().map(|word| (*word).to_owned()).collect();
             let why = process::exec(parent, &program);
-            Err(format!("cannot run {}: {why}", program.join(" ")))
+            Err(Failed(
+                format!("cannot run {}: {why}", program.join(" ")),
+                CANNOT_RUN,
+            ))
         }
         ["route", "--dir", dir] => match router::route(Path::new(dir)) {
             Ok(()) => Ok(String::new()),
-            Err(e) => Err(e.to_string()),
+            Err(e) => Err(e.to_string().into()),
         },
         [command, "--dir", dir, ref rest @ ..] => on_cluster(Path::new(dir), command, rest),
-        _ => Err(format!("unknown command: {}", words.join(" "))),
+        _ => Err(format!("unknown command: {}", words.join(" ")).into()),
     }
 }
 
-fn on_cluster(dir: &Path, command: &str, rest: &[&str]) -> Result<String, String> {
+fn on_cluster(dir: &Path, command: &str, rest: &[&str]) -> Result<String, Failed> {
     let node = *rest.first().ok_or("the node name is missing")?;
     let Ok(mut line) = Line::open(dir) else {
         return match command {
             "state" => Ok("gone\n".to_owned()),
-            "reaches" | "dropped" | "round-trip" | "loss" => Err("the cluster is gone".to_owned()),
+            "reaches" | "dropped" | "round-trip" | "loss" => Err("the cluster is gone".into()),
             _ => {
                 let _ = complain("the cluster is gone");
                 Ok(String::new())
@@ -91,6 +107,10 @@ fn on_cluster(dir: &Path, command: &str, rest: &[&str]) -> Result<String, String
     };
     let whole = format!("{command} {}", rest.join(" "));
     match command {
+        "start" => {
+            line.ask(&whole, ANSWER)?;
+            line.watch_start(node)?;
+        }
         "kill" | "terminate" => {
             line.ask(&whole, ANSWER)?;
             line.until(node, "gone")?;
@@ -123,7 +143,7 @@ fn on_cluster(dir: &Path, command: &str, rest: &[&str]) -> Result<String, String
             // If no message at all was answered, the node is down or cut off. Report this as an error, and not as a loss of
             // messages.
             return match MANY - answered {
-                MANY => Err("no answer".to_owned()),
+                MANY => Err("no answer".into()),
                 lost => Ok(format!("{lost} lost\n")),
             };
         }
@@ -192,6 +212,28 @@ impl Line {
             self.hear(left).is_ok()
         };
         Ok((0..MANY).take_while(hear).count())
+    }
+
+    /// Watches a program that was just started until it is ready, or for a moment. Fails if it ends by itself in that time.
+    fn watch_start(&mut self, node: &str) -> Result<(), Failed> {
+        let deadline = Instant::now() + AT_ONCE;
+        while Instant::now() < deadline && self.ask(&format!("ready {node}"), ANSWER)? != true {
+            let Value::String(ending) = self.ask(&format!("ending {node}"), ANSWER)? else {
+                std::thread::sleep(LOOK);
+                continue;
+            };
+            let status = match ending.parse() {
+                // Another fault has sent SIGKILL or SIGTERM.
+                Ok(137 | 143) => break,
+                Ok(CANNOT_RUN) => 1,
+                _ => control::ENDED_AT_ONCE as u8,
+            };
+            return Err(Failed(
+                format!("the program ended right after it started ({ending})"),
+                status,
+            ));
+        }
+        Ok(())
     }
 
     /// Waits until the process of a node has this state.

@@ -7,7 +7,10 @@ use std::{
     os::unix::{fs::DirBuilderExt, process::CommandExt},
     path::{Path, PathBuf},
     process::{Child, ChildStdin, Command as OsCommand, Stdio},
-    sync::{Mutex, PoisonError},
+    sync::{
+        Mutex, PoisonError,
+        atomic::{AtomicBool, Ordering},
+    },
     time::{Duration, Instant},
 };
 
@@ -21,7 +24,7 @@ use crate::{
     trace::MESSAGES,
 };
 
-/// The longest time that a program may take to answer its first request.
+/// The longest time that a program may take to answer its first request when the cluster starts.
 const INIT: Duration = Duration::from_secs(10);
 /// The pause between two checks of the nodes.
 const LOOK: Duration = Duration::from_millis(10);
@@ -54,6 +57,8 @@ pub struct Program {
     exe: PathBuf,
     nodes: Vec<Node>,
     words: String,
+    /// Whether all nodes have been ready once. From then on, a node may need any time to recover.
+    began: AtomicBool,
     /// The router, and the pipe that keeps it running: the router stops when the pipe is closed. `None` if this value came
     /// from `described` rather than from `launch`.
     router: Option<Mutex<(Child, Option<ChildStdin>)>>,
@@ -99,6 +104,7 @@ impl Program {
             exe: PathBuf::new(),
             nodes: nodes.collect(),
             words: program.join(" "),
+            began: AtomicBool::new(false),
             router: None,
         }
     }
@@ -188,7 +194,11 @@ impl System for Program {
         self.nodes.iter().try_for_each(|node| start(node).map(drop))
     }
     fn await_healthy(&self, _: &Cluster, within: Duration) -> Result<(), Error> {
-        let deadline = Instant::now() + within.min(INIT);
+        let within = match self.began.load(Ordering::Relaxed) {
+            true => within,
+            false => within.min(INIT),
+        };
+        let deadline = Instant::now() + within;
         loop {
             let health = self.tell(&self.nodes[0], "health")?;
             let health = serde_json::from_value::<Vec<(String, String)>>(health);
@@ -212,6 +222,7 @@ impl System for Program {
                 return Err(error);
             }
             if health.iter().all(|(state, _)| state == "ready") {
+                self.began.store(true, Ordering::Relaxed);
                 return Ok(());
             }
             std::thread::sleep(LOOK);
@@ -262,6 +273,9 @@ impl Processes for Program {
     }
     fn state(&self, node: &Node) -> Command {
         self.command("state", &[&node.name])
+    }
+    fn ending(&self, node: &Node) -> Option<Command> {
+        Some(self.command("ending", &[&node.name]))
     }
     fn terminate(&self, node: &Node) -> Option<Command> {
         Some(self.command("terminate", &[&node.name]))

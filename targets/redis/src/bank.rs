@@ -6,11 +6,14 @@ use std::collections::BTreeMap;
 use kit::{Bank, CallError, Key};
 use redis::{Cmd, cmd, pipe};
 
-use crate::RedisClient;
+use crate::{RedisClient, stored::Stored};
 
 /// The script that moves the amount `ARGV[3]` from the account `ARGV[1]` to the account `ARGV[2]`. If the first account has too
 /// little money, the script changes nothing and returns 0.
-const TRANSFER: &str = "if tonumber(redis.call('HGET', KEYS[1], ARGV[1])) < tonumber(ARGV[3]) then return 0 end \
+const TRANSFER: &str = "local held = redis.call('HGET', KEYS[1], ARGV[1]) \
+    if not held then return {err = 'ERR the account does not exist'} end \
+    if not tonumber(held) then return {err = 'GARBAGE ' .. held} end \
+    if tonumber(held) < tonumber(ARGV[3]) then return 0 end \
     redis.call('HINCRBY', KEYS[1], ARGV[1], -ARGV[3]) redis.call('HINCRBY', KEYS[1], ARGV[2], ARGV[3]) return 1";
 
 impl Bank for RedisClient {
@@ -27,8 +30,10 @@ impl Bank for RedisClient {
 
     async fn balances(&mut self) -> Result<BTreeMap<Key, i64>, CallError> {
         let name = self.name("bank", &Key::Int(0));
-        let all: BTreeMap<i64, i64> = self.read(&name, &Cmd::hgetall(&name)).await?;
-        Ok(all.into_iter().map(|(id, n)| (Key::Int(id), n)).collect())
+        let all: BTreeMap<Stored, Stored> = self.read(&name, &Cmd::hgetall(&name)).await?;
+        let account =
+            |(id, n): (Stored, Stored)| Ok((Key::Int(id.number(&name)?), n.number(&name)?));
+        all.into_iter().map(account).collect()
     }
 
     async fn transfer(&mut self, from: &Key, to: &Key, amount: i64) -> Result<bool, CallError> {

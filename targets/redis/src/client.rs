@@ -80,7 +80,7 @@ impl RedisClient {
         command: &Cmd,
     ) -> Result<T, CallError> {
         let answer = self.lines.ask(key, Question::One(command)).await;
-        answer.map_err(of_read)
+        answer.map_err(|failure| of_read(key, failure))
     }
 
     /// Runs a command that changes this key.
@@ -108,7 +108,8 @@ impl RedisClient {
         key: &str,
         question: Question<'_>,
     ) -> Result<T, CallError> {
-        let answer = self.lines.ask(key, question).await.map_err(of_change)?;
+        let answer = self.lines.ask(key, question).await;
+        let answer = answer.map_err(|failure| of_change(key, failure))?;
         let wanted = self.options.wait;
         if wanted == 0 {
             return Ok(answer);
@@ -118,7 +119,7 @@ impl RedisClient {
         let had = self.lines.ask::<u8>(key, Question::One(&wait)).await;
         let unknown = |error| CallError {
             certainty: Certainty::MayHaveHappened,
-            ..of_change(error)
+            ..of_change(key, error)
         };
         match had.map_err(unknown)? {
             had if had >= wanted => Ok(answer),

@@ -14,6 +14,7 @@ use redis::{
 use crate::{
     SENTINEL_PORT, Topology,
     slots::{self, Place, Share},
+    stored::Stored,
 };
 
 /// The time within which a server must accept a connection.
@@ -147,6 +148,25 @@ impl Access {
             .set_response_timeout(None);
         let opened = client.get_multiplexed_async_connection_with_config(&settings);
         opened.await.map_err(words)
+    }
+}
+
+/// Returns the names of all keys of a run that one server holds.
+pub(crate) async fn keys(
+    server: &mut MultiplexedConnection,
+    space: &str,
+) -> Result<BTreeSet<Vec<u8>>, String> {
+    let (mut all, mut at) = (BTreeSet::new(), 0_u64);
+    loop {
+        let mut scan = cmd("SCAN");
+        scan.arg(at).arg("MATCH").arg(format!("{space}:*"));
+        let found = scan.arg("COUNT").arg(1000).query_async(server).await;
+        let (next, names): (u64, Vec<Stored>) = found.map_err(words)?;
+        all.extend(names.into_iter().map(|name| name.0));
+        at = next;
+        if at == 0 {
+            return Ok(all);
+        }
     }
 }
 

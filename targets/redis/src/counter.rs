@@ -3,7 +3,7 @@
 use kit::{CallError, Counter, Key};
 use redis::Cmd;
 
-use crate::RedisClient;
+use crate::{RedisClient, stored::optional};
 
 impl Counter for RedisClient {
     async fn add(&mut self, counter: &Key, amount: i64) -> Result<Option<i64>, CallError> {
@@ -15,7 +15,7 @@ impl Counter for RedisClient {
 
     async fn sum(&mut self, counter: &Key) -> Result<i64, CallError> {
         let name = self.name("counter", counter);
-        let sum: Option<i64> = self.read(&name, &Cmd::get(&name)).await?;
+        let sum = optional(&name, self.read(&name, &Cmd::get(&name)).await?)?;
         Ok(sum.unwrap_or(0))
     }
 }

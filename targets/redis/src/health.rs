@@ -4,41 +4,31 @@
 use std::collections::BTreeMap;
 
 use kit::Node;
-use redis::{aio::MultiplexedConnection, cmd};
+use redis::cmd;
 
 use crate::{
     connection::{Access, Guide, PRIMARY, words},
+    info::Info,
     slots::SLOTS,
 };
 
-/// A server's answer that consists of lines of the form `name:value`, such as the answer to `INFO`.
-struct Said(String);
+/// Checks whether the server of a node accepts commands. A server that is loading its data does not.
+pub(crate) async fn answers(access: &Access, node: &Node) -> Result<(), String> {
+    let mut server = access.own(node).await?;
+    cmd("PING").query_async(&mut server).await.map_err(words)
+}
 
-impl Said {
-    async fn by(server: &mut MultiplexedConnection, words: [&str; 2]) -> Result<Self, String> {
-        let mut ask = cmd(words[0]);
-        let said = ask.arg(words[1]).query_async(server).await;
-        said.map(Self).map_err(self::words)
-    }
-
-    fn has(&self, name: &str, value: impl ToString) -> bool {
-        let line = format!("{name}:{}", value.to_string());
-        self.0.lines().any(|l| l.trim_end() == line)
-    }
-
-    fn number(&self, name: &str) -> usize {
-        let value = |line: &str| {
-            line.strip_prefix(name)?
-                .strip_prefix(':')?
-                .trim()
-                .parse()
-                .ok()
-        };
-        self.0.lines().find_map(value).unwrap_or(0)
+/// Checks whether the server of a node is a primary or replicates from one.
+pub(crate) async fn follows(access: &Access, node: &Node) -> Result<(), String> {
+    let mut server = access.own(node).await?;
+    let replication = Info::by(&mut server, &["INFO", "replication"]).await?;
+    match replication.has("role", "master") || replication.has("master_link_status", "up") {
+        true => Ok(()),
+        false => Err("the server does not replicate from the primary".to_owned()),
     }
 }
 
-/// Checks the health of a node. `servers` is the total number of servers, and `replicas` is the number of replicas that each
+/// Checks whether a node is in contact with all others. `servers` is the total number of servers, and `replicas` is the number of replicas that each
 /// primary should have. If the node is unhealthy, the error says what is wrong.
 pub(crate) async fn look(
     access: &Access,
@@ -47,18 +37,15 @@ pub(crate) async fn look(
     replicas: usize,
 ) -> Result<(), String> {
     let mut server = access.own(node).await?;
-    let replication = Said::by(&mut server, ["INFO", "replication"]).await?;
+    let replication = Info::by(&mut server, &["INFO", "replication"]).await?;
     let leads = replication.has("role", "master");
-    if !leads && !replication.has("master_link_status", "up") {
-        return Err("the server does not replicate from the primary".to_owned());
-    }
     if leads && replication.number("connected_slaves") < replicas {
         return Err(format!("fewer than {replicas} replicas follow it"));
     }
     match access.guide() {
         Guide::Nobody => Ok(()),
         Guide::Cluster => {
-            let cluster = Said::by(&mut server, ["CLUSTER", "INFO"]).await?;
+            let cluster = Info::by(&mut server, &["CLUSTER", "INFO"]).await?;
             let met = cluster.number("cluster_known_nodes");
             if met != servers {
                 return Err(format!(

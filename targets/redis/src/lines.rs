@@ -29,6 +29,8 @@ pub(crate) enum Failure {
     Unsent(String),
     /// The server answered with an error, or the connection was lost.
     Asked(RedisError),
+    /// A transaction failed, and the server did not refuse it as a whole. Some of its commands may have run.
+    Partly(RedisError),
 }
 
 /// The connections of a client, and its knowledge of which server has which keys.
@@ -93,7 +95,10 @@ impl Lines {
                     self.shares.clear();
                 }
             }
-            return Err(Failure::Asked(error));
+            return Err(match question {
+                Question::Several(_) if error.code() != Some("EXECABORT") => Failure::Partly(error),
+                _ => Failure::Asked(error),
+            });
         }
     }
 

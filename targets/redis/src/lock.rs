@@ -11,10 +11,13 @@ use std::time::Duration;
 use kit::{CallError, Key, Lock};
 use redis::{Cmd, cmd};
 
-use crate::RedisClient;
+use crate::{RedisClient, stored::numbers};
 
 /// The lifetime of a lock.
 pub(crate) const LEASE: Duration = Duration::from_secs(2);
+
+/// The last part of the name of the key that holds a lock.
+pub(crate) const OWNER: &str = "owner";
 
 /// Acquires a lock if it is free, and increases the token counter. Both must happen in one step. Otherwise a client could pause
 /// after acquiring the lock, lose it to another client, and then get a larger token than the new owner.
@@ -27,6 +30,7 @@ const GIVE_BACK: &str =
 
 /// Appends the token `ARGV[1]` to a list. If `ARGV[2]` is 1, the script refuses the token when the list has a larger one.
 const WRITE: &str = "if ARGV[2] == '1' then for _, other in ipairs(redis.call('LRANGE', KEYS[1], 0, -1)) do \
+    if not tonumber(other) then return {err = 'GARBAGE ' .. other} end \
     if tonumber(other) > tonumber(ARGV[1]) then return 0 end end end redis.call('RPUSH', KEYS[1], ARGV[1]) return 1";
 
 /// The names of the keys that belong to a lock. The part in braces keeps all of them on one server of a Redis Cluster.
@@ -47,7 +51,7 @@ impl Names {
     pub(crate) fn new(space: &str, lock: &Key) -> Self {
         let name = |what| format!("{space}:lock:{{{lock}}}:{what}");
         Self {
-            owner: name("owner"),
+            owner: name(OWNER),
             counter: name("counter"),
             resource: name("resource"),
         }
@@ -78,7 +82,7 @@ pub(crate) fn value() -> String {
 impl Lock for RedisClient {
     async fn acquire(&mut self, lock: &Key) -> Result<Option<i64>, CallError> {
         let (names, value) = (self.lock_names(lock), value());
-        let token: i64 = self.change(&names.owner, &names.take(&value)).await?;
+        let token: i64 = self.change(&names.counter, &names.take(&value)).await?;
         if token == 0 {
             return Ok(None);
         }
@@ -104,6 +108,7 @@ impl Lock for RedisClient {
 
     async fn tokens(&mut self, lock: &Key) -> Result<Vec<i64>, CallError> {
         let resource = self.lock_names(lock).resource;
-        self.read(&resource, &Cmd::lrange(&resource, 0, -1)).await
+        let tokens = self.read(&resource, &Cmd::lrange(&resource, 0, -1)).await?;
+        numbers(&resource, tokens)
     }
 }

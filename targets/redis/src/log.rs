@@ -4,10 +4,10 @@
 use std::collections::BTreeMap;
 
 use history::ops::Record;
-use kit::{CallError, Key, Log, NO_CONNECTION};
+use kit::{CORRUPT_VALUE, CallError, Key, Log, NO_CONNECTION};
 use redis::{Cmd, cmd};
 
-use crate::RedisClient;
+use crate::{RedisClient, errors::strange, stored::Stored};
 
 /// The maximum number of messages that one poll returns for a log.
 const MOST: usize = 100;
@@ -18,7 +18,7 @@ pub(crate) const FIELD: &str = "m";
 const NUMBERS: i64 = 1_000_000;
 
 /// The entries of a stream, each with its ID and its fields.
-pub(crate) type Entries = Vec<(String, Vec<(String, i64)>)>;
+pub(crate) type Entries = Vec<(String, Vec<(Stored, Stored)>)>;
 
 /// The position up to which a client has read.
 #[derive(Debug, Default)]
@@ -36,18 +36,32 @@ pub(crate) fn add(stream: &str, message: i64) -> Cmd {
     add
 }
 
+/// Returns the message in the fields of an entry.
+pub(crate) fn message(
+    stream: &str,
+    id: &str,
+    fields: &[(Stored, Stored)],
+) -> Result<i64, CallError> {
+    let entry = format!("entry {id} of {stream}");
+    match fields {
+        [(field, value)] if field.0 == FIELD.as_bytes() => value.number(&entry),
+        _ => {
+            let all = fields
+                .iter()
+                .flat_map(|(field, value)| [&field.0[..], &value.0[..]]);
+            Err(Stored(all.collect::<Vec<_>>().join(&b' ')).corrupt(&entry))
+        }
+    }
+}
+
 /// Returns the offset for an ID of the form `MILLISECONDS-NUMBER`. Offsets have the same order as IDs.
 fn offset(id: &str) -> Result<i64, CallError> {
     let parts = id.split_once('-');
     let parts =
         parts.and_then(|(time, n)| Some((time.parse::<i64>().ok()?, n.parse::<i64>().ok()?)));
-    match parts {
-        Some((time, number)) if (0..NUMBERS).contains(&number) => Ok(time * NUMBERS + number),
-        _ => Err(CallError::unsent(
-            "bad-value",
-            format!("{id:?} is not an id"),
-        )),
-    }
+    let parts = parts.filter(|(_, number)| (0..NUMBERS).contains(number));
+    let offset = parts.and_then(|(time, number)| time.checked_mul(NUMBERS)?.checked_add(number));
+    offset.ok_or_else(|| strange(format!("{id:?} is not an id")))
 }
 
 /// Returns the ID for an offset.
@@ -83,10 +97,19 @@ impl Log for RedisClient {
     }
 
     async fn poll(&mut self) -> Result<Vec<(Key, Vec<Record>)>, CallError> {
-        let mut all = Vec::new();
+        let mut all: Vec<(Key, Vec<Record>)> = Vec::new();
         for log in self.position.assigned.clone() {
             match self.following(&log).await {
                 Ok(records) => all.push((log, records)),
+                Err(error) if error.class == CORRUPT_VALUE => {
+                    // This poll returns no messages, so the next poll must read them again.
+                    for (log, records) in all {
+                        if let Some(first) = records.first().and_then(|record| record.offset) {
+                            self.position.next.insert(log, first);
+                        }
+                    }
+                    return Err(error);
+                }
                 // Return the messages that were already read. The position has moved past them, so they would otherwise be lost.
                 Err(_) if !all.is_empty() => break,
                 Err(error) => return Err(keeping(error)),
@@ -97,7 +120,8 @@ impl Log for RedisClient {
 }
 
 impl RedisClient {
-    /// Returns the next messages of a log, and moves the client's position past them.
+    /// Returns the next messages of a log, and moves the client's position past them. A corrupt entry ends the messages. If
+    /// it comes first, it is reported and skipped.
     async fn following(&mut self, log: &Key) -> Result<Vec<Record>, CallError> {
         let name = self.name("log", log);
         let from = self.position.next.get(log).copied().unwrap_or(0);
@@ -105,17 +129,23 @@ impl RedisClient {
         range.arg(&name).arg(id(from)).arg("+");
         range.arg("COUNT").arg(MOST);
         let entries: Entries = self.read(&name, &range).await?;
-        let record = |(id, fields): &(String, Vec<(String, i64)>)| {
-            let nothing = || CallError::unsent("bad-value", format!("{id} has no message"));
-            Ok(Record {
-                offset: Some(offset(id)?),
-                value: fields.first().ok_or_else(nothing)?.1,
-            })
-        };
-        let records: Vec<Record> = entries.iter().map(record).collect::<Result<_, _>>()?;
-        if let Some(last) = records.last().and_then(|record| record.offset) {
-            self.position.next.insert(log.clone(), last + 1);
+        let (mut records, mut next) = (Vec::new(), from);
+        for (id, fields) in &entries {
+            let offset = offset(id)?;
+            match message(&name, id, fields) {
+                Ok(value) => records.push(Record {
+                    offset: Some(offset),
+                    value,
+                }),
+                Err(_) if !records.is_empty() => break,
+                Err(error) => {
+                    self.position.next.insert(log.clone(), offset + 1);
+                    return Err(error);
+                }
+            }
+            next = offset + 1;
         }
+        self.position.next.insert(log.clone(), next);
         Ok(records)
     }
 }
@@ -136,6 +166,18 @@ mod tests {
         assert!(offsets.is_sorted());
         assert_eq!(offsets[2], 1_796_000_000_000_000_007);
         assert_eq!(offsets.map(id), ids);
-        assert!(offset("7").is_err());
+        let error = offset("7").expect_err("not an id");
+        assert_eq!(error.certainty, kit::Certainty::MayHaveHappened);
+    }
+
+    #[test]
+    fn an_entry_is_corrupt_unless_it_has_exactly_one_message() {
+        let read = |field: &str, value: &str| {
+            message("s", "1-0", &[(Stored(field.into()), Stored(value.into()))])
+        };
+        assert_eq!(read("m", "7"), Ok(7));
+        let corrupt = |text| Err(CallError::corrupt(format!("entry 1-0 of s holds {text:?}")));
+        assert_eq!(read("m", "4x2"), corrupt("4x2"));
+        assert_eq!(read("x", "7"), corrupt("x 7"));
     }
 }

@@ -3,14 +3,24 @@
 
 use std::sync::Arc;
 
-use kit::{Attachment, Node};
-use redis::{cmd, pipe};
+use control::{Cluster, Error};
+use kit::{Attachment, Digest, Excuse, Node, Replicas};
+use redis::pipe;
 
-use crate::connection::{Access, Guide, words};
+use crate::{
+    connection::{Access, Guide, keys, words},
+    digest,
+    info::Info,
+    settings,
+};
+
+/// The largest number of keys that are removed in one request.
+const MANY: usize = 1000;
 
 /// The connection settings for servers that schism did not start.
 pub(crate) struct Others {
     pub(crate) access: Arc<Access>,
+    pub(crate) nodes: Vec<Node>,
     /// The prefix of all keys of the run.
     pub(crate) space: String,
 }
@@ -23,16 +33,11 @@ impl Attachment for Others {
 
     async fn version(&self, node: &Node) -> Result<String, String> {
         let mut connection = self.access.own(node).await?;
-        let mut ask = cmd("INFO");
-        ask.arg("server");
-        let said: String = ask.query_async(&mut connection).await.map_err(words)?;
-        if said.contains("redis_mode:cluster") && self.access.guide() != Guide::Cluster {
+        let said = Info::by(&mut connection, &["INFO", "server"]).await?;
+        if said.is_clustered() && self.access.guide() != Guide::Cluster {
             return Err(format!("{CLUSTERED}: add --set target.topology=cluster"));
         }
-        let version = said
-            .lines()
-            .find_map(|line| line.strip_prefix("redis_version:"));
-        Ok(version.unwrap_or_default().trim().to_owned())
+        Ok(said.version())
     }
 
     fn stays(error: &str) -> bool {
@@ -50,32 +55,38 @@ impl Attachment for Others {
     async fn remove(&self, node: &Node) -> Result<(), String> {
         for (address, port) in self.access.all(node).await? {
             let mut connection = self.access.open(&address, port).await?;
-            let mut at = 0_u64;
-            loop {
-                let mut scan = cmd("SCAN");
-                scan.arg(at).arg("MATCH").arg(format!("{}:*", self.space));
-                scan.arg("COUNT").arg(1000);
-                let found = scan.query_async(&mut connection).await;
-                let (next, names): (u64, Vec<String>) = found.map_err(words)?;
+            let names = Vec::from_iter(keys(&mut connection, &self.space).await?);
+            for some in names.chunks(MANY) {
                 // In a Redis Cluster, all keys of a command must be in the same hash slot. So each key is removed by its own command.
                 let mut remove = pipe();
-                for name in &names {
+                for name in some {
                     remove.del(name).ignore();
                 }
-                if !names.is_empty() {
-                    let removed = remove.query_async::<()>(&mut connection).await;
-                    removed.map_err(words)?;
-                }
-                at = next;
-                if at == 0 {
-                    break;
-                }
+                remove.exec_async(&mut connection).await.map_err(words)?;
             }
         }
         Ok(())
     }
 
+    fn replicas(&self) -> Option<&dyn Replicas> {
+        (self.nodes.len() > 1).then_some(self)
+    }
+
+    fn excuses(&self) -> Vec<Excuse> {
+        settings::excuses()
+    }
+
+    fn leads(&self) -> Vec<String> {
+        settings::leads()
+    }
+
     fn made(&self) -> String {
         format!("the keys that begin with {}:", self.space)
+    }
+}
+
+impl Replicas for Others {
+    fn digests(&self, _: &Cluster) -> Result<Vec<Digest>, Error> {
+        Ok(digest::all(&self.access, &self.nodes, &self.space))
     }
 }

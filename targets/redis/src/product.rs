@@ -14,6 +14,8 @@ use crate::{
     connection::{Access, Guide},
     others::Others,
     redlock::Redlock,
+    settings::Settings,
+    system::SPACE,
 };
 
 /// The target for Redis.
@@ -62,19 +64,15 @@ impl kit::Product for Product {
         }
         let redis = Redis::new(nodes.clone(), &options, replicas);
         let access = Arc::clone(&redis.access);
-        let service = serving(redis, access, &options, "schism", nodes);
-        let service = match options.flush {
-            Flush::Commit => service,
-            Flush::Second | Flush::Lazy => service.with_caveat(
-                "changes reach the disk after they are acknowledged, if at all: the last ones may be lost, as Redis documents",
-            ),
+        let settings = Settings {
+            flush: options.flush,
+            replicated: replicas > 0,
+            ..Settings::default()
         };
-        Ok(match replicas {
-            0 => service,
-            _ => service.with_caveat(
-                "replication is asynchronous: acknowledged writes may be lost when the primary fails, as Redis documents",
-            ),
-        })
+        Ok(explained(
+            serving(redis, access, &options, SPACE, nodes),
+            &settings,
+        ))
     }
 
     fn attached(options: Options, servers: Servers) -> Result<Service, String> {
@@ -95,14 +93,17 @@ impl kit::Product for Product {
         // Clients talk to the server that the user named. They do not ask any sentinel.
         let guide = Guide::of(options.topology, 1);
         let access = Arc::new(Access::new(servers.at.clone(), login, guide));
+        let nodes = servers.at.iter().map(|server| server.node.clone());
+        let nodes: Vec<Node> = nodes.collect();
+        let settings = Settings::read(&access, &nodes);
         let others = Others {
             access: Arc::clone(&access),
+            nodes: nodes.clone(),
             space: servers.space.clone(),
         };
-        let nodes = servers.at.iter().map(|server| server.node.clone());
-        let nodes = nodes.collect();
         let others = Attached::new(servers.at, others);
-        Ok(serving(others, access, &options, &servers.space, nodes))
+        let service = serving(others, access, &options, &servers.space, nodes);
+        Ok(explained(service, &settings))
     }
 
     fn variant(options: &Options) -> Option<String> {
@@ -173,4 +174,43 @@ fn serving(
         .serves::<Locks, _, _>(opens!(Locks))
         .promising::<Locks>("fenced")
         .serves::<UniqueIds, _, _>(opens!(UniqueIds))
+}
+
+/// Adds the caveats of the servers' settings, and weakens the guarantees if some clients read from a replica.
+fn explained(service: Service, settings: &Settings) -> Service {
+    let service = settings
+        .caveats()
+        .into_iter()
+        .fold(service, Service::explaining);
+    // Redlock serves only locks.
+    if !settings.replica_reads || service.opening::<Registers>().is_none() {
+        return service;
+    }
+    service
+        .promising::<Registers>("sequential-keys")
+        .promising::<ListAppend>("serializable")
+        .promising::<RwRegister>("serializable")
+        .promising::<Sets>("eventual")
+        .promising::<Counters>("eventual")
+}
+
+#[cfg(test)]
+mod tests {
+    use kit::Product as _;
+    use workloads::Workload as _;
+
+    use super::*;
+
+    #[test]
+    fn reads_from_a_replica_may_be_stale() {
+        let service = Product::service(Options::default(), Vec::new()).expect("valid options");
+        assert_eq!(service.promise(Sets::NAME), Some("linearizable"));
+        let settings = Settings {
+            replica_reads: true,
+            ..Settings::default()
+        };
+        let service = explained(service, &settings);
+        assert_eq!(service.promise(Sets::NAME), Some("eventual"));
+        assert_eq!(service.promise(Counters::NAME), Some("eventual"));
+    }
 }

@@ -10,7 +10,9 @@ use redis::{Cmd, cmd};
 
 use crate::{
     RedisClient,
-    log::{Entries, add},
+    errors::strange,
+    log::{Entries, add, message},
+    stored::optional,
 };
 
 /// The consumer group to which all clients belong.
@@ -39,7 +41,7 @@ impl Queue for RedisClient {
     async fn dequeue(&mut self, queue: &Key) -> Result<Option<i64>, CallError> {
         let name = self.name("queue", queue);
         match self.options.streams {
-            false => self.change(&name, &Cmd::rpop(&name, None)).await,
+            false => optional(&name, self.change(&name, &Cmd::rpop(&name, None)).await?),
             true => self.take(&name).await,
         }
     }
@@ -60,7 +62,7 @@ impl RedisClient {
                 acknowledge.arg(stream).arg(GROUP).arg(id);
                 // Ignore the result, because the client already has the message. At worst, the message is delivered again.
                 let _: Result<i64, _> = self.change(stream, &acknowledge).await;
-                return Ok(fields.first().map(|(_, message)| *message));
+                return message(stream, id, fields).map(Some);
             }
             let mut pending = cmd("XPENDING");
             pending.arg(stream).arg(GROUP);
@@ -109,7 +111,6 @@ impl RedisClient {
         // The length of the answer varies: since Redis 7, it has an extra last element with the IDs of deleted entries.
         let answer: Vec<redis::Value> = self.read(stream, &ask).await?;
         let given = answer.get(1).cloned().unwrap_or(redis::Value::Nil);
-        redis::from_redis_value(given)
-            .map_err(|error| CallError::unsent("bad-value", error.to_string()))
+        redis::from_redis_value(given).map_err(strange)
     }
 }

@@ -12,7 +12,7 @@
 use std::time::{Duration, Instant};
 
 use futures::future::join_all;
-use kit::{CallError, Certainty, Key, Lock, Node, Session};
+use kit::{CORRUPT_VALUE, CallError, Certainty, Key, Lock, Node, Session};
 use redis::{Cmd, aio::MultiplexedConnection, cmd};
 use tokio::time::timeout;
 use workloads::Locks;
@@ -21,6 +21,8 @@ use crate::{
     RedisClient,
     client::Clients,
     connection::Access,
+    errors::of_change,
+    lines::Failure,
     lock::{LEASE, Names, value},
 };
 
@@ -50,18 +52,32 @@ struct One {
 }
 
 impl One {
-    /// Sends a command whose answer is a number. If the server does not answer in time, the next command uses a new connection.
-    async fn ask(&mut self, access: &Access, command: &Cmd) -> Option<i64> {
+    /// Sends a command about `key` whose answer is a number. Returns `None` if there is no such answer in time, and then the next
+    /// command uses a new connection. Fails only if the server holds a corrupt value.
+    async fn ask(
+        &mut self,
+        access: &Access,
+        key: &str,
+        command: &Cmd,
+    ) -> Result<Option<i64>, CallError> {
         let answer = timeout(ANSWER, async {
             let mut connection = match self.connection.take() {
                 Some(connection) => connection,
-                None => access.own(&self.node).await.ok()?,
+                None => access.own(&self.node).await.map_err(Failure::Unsent)?,
             };
-            let answer = command.query_async(&mut connection).await.ok()?;
+            let answer = command.query_async(&mut connection).await;
+            let answer = answer.map_err(Failure::Asked)?;
             self.connection = Some(connection);
-            Some(answer)
+            Ok(answer)
         });
-        answer.await.ok()?
+        match answer
+            .await
+            .map(|answer| answer.map_err(|failure| of_change(key, failure)))
+        {
+            Ok(Ok(answer)) => Ok(Some(answer)),
+            Ok(Err(error)) if error.class == CORRUPT_VALUE => Err(error),
+            Ok(Err(_)) | Err(_) => Ok(None),
+        }
     }
 }
 
@@ -81,11 +97,19 @@ impl Redlock {
     }
 
     /// Sends a command to each server for which `wanted` returns true. Returns each answer with the index of its server.
-    async fn ask(&mut self, command: &Cmd, wanted: impl Fn(usize) -> bool) -> Vec<(usize, i64)> {
+    async fn ask(
+        &mut self,
+        key: &str,
+        command: &Cmd,
+        wanted: impl Fn(usize) -> bool,
+    ) -> Result<Vec<(usize, i64)>, CallError> {
         let access = &*self.clients.access;
         let servers = self.servers.iter_mut().enumerate();
         let asked = servers.filter(|(at, _)| wanted(*at));
-        let asked = asked.map(async |(at, one)| Some((at, one.ask(access, command).await?)));
+        let asked = asked.map(async |(at, one)| {
+            let answer = one.ask(access, key, command).await;
+            answer.map(|answer| Some((at, answer?))).transpose()
+        });
         join_all(asked).await.into_iter().flatten().collect()
     }
 
@@ -127,21 +151,24 @@ impl Lock for Redlock {
     async fn acquire(&mut self, lock: &Key) -> Result<Option<i64>, CallError> {
         let (names, value) = (Names::new(&self.clients.space, lock), value());
         let began = Instant::now();
-        let answers = self.ask(&names.take(&value), |_| true).await;
+        let answers = self
+            .ask(&names.counter, &names.take(&value), |_| true)
+            .await?;
         let given: Vec<_> = answers.iter().filter(|(_, count)| *count > 0).collect();
         let token = given.iter().map(|(_, count)| *count).max().unwrap_or(0);
         if self.is_most(given.len()) {
             let mut raise = cmd("EVAL");
             raise.arg(RAISE).arg(1).arg(&names.counter).arg(token);
             let gave = |at| given.iter().any(|(gave, _)| *gave == at);
-            let raised = self.ask(&raise, gave).await;
+            let raised = self.ask(&names.counter, &raise, gave).await?;
             if self.is_most(raised.len()) && began.elapsed() + DRIFT < LEASE {
                 self.locks.push((lock.clone(), value));
                 return Ok(Some(token));
             }
         }
         // Ask all servers to release the lock, because servers that did not answer may also have granted it.
-        self.ask(&names.give_back(&value), |_| true).await;
+        self.ask(&names.owner, &names.give_back(&value), |_| true)
+            .await?;
         match self.is_most(answers.len()) {
             true => Ok(None),
             false => Err(too_few(Certainty::DidNotHappen)),
@@ -154,7 +181,9 @@ impl Lock for Redlock {
         };
         let (_, value) = self.locks.remove(at);
         let names = Names::new(&self.clients.space, lock);
-        let answers = self.ask(&names.give_back(&value), |_| true).await;
+        let answers = self
+            .ask(&names.owner, &names.give_back(&value), |_| true)
+            .await?;
         if !self.is_most(answers.len()) {
             return Err(too_few(Certainty::MayHaveHappened));
         }

@@ -3,15 +3,20 @@
 use kit::{CallError, Key, Registers};
 use redis::{Cmd, cmd};
 
-use crate::RedisClient;
+use crate::{RedisClient, stored::optional};
 
 /// A Lua script for compare-and-set. It writes the new value only if the key holds the expected value.
-const SWAP: &str = "if redis.call('GET', KEYS[1]) == ARGV[1] then redis.call('SET', KEYS[1], ARGV[2]) return 1 end return 0";
+const SWAP: &str = "local held = redis.call('GET', KEYS[1]) \
+    if held and not tonumber(held) then return {err = 'GARBAGE ' .. held} end \
+    if held == ARGV[1] then redis.call('SET', KEYS[1], ARGV[2]) return 1 end return 0";
 
 impl Registers for RedisClient {
     async fn read(&mut self, key: &Key) -> Result<Option<i64>, CallError> {
         let name = self.name("register", key);
-        RedisClient::read(self, &name, &Cmd::get(&name)).await
+        optional(
+            &name,
+            RedisClient::read(self, &name, &Cmd::get(&name)).await?,
+        )
     }
 
     async fn write(&mut self, key: &Key, value: i64) -> Result<(), CallError> {

@@ -3,7 +3,7 @@
 use kit::{CallError, Key, Set};
 use redis::Cmd;
 
-use crate::RedisClient;
+use crate::{RedisClient, stored::numbers};
 
 impl Set for RedisClient {
     async fn add(&mut self, set: &Key, element: i64) -> Result<(), CallError> {
@@ -13,6 +13,6 @@ impl Set for RedisClient {
 
     async fn elements(&mut self, set: &Key) -> Result<Vec<i64>, CallError> {
         let name = self.name("set", set);
-        self.read(&name, &Cmd::smembers(&name)).await
+        numbers(&name, self.read(&name, &Cmd::smembers(&name)).await?)
     }
 }

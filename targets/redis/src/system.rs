@@ -9,15 +9,15 @@ use std::{
 };
 
 use control::{
-    Cluster, Command, Daemon, Daemons, DataFiles, Error, Node, Password, Primaries, Processes,
-    RemoteExt, System,
+    Cluster, Command, Daemon, Daemons, DataFiles, Digest, Error, Excuse, Node, Password, Primaries,
+    Processes, RemoteExt, Replicas, System,
 };
 use kit::{Login, Server, Tls};
 
 use crate::{
     Options, configuration,
     connection::{Access, Guide},
-    health,
+    digest, health, settings,
     slots::Share,
 };
 
@@ -25,6 +25,9 @@ use crate::{
 pub const PORT: u16 = 6379;
 /// The port at which sentinels tell clients which server is the primary.
 pub const SENTINEL_PORT: u16 = 26379;
+
+/// The prefix of all keys on servers that schism started.
+pub(crate) const SPACE: &str = "schism";
 
 const HOME: &str = "/var/lib/schism-redis";
 const LOG: &str = "/var/log/schism-redis.log";
@@ -198,7 +201,30 @@ impl System for Redis {
     fn await_healthy(&self, cluster: &Cluster, within: Duration) -> Result<(), Error> {
         let (access, servers) = (&self.access, self.nodes.len());
         let look = async |node: &Node| health::look(access, node, servers, self.replicas).await;
-        self.await_that(cluster, within, || self.each(look))
+        // A node that has a problem of its own is named before the nodes that only miss it.
+        self.await_that(cluster, within, || {
+            self.each(async |node| health::answers(access, node).await)?;
+            self.each(async |node| health::follows(access, node).await)?;
+            self.each(&look)
+        })
+    }
+
+    fn replicas(&self) -> Option<&dyn Replicas> {
+        (self.replicas > 0).then_some(self)
+    }
+
+    fn excuses(&self) -> Vec<Excuse> {
+        settings::excuses()
+    }
+
+    fn leads(&self) -> Vec<String> {
+        settings::leads()
+    }
+}
+
+impl Replicas for Redis {
+    fn digests(&self, _: &Cluster) -> Result<Vec<Digest>, Error> {
+        Ok(digest::all(&self.access, &self.nodes, SPACE))
     }
 }
 

@@ -6,7 +6,7 @@ use kit::{CallError, Transactions};
 use redis::{Value, pipe};
 use workloads::{ListAppend, Workload as _};
 
-use crate::RedisClient;
+use crate::{RedisClient, errors::strange, stored::numbers};
 
 impl Transactions for RedisClient {
     async fn txn(&mut self, steps: &[TxnStep]) -> Result<TxnReturn, CallError> {
@@ -26,7 +26,9 @@ impl Transactions for RedisClient {
             };
         }
         let answers: Vec<Value> = self.together(kind, &all).await?;
-        let lists: Vec<Vec<i64>> = answers.iter().map(numbers).collect::<Result<_, _>>()?;
+        let reads = steps.iter().filter(|step| step.op == TxnOp::Read);
+        let read = |(step, answer): (&TxnStep, Value)| seen(&self.name(kind, &step.key), answer);
+        let lists: Vec<Vec<i64>> = reads.zip(answers).map(read).collect::<Result<_, _>>()?;
         Ok(TxnReturn::new(lists.iter().map(|list| match &list[..] {
             [] => Seen::Nothing,
             [value] if !has_lists => Seen::Value(*value),
@@ -36,15 +38,30 @@ impl Transactions for RedisClient {
 }
 
 /// Returns the result of a read: the elements of a list, one value, or nothing.
-fn numbers(answer: &Value) -> Result<Vec<i64>, CallError> {
-    let number = |value: &Value| redis::from_redis_value_ref::<i64>(value).ok();
-    let all = match answer {
-        Value::Nil => Some(Vec::new()),
-        Value::Array(elements) => elements.iter().map(number).collect(),
-        value => number(value).map(|value| vec![value]),
+fn seen(key: &str, answer: Value) -> Result<Vec<i64>, CallError> {
+    let values = match answer {
+        Value::Nil => Vec::new(),
+        Value::Array(elements) => elements,
+        value => vec![value],
     };
-    all.ok_or_else(|| {
-        let why = format!("read {answer:?}, which nobody wrote");
-        CallError::unsent("bad-value", why)
-    })
+    let values = values.into_iter().map(redis::from_redis_value);
+    // The transaction has run, so its writes have happened even if its answer makes no sense.
+    numbers(key, values.collect::<Result<_, _>>().map_err(strange)?)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_transaction_that_reads_garbage_has_still_run() {
+        let list =
+            |last: &str| Value::Array(["1", last].map(|n| Value::BulkString(n.into())).into());
+        assert_eq!(seen("k", list("2")), Ok(vec![1, 2]));
+        assert_eq!(seen("k", Value::Nil), Ok(Vec::new()));
+        assert_eq!(
+            seen("k", list("4x2")),
+            Err(CallError::corrupt("k holds \"4x2\""))
+        );
+    }
 }

@@ -8,7 +8,10 @@ go_apart "$@"
 needs jq nft
 . "$live/cluster.sh"
 
-sed 's|image: .*|image: lab/etcd:1|' "$examples/etcd-pods.yaml" | kubectl create -f -
+# The pods do not run as root, so schism must add a container that does.
+mkdir -m 777 /var/lib/disk-{0,1,2}
+sed -e 's|image: .*|image: lab/etcd:1|' -e 's|^\( *\)shareProcessNamespace.*|&\n\1securityContext: { runAsUser: 1000, runAsNonRoot: true }|' \
+  "$examples/etcd-pods.yaml" | kubectl create -f -
 kubectl rollout status statefulset/etcd --timeout=180s
 
 nodes=(--pods default/app=etcd --debug-image lab/tools:1)
@@ -27,6 +30,15 @@ grep -q 'kill by deleting the pod etcd-' runs/latest/faults.jsonl || fail "the r
 expect 0 PASS run "$live/renewed.yaml" --progress none "${nodes[@]}"
 struck terminate crash-loop kill partition
 orphaned "${nodes[@]}"
+
+# Abort a server during a run. Kubernetes restarts it, and the run must fail all the same.
+before=$(readlink runs/latest)
+(
+  await sh -c '[ "$(readlink runs/latest)" != "$1" ] && [ -s runs/latest/history.jsonl ]' sh "$before"
+  kill -ABRT "$(pgrep -f '^etcd --name=etcd-1 ')"
+) &
+expect 1 crashed run etcd --faults none --time 15s --rate 50/s --progress none "${nodes[@]}"
+grep -q SIGABRT runs/latest/nodes/etcd-1/container.log || fail "the run has not kept the last words of the server"
 
 # Reduce the role to reading pods. schism must then refuse to run, and name the missing permission.
 kubectl --user=lab patch role schism -p '{ "rules": [{ "apiGroups": [""], "resources": ["pods"], "verbs": ["get", "list"] }] }'

@@ -17,18 +17,43 @@ if [ -e "$environment" ]; then
   done <"$environment" || exit 1
   set -- env "$@"
 fi
-setsid nohup "$@" </dev/null >>"$log" 2>&1 8>>"$log" 9<&- &
-pid=$!
-start=$(sed 's/.*) //' "/proc/$pid/stat" 2>/dev/null | cut -d' ' -f20)
-echo "$pid $start" >"$pid_file.new" && mv "$pid_file.new" "$pid_file" || exit 1
+# Only a parent learns how a process ends, so a small shell starts the daemon and waits for it. This shell has its own session and
+# does not hold the log, so it is not part of the daemon's family. It appends the exit status to the pid file through a descriptor,
+# so it cannot create the file again after a kill has removed it. The kernel's count of kills for lack of memory tells these kills
+# from other SIGKILLs.
+rm -f "$pid_file" "$pid_file.new"
+# shellcheck disable=SC2016
+setsid sh -c '
+  starved() { grep "^oom_kill " /proc/vmstat; }
+  before=$(starved) file=$1 log=$2
+  shift 2
+  setsid nohup "$@" >>"$log" 2>&1 8>>"$log" &
+  pid=$!
+  exec >"$file.new"
+  cd /
+  echo "$pid $(sed "s/.*) //" "/proc/$pid/stat" | cut -d" " -f20)" && mv "$file.new" "$file"
+  wait "$pid"
+  status=$?
+  [ $status != 137 ] || [ "$(starved)" = "$before" ] || status="out of memory"
+  echo "$status"
+' schism-parent "$pid_file" "$log" "$@" </dev/null >/dev/null 2>&1 9<&- &
+n=0
+until [ -e "$pid_file" ]; do
+  n=$((n + 1))
+  [ $n -le 1000 ] || { echo "cannot write $pid_file" >&2; exit 1; }
+  sleep 0.01
+done
 sleep 0.1
 find && exit 0
 family STOP
 if left; then
   end
   echo "the server exited right after it started and left other processes behind. The start command must keep the server in the foreground. Its log ends with:" >&2
+  status=1
 else
+  # A shell exits with 126 or 127 if it cannot run the program. Then the machine is at fault, and not the server.
+  case $(sed -n 2p "$pid_file") in 126 | 127) status=1 ;; *) status=86 ;; esac
   echo "the server exited right after it started; its log ends with:" >&2
 fi
 tail -n 5 "$log" >&2
-exit 1
+exit $status

@@ -2,10 +2,10 @@
 #   $1  the command line of kubectl
 #   $2  the command line that lists the pods
 #   $3  the name of the container with the fault injection tools; the name `schism` means that schism adds this container
-#   $4  the image of the tools container; used only when schism adds that container to the pod
+#   $4  the quoted options of `kubectl debug` for the tools container; used only when schism adds that container to the pod
 #   $5  the directory that records the current pod name of each node
 #   $6  the name of the node
-kubectl=$1 list=$2 tools=$3 image=$4 names=$5 node=$6
+kubectl=$1 list=$2 tools=$3 options=$4 names=$5 node=$6
 shift 6
 # A marker file, which records that the node's pod was deleted. `state.sh` reports the pod as ended, and then removes the file.
 ended=$names/ended_$node
@@ -57,12 +57,17 @@ await() {
 # Returns whether the pod has the tools container. If schism added that container, it is lost when the pod is recreated.
 # Scripts that undo a fault can skip a recreated pod: its network namespace is new, and none of its processes was ever paused.
 equipped() { [ "$tools" != schism ] || [ -n "$added" ]; }
+# Adds the tools container to the pod. If the options have `--custom`, kubectl reads the container's own settings from its input.
+add() {
+    echo '{ "securityContext": { "runAsUser": 0, "runAsNonRoot": false } }' |
+        eval "kubectl debug \"\$pod\" $options --profile=netadmin -c schism -- sleep infinity" >/dev/null
+}
 # Makes sure that the pod has the tools. Kubernetes can add a container to a running pod, but cannot remove it again.
 equip() {
     [ "$tools" = schism ] || return 0
     # `kubectl debug` fails if another fault adds the container at the same moment. So after a failure, check whether the
     # container exists anyway.
-    if [ -z "$added" ] && ! kubectl debug "$pod" "--image=$image" --profile=netadmin -c schism -- sleep infinity >/dev/null; then
+    if [ -z "$added" ] && ! add; then
         list
         look "$node" && [ -n "$added" ] || exit 1
     fi

@@ -1,7 +1,7 @@
-# Prints `restarted` if Kubernetes has restarted the container of the system under test. $1 is the number of restarts before the
-# run. If a pod is recreated, its restart count starts again at 0. So a change to 0 does not count as a restart.
+# Prints `restarted` and the ID of the system's container, if Kubernetes has made this container in place of one that ended. $1 is
+# the ID of the container at the start of the run. A recreated pod has a new container too, but its restart count is 0.
 # The functions `list` and `look` come from pods.sh. `list` fetches the state of the pods. `look` finds the pod of the node `$node`,
-# and sets `$restarts` to its current restart count.
+# and sets `$restarts` and `$id`.
 list
 look "$node" || exit 0
-if [ "${restarts:-0}" -gt 0 ] && [ "$restarts" != "$1" ]; then echo restarted; fi
+if [ "${restarts:-0}" -gt 0 ] && [ -n "$id" ] && [ "$id" != "$1" ]; then echo "restarted as $id"; fi

@@ -242,7 +242,11 @@ async fn look(scene: &Scene, worker: &mut Worker) -> Result<Value, Reason> {
         match worker.say((scene.look)()).await {
             Outcome::Ok(seen) => return Ok(seen),
             Outcome::Fail(why) | Outcome::Info(why) if tries == TRIES => return Err(why),
-            Outcome::Fail(why) if why.class() == "strange-answer" => return Err(why),
+            Outcome::Fail(why)
+                if [crate::garbage::STRANGE, kit::CORRUPT_VALUE].contains(&why.class()) =>
+            {
+                return Err(why);
+            }
             Outcome::Fail(_) | Outcome::Info(_) => tries += 1,
         }
         tokio::time::sleep(Duration::from_millis(100)).await;

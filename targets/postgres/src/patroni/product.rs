@@ -3,10 +3,13 @@
 use std::sync::Arc;
 
 use control::Node;
-use kit::Service;
+use kit::{
+    Caveat, Service,
+    caveat::{LOSS, STALENESS},
+};
 use serde::{Deserialize, Serialize};
 
-use crate::{Isolation, Replication, Writes, patroni::Patroni, product};
+use crate::{Isolation, Replication, Writes, caveats, patroni::Patroni, product};
 
 /// The target for PostgreSQL under Patroni.
 #[derive(Debug)]
@@ -62,14 +65,26 @@ impl kit::Product for Product {
         }
         let patroni = Patroni::new(nodes, options.replication)?;
         let access = Arc::clone(&patroni.access);
-        let service = product::serving(patroni, access, &options.of_clients(), "schism");
-        let service = service.with_caveat(
+        let watchdog = Caveat::new(
             "there is no watchdog: a primary that was paused for over 20 s still answers until Patroni notices how much time has passed, as Patroni documents",
         );
-        Ok(match options.replication {
-            Replication::Asynchronous => service.with_caveat(product::ASYNCHRONOUS),
-            Replication::Quorum | Replication::Synchronous => service,
-        })
+        let watchdog = watchdog.explains(STALENESS).after(&["pause", "freeze"]);
+        // Patroni may restart or replace a primary after any kind of fault.
+        let known = match options.replication {
+            Replication::Asynchronous => {
+                vec![watchdog.explains(LOSS), caveats::asynchronous(&["*"])]
+            }
+            Replication::Quorum | Replication::Synchronous => {
+                vec![watchdog, caveats::unacknowledged(&["*"])]
+            }
+        };
+        Ok(product::serving(
+            patroni,
+            access,
+            &options.of_clients(),
+            product::SPACE,
+            known,
+        ))
     }
 
     fn variant(options: &Options) -> Option<String> {

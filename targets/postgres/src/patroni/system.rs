@@ -4,13 +4,20 @@
 use std::{sync::Arc, time::Duration};
 
 use control::{
-    Cluster, Daemon, Daemons, DataFiles, Error, Node, Password, Primaries, Processes, RemoteExt,
-    System,
+    Cluster, Command, Daemon, Daemons, DataFiles, Error, Node, Password, Primaries, Processes,
+    RemoteExt, Replicas, System,
 };
 use kit::{Login, Server, Tls};
 
 use super::configuration::{self, ETCD};
-use crate::{PORT, Postgres, Replication, connection::Access, system};
+use crate::{
+    PORT, Postgres, Replication,
+    connection::Access,
+    health::{self, COUNT_STARVED, Ill},
+    product::SPACE,
+    replicas::Copies,
+    system,
+};
 
 pub(super) const HOME: &str = "/var/lib/schism-patroni";
 const LOG: &str = "/var/log/schism-patroni.log";
@@ -23,7 +30,7 @@ const PEERS: u16 = 2380;
 /// `Postgres::script` prepends definitions to each script in this file: `$user` is the user who runs the servers, and the function
 /// `binaries` sets `$bin` to the directory of PostgreSQL's programs.
 const PREPARE: &str = r#"
-binaries "" && umask 077 && mkdir -p "$1/etcd" && cat >"$1/patroni.yaml" && chown -R "$user" "$1"
+binaries "" && umask 077 && mkdir -p "$1/etcd" && cat >"$1/patroni.yaml" && chown -R "$user" "$1" || exit 1
 "#;
 
 /// A script that runs Patroni and a member of etcd. $1 is the directory of the node, and the other arguments are passed to etcd.
@@ -53,6 +60,7 @@ pub struct Patroni {
     replication: Replication,
     password: Password,
     pub(super) access: Arc<Access>,
+    copies: Copies,
 }
 
 impl Patroni {
@@ -68,8 +76,14 @@ impl Patroni {
             node: node.clone(),
             port: PORT,
         });
+        let access = Arc::new(Access::new(at.collect(), &login, "postgres")?);
         Ok(Self {
-            access: Arc::new(Access::new(at.collect(), &login, "postgres")?),
+            copies: Copies {
+                access: Arc::clone(&access),
+                nodes: nodes.clone(),
+                space: SPACE.to_owned(),
+            },
+            access,
             nodes,
             replication,
             password,
@@ -77,15 +91,16 @@ impl Patroni {
     }
 
     /// Checks that all nodes follow one primary, and that the primary has enough synchronous standbys to acknowledge a commit.
-    fn healthy(&self) -> Result<(), String> {
-        let leader = system::whole(&self.access, &self.nodes)?;
+    fn healthy(&self) -> Result<(), Ill> {
+        let leader = health::whole(system::positions(&self.access, &self.nodes))?;
         let waited = self.replication.standbys(self.nodes.len());
-        let synchronous = system::synchronous(&self.access, &leader)?;
-        match synchronous >= waited {
-            true => Ok(()),
-            false => Err(format!(
-                "{synchronous} of {waited} standbys are synchronous"
+        match system::synchronous(&self.access, &leader) {
+            Ok(synchronous) if synchronous >= waited => Ok(()),
+            Ok(fewer) => Err((
+                leader,
+                format!("{fewer} of {waited} standbys are synchronous"),
             )),
+            Err(why) => Err((leader, why)),
         }
     }
 }
@@ -117,7 +132,8 @@ impl System for Patroni {
         kit::clear(cluster, self, &self.nodes)?;
         cluster.on_all(&self.nodes, |node, remote| {
             let text = configuration::text(node, &self.nodes, self.replication, &self.password);
-            remote.run(&Postgres::script(PREPARE, [HOME.to_owned()]).stdin(text))?;
+            let prepare = Postgres::script(&format!("{PREPARE}{COUNT_STARVED}"), [HOME.to_owned()]);
+            remote.run(&prepare.stdin(text))?;
             remote.run(&Processes::start(self, node))
         })
     }
@@ -131,7 +147,7 @@ impl System for Patroni {
     fn await_healthy(&self, cluster: &Cluster, within: Duration) -> Result<(), Error> {
         let healthy = || self.healthy();
         let runs = || kit::all_run(cluster, self, &self.nodes);
-        kit::await_healthy("Patroni", &self.nodes[0], LOG, within, healthy, runs)
+        health::await_healthy("Patroni", &self.nodes[0], LOG, within, healthy, runs)
     }
 
     fn stop(&self, cluster: &Cluster) -> Result<(), Error> {
@@ -152,6 +168,14 @@ impl System for Patroni {
 
     fn data_files(&self) -> Option<&dyn DataFiles> {
         Some(self)
+    }
+
+    fn replicas(&self) -> Option<&dyn Replicas> {
+        self.copies.several()
+    }
+
+    fn leads(&self) -> Vec<String> {
+        health::leads()
     }
 
     fn log_files(&self, _: &Node) -> Vec<String> {
@@ -187,6 +211,10 @@ impl Daemons for Patroni {
             log: LOG.to_owned(),
             pid_file: PID_FILE.to_owned(),
         }
+    }
+
+    fn replaced(&self, _: &Node) -> Option<Command> {
+        Some(health::replaced(HOME, LOG))
     }
 }
 

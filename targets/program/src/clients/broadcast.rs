@@ -41,7 +41,7 @@ impl Set for Gossip {
     async fn elements(&mut self, _: &Key) -> Result<Vec<i64>, CallError> {
         let answer = self.0.ask(json!({ "type": "read" })).await?;
         let messages = answer.get("messages").and_then(elements);
-        messages.ok_or_else(|| wrong("read", &answer, "a `read_ok` whose `messages` is a list"))
+        messages.ok_or_else(|| wrong("read", &answer, "a `read_ok` whose `messages` is a list"))?
     }
 }
 

@@ -6,8 +6,11 @@ use history::ops::Record;
 use kit::{CallError, Certainty, Key, Log, Session};
 use serde_json::{Map, Value, json};
 
-use super::integer;
-use crate::client::{Client, wrong};
+use super::{integer, stored};
+use crate::{
+    client::{Client, wrong},
+    message::Body,
+};
 
 /// A client that remembers its position in each log.
 #[derive(Debug)]
@@ -78,10 +81,7 @@ impl Log for Consumer {
         let from = from.map(|log| (log, self.next.get(log).copied().unwrap_or(0)));
         let poll = json!({ "type": "poll", "offsets": by_log(from) });
         let answer = self.client.ask(poll).await?;
-        let Some(polled) = answer.get("msgs").and_then(|msgs| self.polled(msgs)) else {
-            let whole = "a `poll_ok` whose `msgs` has a list of [offset, message] for each key";
-            return Err(wrong("poll", &answer, whole));
-        };
+        let polled = self.polled(&answer)?;
         for (log, records) in &polled {
             if let Some(offset) = records.last().and_then(|last| last.offset) {
                 self.next.insert(log.clone(), offset + 1);
@@ -94,25 +94,35 @@ impl Log for Consumer {
 
 impl Consumer {
     /// Parses the messages that a poll returned for this client's logs. Empty logs are left out.
-    fn polled(&self, msgs: &Value) -> Option<Vec<(Key, Vec<Record>)>> {
-        let msgs = msgs.as_object()?;
-        let of = |log: &Key| -> Option<(Key, Vec<Record>)> {
+    fn polled(&self, answer: &Body) -> Result<Vec<(Key, Vec<Record>)>, CallError> {
+        let malformed = || {
+            let whole = "a `poll_ok` whose `msgs` has a list of [offset, message] for each key";
+            wrong("poll", answer, whole)
+        };
+        let msgs = answer
+            .get("msgs")
+            .and_then(Value::as_object)
+            .ok_or_else(malformed)?;
+        let mut polled = Vec::new();
+        for log in &self.assigned {
             let Some(all) = msgs.get(&log.to_string()) else {
-                return Some((log.clone(), Vec::new()));
+                continue;
             };
             let record = |pair: &Value| {
-                Some(Record {
-                    offset: Some(integer(pair.get(0)?)?),
-                    value: integer(pair.get(1)?)?,
+                let offset = pair.get(0).and_then(integer).ok_or_else(malformed)?;
+                let message = pair.get(1).ok_or_else(malformed)?;
+                Ok(Record {
+                    offset: Some(offset),
+                    value: stored(message, format_args!("offset {offset} of log {log}"))?,
                 })
             };
-            let records = all.as_array()?.iter().map(record);
-            Some((log.clone(), records.collect::<Option<_>>()?))
-        };
-        let all: Option<Vec<_>> = self.assigned.iter().map(of).collect();
-        let mut all = all?;
-        all.retain(|(_, records)| !records.is_empty());
-        Some(all)
+            let records = all.as_array().ok_or_else(malformed)?.iter().map(record);
+            let records = records.collect::<Result<Vec<_>, CallError>>()?;
+            if !records.is_empty() {
+                polled.push((log.clone(), records));
+            }
+        }
+        Ok(polled)
     }
 }
 

@@ -6,10 +6,14 @@ mod one_object;
 mod registers;
 mod transactions;
 
+use std::fmt::Display;
+
 use history::Key;
+use kit::CallError;
 use serde_json::Value;
 
 pub(crate) use self::{broadcast::Gossip, kafka::Consumer};
+use crate::message::quoted;
 
 /// Returns a key as JSON: a number or a string.
 fn json_of(key: &Key) -> Value {
@@ -25,16 +29,58 @@ fn integer(value: &Value) -> Option<i64> {
     value.as_i64().or_else(|| value.as_f64().and_then(whole))
 }
 
-/// Converts a JSON array to a list of integers.
-fn integers(value: &Value) -> Option<Vec<i64>> {
-    value.as_array()?.iter().map(integer).collect()
+/// Converts a value that clients have stored. They store only integers, so anything else is corrupt. `of` names the value's place.
+fn stored(value: &Value, of: impl Display) -> Result<i64, CallError> {
+    let corrupt = || CallError::corrupt(format!("{of} holds {}", shown(value)));
+    integer(value).ok_or_else(corrupt)
+}
+
+/// Returns a value for a message.
+fn shown(value: &Value) -> String {
+    match value {
+        Value::String(text) => quoted(text),
+        other => quoted(&other.to_string()),
+    }
+}
+
+/// Converts a list of values that clients have stored.
+fn all_stored(list: &[Value], of: impl Display) -> Result<Vec<i64>, CallError> {
+    list.iter().map(|value| stored(value, &of)).collect()
 }
 
 /// Returns the elements of a set, sorted and without duplicates. The protocol sends a set as a list that may be unsorted and may
-/// contain duplicates.
-fn elements(value: &Value) -> Option<Vec<i64>> {
-    let mut all = integers(value)?;
-    all.sort_unstable();
-    all.dedup();
-    Some(all)
+/// contain duplicates. Returns `None` if the answer does not have this form.
+fn elements(value: &Value) -> Option<Result<Vec<i64>, CallError>> {
+    let all = match value {
+        Value::Array(list) => all_stored(list, "the set"),
+        Value::String(_) => Err(CallError::corrupt(format!("the set is {}", shown(value)))),
+        _ => return None,
+    };
+    Some(all.map(|mut all| {
+        all.sort_unstable();
+        all.dedup();
+        all
+    }))
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn a_stored_value_that_is_no_integer_is_corrupt() {
+        assert_eq!(elements(&json!([3.0, 1, 3])), Some(Ok(vec![1, 3])));
+        assert_eq!(elements(&json!(null)), None);
+        for garbage in [json!([1, "4x2"]), json!([1.5]), json!([null]), json!("4x2")] {
+            let error = elements(&garbage).unwrap().unwrap_err();
+            assert_eq!(error.class, kit::CORRUPT_VALUE, "{garbage}");
+        }
+        let text = stored(&json!("4x2"), "key 7").unwrap_err().text;
+        assert!(
+            text.starts_with("key 7 holds ") && text.contains("4x2"),
+            "{text}"
+        );
+    }
 }

@@ -4,7 +4,7 @@
 use kit::{CallError, Counter, Echo, Key, Set, UniqueIds};
 use serde_json::{Value, json};
 
-use super::{elements, integer};
+use super::{elements, stored};
 use crate::client::{Client, wrong};
 
 impl Echo for Client {
@@ -45,7 +45,7 @@ impl Set for Client {
     async fn elements(&mut self, _: &Key) -> Result<Vec<i64>, CallError> {
         let answer = self.ask(json!({ "type": "read" })).await?;
         let value = answer.get("value").and_then(elements);
-        value.ok_or_else(|| wrong("read", &answer, "a `read_ok` whose `value` is a list"))
+        value.ok_or_else(|| wrong("read", &answer, "a `read_ok` whose `value` is a list"))?
     }
 }
 
@@ -59,7 +59,10 @@ impl Counter for Client {
 
     async fn sum(&mut self, _: &Key) -> Result<i64, CallError> {
         let answer = self.ask(json!({ "type": "read" })).await?;
-        let value = answer.get("value").and_then(integer);
-        value.ok_or_else(|| wrong("read", &answer, "a `read_ok` whose `value` is a number"))
+        let value = answer
+            .get("value")
+            .filter(|value| !value.is_null() && !value.is_object());
+        let value = value.map(|value| stored(value, "the counter"));
+        value.ok_or_else(|| wrong("read", &answer, "a `read_ok` whose `value` is a number"))?
     }
 }

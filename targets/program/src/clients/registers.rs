@@ -3,7 +3,7 @@
 use kit::{CallError, Key, Registers};
 use serde_json::json;
 
-use super::{integer, json_of};
+use super::{json_of, stored};
 use crate::client::{ABSENT, Client, MISMATCH, wrong};
 
 impl Registers for Client {
@@ -17,10 +17,8 @@ impl Registers for Client {
         };
         match answer.get("value") {
             Some(serde_json::Value::Null) => Ok(None),
-            value => match value.and_then(integer) {
-                Some(value) => Ok(Some(value)),
-                None => Err(wrong("read", &answer, "a `read_ok` with a `value`")),
-            },
+            Some(value) => stored(value, format_args!("key {key}")).map(Some),
+            None => Err(wrong("read", &answer, "a `read_ok` with a `value`")),
         }
     }
 

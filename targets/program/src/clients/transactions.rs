@@ -1,10 +1,10 @@
 //! The client for the workloads `txn-list-append` and `txn-rw-register`. Each request is one transaction: a list of steps such
 //! as `["r", 1, null]`.
 
-use kit::{CallError, Seen, Transactions, TxnOp, TxnReturn, TxnStep};
+use kit::{CallError, Key, Seen, Transactions, TxnOp, TxnReturn, TxnStep};
 use serde_json::{Value, json};
 
-use super::{integer, integers, json_of};
+use super::{all_stored, json_of, stored};
 use crate::client::{Client, wrong};
 
 /// The value that a step of a transaction read, according to the answer.
@@ -33,13 +33,14 @@ impl Transactions for Client {
                 let reads = steps.iter().zip(done);
                 let reads = reads.filter(|(step, _)| step.op == TxnOp::Read);
                 reads
-                    .map(|(_, done)| seen(done))
+                    .map(|(step, done)| Some(seen(&step.key, done.get(2)?)))
                     .collect::<Option<Vec<_>>>()
             });
         let Some(read) = read else {
             let same = "a `txn_ok` whose `txn` has the same steps, with the values that were read";
             return Err(wrong("txn", &answer, same));
         };
+        let read = read.into_iter().collect::<Result<Vec<_>, _>>()?;
         Ok(TxnReturn::new(read.iter().map(|read| match read {
             Read::Nothing => Seen::Nothing,
             Read::Value(value) => Seen::Value(*value),
@@ -48,10 +49,10 @@ impl Transactions for Client {
     }
 }
 
-fn seen(step: &Value) -> Option<Read> {
-    match step.get(2)? {
-        Value::Null => Some(Read::Nothing),
-        list @ Value::Array(_) => integers(list).map(Read::List),
-        value => integer(value).map(Read::Value),
+fn seen(key: &Key, value: &Value) -> Result<Read, CallError> {
+    match value {
+        Value::Null => Ok(Read::Nothing),
+        Value::Array(list) => all_stored(list, format_args!("key {key}")).map(Read::List),
+        value => stored(value, format_args!("key {key}")).map(Read::Value),
     }
 }

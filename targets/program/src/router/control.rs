@@ -72,6 +72,11 @@ impl Router {
                 }
                 .into())
             }
+            ("ending", []) => {
+                self.notice_end(node);
+                Ok(self.members[node].ending.clone().into())
+            }
+            ("ready", []) => Ok(self.members[node].is_ready().into()),
             ("cut", [fault, from @ ..]) => {
                 let from = from.iter().map(|from| (*from).to_owned());
                 self.network.cut(fault, name, from);

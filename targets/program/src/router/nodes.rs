@@ -11,7 +11,7 @@ use crate::{
     layout::node_dir,
     message::{Message, quoted, text_of},
     network::CLIENTS,
-    process::{Process, STDERR, State},
+    process::{Process, STDERR, State, ending},
 };
 
 /// The number of lines that the router quotes from the end of a program's standard error when the program ends.
@@ -24,6 +24,8 @@ pub(super) struct Member {
     /// The number of times that the node's program has been started.
     pub(super) life: u32,
     stage: Stage,
+    /// How the last process ended, in the words of [`ending`]. It is `None` while a process runs.
+    pub(super) ending: Option<String>,
 }
 
 #[derive(Debug)]
@@ -44,6 +46,7 @@ impl Member {
             name: name.to_owned(),
             life: 0,
             stage: Stage::Off(None),
+            ending: None,
         }
     }
 
@@ -85,11 +88,9 @@ impl Member {
 impl Router {
     /// Starts the program of a node, unless it is already running.
     pub(super) fn start(&mut self, node: usize) -> io::Result<()> {
-        match self.members[node].process().map(Process::state) {
-            None => {}
-            // The process was just killed, but the router has not handled the event of its end yet.
-            Some(State::Gone) => self.ended(node),
-            Some(State::Running | State::Paused) => return Ok(()),
+        self.notice_end(node);
+        if self.members[node].process().is_some() {
+            return Ok(());
         }
         let life = self.members[node].life + 1;
         let home = node_dir(&self.dir, &self.layout.nodes[node]);
@@ -97,6 +98,7 @@ impl Router {
         let process = Process::start(program, &home, (node, life), &self.events)?;
         let member = &mut self.members[node];
         member.life = life;
+        member.ending = None;
         member.stage = Stage::Asked(process, "init");
         let asked = json!({
             "type": "init", "msg_id": 1, "node_id": self.layout.nodes[node], "node_ids": self.layout.nodes,
@@ -166,12 +168,21 @@ impl Router {
         }
     }
 
+    /// Handles the exit of a node's program if the program has just ended, and the event of its end has not arrived yet.
+    pub(super) fn notice_end(&mut self, node: usize) {
+        if self.members[node].process().map(Process::state) == Some(State::Gone) {
+            self.ended(node);
+        }
+    }
+
     /// Handles the exit of a node's program. Sends an error to each client that is waiting for an answer from the node.
     pub(super) fn ended(&mut self, node: usize) {
         let Some(process) = self.members[node].take(None) else {
             return;
         };
+        let starved = process.starved;
         let status = process.bury();
+        self.members[node].ending = status.as_ref().ok().map(|status| ending(*status, starved));
         let name = self.members[node].name.clone();
         let how = status.map_or_else(|e| e.to_string(), |status| status.to_string());
         let words = last_words(&node_dir(&self.dir, &name));

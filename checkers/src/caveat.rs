@@ -1,0 +1,198 @@
+//! Caveats: documented behaviour of a system that can explain a finding. A report shows a caveat only beside the findings that it
+//! can explain in that run: the anomaly, the faults and the version must all match.
+
+use history::fault::FaultSpan;
+use serde::{Deserialize, Serialize};
+
+use crate::Finding;
+
+/// The findings that appear when a system forgets or rolls back writes.
+pub const LOSS: &[&str] = &[
+    "lost-write",
+    "lost-element",
+    "lost-message",
+    "lost-row",
+    "lost-record",
+    "lost-update",
+    "forgotten-message",
+    "missing-message",
+    "decision-forgotten",
+    "stale-read",
+    "versions-behind",
+    "non-monotonic-read",
+    "own-write-missed",
+    "reads-went-back",
+    "forked-cas",
+    "not-linearizable",
+    "non-linearizable",
+    "incomparable-reads",
+    "causal-reverse",
+    "counter-too-low",
+    "duplicate-id",
+    "duplicate-delivery",
+    "duplicate-message",
+    "inconsistent-offsets",
+    "poll-skip",
+    "int-poll-skip",
+    "nonmonotonic-poll",
+    "int-nonmonotonic-poll",
+    "nonmonotonic-send",
+    "int-nonmonotonic-send",
+    "two-owners",
+    "two-writers",
+    "fencing-token-reused",
+    "fencing-token-backwards",
+    "missing-account",
+    "predicate-write-skew",
+    "long-fork",
+    "incompatible-order",
+    "G0*",
+    "G1c*",
+    "G-single*",
+    "G-nonadjacent*",
+    "G2-item*",
+    "snapshot-order*",
+    "serial-order*",
+];
+
+/// The findings that appear when reads see an older state of a single order of writes, as on a replica that lags.
+pub const STALENESS: &[&str] = &[
+    "stale-read",
+    "versions-behind",
+    "non-monotonic-read",
+    "own-write-missed",
+    "reads-went-back",
+    "not-linearizable",
+    "non-linearizable",
+    "counter-too-low",
+    "session-past-missed",
+    "session-view-order",
+    "G-single-session",
+    "G-single-realtime",
+    "G-nonadjacent-session",
+    "G-nonadjacent-realtime",
+    "G2-item-session",
+    "G2-item-realtime",
+    "snapshot-order-session",
+    "snapshot-order-realtime",
+    "serial-order-session",
+    "serial-order-realtime",
+];
+
+/// The findings that appear when a system does something twice.
+pub const DUPLICATES: &[&str] = &[
+    "duplicate-delivery",
+    "duplicate-message",
+    "duplicate-element",
+    "duplicate-elements",
+    "doubled-record",
+    "counter-too-high",
+];
+
+/// The findings that appear when a node refuses to run or to serve.
+pub const OUTAGE: &[&str] = &["crashed", "no-restart", "no-recovery"];
+
+/// The kinds of fault that lose data which a process has written but not synced.
+pub const POWER_FAILURES: &[&str] = &["lose-unsynced", "power"];
+
+/// The kinds of fault that end a process without warning, so that the contents of its memory are lost.
+pub const CRASHES: &[&str] = &["kill", "crash-loop", "lose-unsynced", "power"];
+
+/// Documented behaviour that the reader of a report must know before blaming the system. A condition that is empty always holds.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+pub struct Caveat {
+    /// The behaviour, in words.
+    pub text: String,
+    /// The codes of the findings that the behaviour can cause. A final `*` stands for any ending.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub explains: Vec<String>,
+    /// The kinds of fault that bring the behaviour about. One of them must have been injected before the finding ended. The
+    /// entry `*` stands for any kind.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub after: Vec<String>,
+    /// The first version that has the behaviour, such as `2.10`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub since: Option<String>,
+    /// The first version that no longer has the behaviour.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub before: Option<String>,
+}
+
+impl Caveat {
+    /// Returns a caveat without conditions.
+    pub fn new(text: impl Into<String>) -> Self {
+        Self {
+            text: text.into(),
+            ..Self::default()
+        }
+    }
+
+    /// Adds findings that the caveat explains, such as [`LOSS`].
+    #[must_use]
+    pub fn explains(mut self, codes: &[&str]) -> Self {
+        self.explains.extend(codes.iter().map(|&code| code.into()));
+        self
+    }
+
+    /// Adds kinds of fault that bring the behaviour about, such as [`POWER_FAILURES`].
+    #[must_use]
+    pub fn after(mut self, faults: &[&str]) -> Self {
+        self.after.extend(faults.iter().map(|&kind| kind.into()));
+        self
+    }
+
+    /// Limits the caveat to this version and later ones.
+    #[must_use]
+    pub fn since(mut self, version: &str) -> Self {
+        self.since = Some(version.to_owned());
+        self
+    }
+
+    /// Limits the caveat to versions before this one.
+    #[must_use]
+    pub fn before(mut self, version: &str) -> Self {
+        self.before = Some(version.to_owned());
+        self
+    }
+
+    /// Returns whether the caveat can explain a finding of a run with these faults. `version` is the version as the system
+    /// reports it. A caveat for certain versions does not apply if the version is unknown.
+    pub fn applies(&self, finding: &Finding, faults: &[FaultSpan], version: Option<&str>) -> bool {
+        let explains = match self.explains.is_empty() {
+            // Documented weaknesses are about what clients see. They explain a broken node only if they say so.
+            true => !crate::health::CODES.contains(&finding.code.as_str()),
+            false => listed(&self.explains, &finding.code),
+        };
+        let struck = |fault: &FaultSpan| {
+            fault.overlaps(history::Nanos(0), finding.until) && listed(&self.after, &fault.kind)
+        };
+        let running = version.and_then(numbers);
+        let compared = |limit: &Option<String>, holds: fn(&[u64], &[u64]) -> bool| {
+            limit.as_deref().is_none_or(|limit| {
+                let both = running.as_ref().zip(numbers(limit));
+                both.is_some_and(|(running, limit)| holds(running, &limit))
+            })
+        };
+        explains
+            && (self.after.is_empty() || faults.iter().any(struck))
+            && compared(&self.since, |running, limit| running >= limit)
+            && compared(&self.before, |running, limit| running < limit)
+    }
+}
+
+/// Returns whether a list has the word. An entry that ends with `*` stands for every word that begins like it.
+fn listed(list: &[String], word: &str) -> bool {
+    list.iter().any(|entry| match entry.strip_suffix('*') {
+        Some(beginning) => word.starts_with(beginning),
+        None => entry == word,
+    })
+}
+
+/// Returns the first dotted number in a text: `[2, 10, 4]` for `nats-server: v2.10.4`. A text that is one number counts, too.
+fn numbers(text: &str) -> Option<Vec<u64>> {
+    let words = text.split(|c: char| !c.is_ascii_digit() && c != '.');
+    let mut words = words.map(|word| word.trim_matches('.'));
+    let dotted = words.find(|word| word.contains('.')).unwrap_or(text);
+    dotted.split('.').map(|part| part.parse().ok()).collect()
+}

@@ -1,0 +1,88 @@
+//! What a target tells schism about the health of its nodes: how to compare their copies of the data, and which failures are
+//! part of the system's design.
+
+use serde::{Deserialize, Serialize};
+
+use crate::{Cluster, Error};
+
+/// The exit status of [`Processes::start`](crate::Processes::start) if the process was started and then ended by itself. Any
+/// other failure of the command counts as a problem of schism or of the machine.
+pub const ENDED_AT_ONCE: i32 = 86;
+
+/// The capability to compare the copies of the data that the nodes hold.
+pub trait Replicas: Send + Sync {
+    /// Returns a digest of each node's own copy. Schism calls this method after the final reads, when no client writes, and
+    /// repeats it until the nodes are at the same position. A node that holds no copy, or that does not answer, is left out.
+    fn digests(&self, cluster: &Cluster) -> Result<Vec<Digest>, Error>;
+}
+
+/// A summary of one node's copy of some data. In a correct system, two nodes with the same `of` and the same `position` have
+/// the same `digest`. Nodes at different positions are never compared.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Digest {
+    /// The name of the node.
+    pub node: String,
+    /// The data, in words: `the key space`, `stream orders`.
+    pub of: String,
+    /// How far the node has applied the replicated log, in words: `raft index 5120`.
+    pub position: String,
+    /// The contents at this position, in one short line: `revision 4800, hash 3391820212`.
+    pub digest: String,
+}
+
+/// A failure of a node that can be correct behaviour.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Excused {
+    /// The process ends. Without an excuse, this is the finding `crashed`.
+    Exit,
+    /// The node does not start or does not serve until an operator helps. Without an excuse, this is the finding `no-restart`
+    /// or `no-recovery`.
+    Outage,
+    /// The node's copy differs from the others. Without an excuse, this is the finding `diverged`.
+    Divergence,
+}
+
+/// A failure that the system's makers document as intended, such as a server that ends when it loses its session.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Excuse {
+    /// The failure.
+    pub covers: Excused,
+    /// The kinds of fault that can cause the failure, on any node. An exit must happen during such a fault, or within the
+    /// system's recovery time after it. For other failures, the fault may have been at any earlier time. If the list is empty,
+    /// no fault is needed.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub after: Vec<String>,
+    /// A regular expression that must match one of the last lines of the node's log, or the answer of its health check.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub says: Option<String>,
+    /// Why the failure is correct, as a clause: `a NameNode ends when it cannot reach a majority of its journal nodes`.
+    pub why: String,
+}
+
+impl Excuse {
+    /// Returns an excuse without conditions.
+    pub fn new(covers: Excused, why: impl Into<String>) -> Self {
+        Self {
+            covers,
+            after: Vec::new(),
+            says: None,
+            why: why.into(),
+        }
+    }
+
+    /// Limits the excuse to runs with one of these kinds of fault.
+    #[must_use]
+    pub fn after(mut self, faults: &[&str]) -> Self {
+        self.after.extend(faults.iter().map(|&kind| kind.into()));
+        self
+    }
+
+    /// Limits the excuse to nodes whose last words match a regular expression.
+    #[must_use]
+    pub fn saying(mut self, pattern: impl Into<String>) -> Self {
+        self.says = Some(pattern.into());
+        self
+    }
+}

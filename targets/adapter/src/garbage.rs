@@ -1,0 +1,104 @@
+//! Decides why a successful answer cannot be read. Either the database holds a value that no client could have written, which
+//! fails the run, or the answer is not a stored value at all, which only fails the call.
+
+use history::{Outcome, Reason};
+use serde::Deserialize;
+use serde_json::{Value, json};
+
+use crate::call::Call;
+
+/// The error class for an answer that cannot be read, and that is not known to be a stored value.
+pub(crate) const STRANGE: &str = "strange-answer";
+/// The functions that return values which clients have stored.
+const STORED: [&str; 8] = [
+    "read",
+    "strong-read",
+    "txn",
+    "dequeue",
+    "drain",
+    "poll",
+    "learn",
+    "propose",
+];
+/// The maximum number of characters of a value that are quoted.
+const QUOTED: usize = 200;
+
+/// What it means if a successful answer cannot be read. This is the key `unreadable` of a request.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub(crate) enum Unreadable {
+    /// The form of the answer decides; see [`is_in`].
+    #[default]
+    Auto,
+    /// The stored value is corrupt.
+    Corrupt,
+    /// The answer says nothing about the stored value.
+    Strange,
+}
+
+/// Returns whether an answer has the form that the call expects, but with garbage in place of a stored value. `reads` says
+/// whether the workload can read an answer. An answer of another form is more likely a mistake in the adapter than in the database.
+pub(crate) fn is_in(answer: &Value, call: &Call, reads: impl Fn(&Value) -> bool) -> bool {
+    let fits = |sound: Value| {
+        let mut found = false;
+        let mended = mend(answer, call, &sound, &mut found);
+        found && reads(&mended)
+    };
+    STORED.contains(&call.f) && [json!(0), json!([])].into_iter().any(fits)
+}
+
+/// Replaces all garbage in a value with `sound`, and sets `found` if there was any.
+fn mend(value: &Value, call: &Call, sound: &Value, found: &mut bool) -> Value {
+    let is_garbage = match value {
+        Value::Array(list) => return list.iter().map(|v| mend(v, call, sound, found)).collect(),
+        Value::Object(map) => {
+            let members = map.iter();
+            return members
+                .map(|(name, v)| (name.clone(), mend(v, call, sound, found)))
+                .collect();
+        }
+        Value::Number(n) => !n.is_i64() && n.as_f64().is_some_and(|n| !is_integer(n)),
+        // An answer may repeat words of the call, such as the names of the steps of a transaction.
+        Value::String(_) if occurs(value, &call.value) => false,
+        // A text that is JSON itself was encoded once too often.
+        Value::String(text) => match serde_json::from_str::<Value>(text) {
+            Ok(inner) => return mend(&inner, call, sound, found),
+            Err(_) => true,
+        },
+        Value::Null | Value::Bool(_) => false,
+    };
+    *found |= is_garbage;
+    match is_garbage {
+        true => sound.clone(),
+        false => value.clone(),
+    }
+}
+
+/// Returns whether a number such as `3.0` stands for an integer that a client could have written.
+fn is_integer(n: f64) -> bool {
+    n.fract() == 0.0 && n.abs() < i64::MAX as f64
+}
+
+fn occurs(word: &Value, within: &Value) -> bool {
+    match within {
+        Value::Array(list) => list.iter().any(|part| occurs(word, part)),
+        other => other == word,
+    }
+}
+
+/// Returns the outcome of a call that met a corrupt value. `said` is the value, or the database's words about it.
+pub(crate) fn corrupt<R>(call: &Call, said: &str) -> Outcome<R> {
+    let key = call.key.as_ref();
+    let of = key.map(|key| format!(" of key {key}")).unwrap_or_default();
+    let mut quoted: String = said.chars().take(QUOTED).collect();
+    if quoted.len() < said.len() {
+        quoted.push('…');
+    }
+    let text = format!("{}{of}: {quoted}", call.f);
+    call.without_result(Reason::with_detail(kit::CORRUPT_VALUE, &text))
+}
+
+/// Returns the outcome of a call whose answer makes no sense.
+pub(crate) fn strange<R>(call: &Call, why: &str) -> Outcome<R> {
+    call.without_result(Reason::with_detail(STRANGE, why))
+}

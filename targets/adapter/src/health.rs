@@ -1,0 +1,200 @@
+//! The keys of an adapter's file that help schism to judge the nodes themselves, and not only the answers to calls.
+//!
+//! ```yaml
+//! recovers_within: 30s
+//! leads: ["checksum mismatch"]
+//! excuses:
+//!   - { covers: exit, after: [partition], says: lost the lease, why: a leader ends when it loses its lease }
+//! digest: mydb digest --at {address}:{port}
+//! ```
+
+use std::time::Duration;
+
+use control::{Command, Digest, Error, Excuse, Node, Output};
+use regex::Regex;
+use serde::Deserialize;
+use serde_json::json;
+
+use crate::{Words, file::bracketed, template::Template};
+
+/// The time limit for the digest command.
+const DIGESTING: Duration = Duration::from_secs(20);
+
+/// What an adapter's file says about the health of the nodes.
+#[derive(Debug, Clone)]
+pub(crate) struct Health {
+    pub(crate) recovers_within: Duration,
+    pub(crate) leads: Vec<String>,
+    pub(crate) excuses: Vec<Excuse>,
+    pub(crate) digest: Option<DigestCommand>,
+}
+
+/// A regular expression that is known to be valid.
+#[derive(Deserialize)]
+#[serde(try_from = "String")]
+pub(crate) struct Pattern(pub(crate) String);
+
+impl TryFrom<String> for Pattern {
+    type Error = String;
+    fn try_from(text: String) -> Result<Self, String> {
+        match Regex::new(&text) {
+            Ok(pattern) if pattern.is_match("") => Err(format!(
+                "the pattern {text:?} matches an empty line; name words that the line must have"
+            )),
+            Ok(_) => Ok(Self(text)),
+            Err(e) => {
+                // The error draws the pattern on several lines. Its last line says what is wrong.
+                let drawn = e.to_string();
+                let why = drawn.lines().last().unwrap_or_default();
+                let why = why.trim_start_matches("error: ");
+                Err(format!(
+                    "{text:?} is not a valid regular expression: {why}; to match a sign such as ( or [ itself, put \\ before it"
+                ))
+            }
+        }
+    }
+}
+
+/// An excuse whose pattern is known to be valid.
+#[derive(Deserialize)]
+#[serde(try_from = "Excuse")]
+pub(crate) struct Checked(pub(crate) Excuse);
+
+impl TryFrom<Excuse> for Checked {
+    type Error = String;
+    fn try_from(excuse: Excuse) -> Result<Self, String> {
+        if let Some(says) = &excuse.says {
+            Pattern::try_from(says.clone()).map_err(|why| format!("`says`: {why}"))?;
+        }
+        Ok(Self(excuse))
+    }
+}
+
+/// The command that prints the position and the digest of a node's copy of the data.
+#[derive(Debug, Clone, Deserialize)]
+#[serde(try_from = "Words")]
+pub(crate) struct DigestCommand(Vec<Template>);
+
+impl TryFrom<Words> for DigestCommand {
+    type Error = String;
+    fn try_from(words: Words) -> Result<Self, String> {
+        let word =
+            |word: &String| Template::parse(word, &["node", "address", "port", "peer", "data"]);
+        words.0.iter().map(word).collect::<Result<_, _>>().map(Self)
+    }
+}
+
+impl DigestCommand {
+    /// Returns whether the command contains the placeholder `{data}`, which only a node that schism started has.
+    pub(crate) fn needs_data(&self) -> bool {
+        self.0.iter().any(|word| word.has("data"))
+    }
+
+    /// Returns the command for a node that serves at `port` and keeps its data in `data`. It runs in the directory `within`.
+    pub(crate) fn of(&self, node: &Node, port: u16, data: &str, within: &str) -> Command {
+        let places = [
+            ("node", json!(node.name)),
+            ("address", json!(bracketed(&node.address))),
+            ("port", json!(port)),
+            ("peer", json!(port.wrapping_add(1))),
+            ("data", json!(data)),
+        ];
+        let words = self.0.iter().map(|word| word.text(&places));
+        let args = std::iter::once(within.to_owned()).chain(words);
+        Command::script(r#"cd "$1" && shift && exec "$@""#, args)
+            .idempotent()
+            .deadline(DIGESTING)
+    }
+}
+
+/// Collects the digests from the results of the command on each node. A node on which the command failed is left out. If it failed
+/// on every node, the command itself is probably wrong, so the error is returned.
+pub(crate) fn digests(
+    nodes: &[Node],
+    each: Vec<Result<Output, Error>>,
+) -> Result<Vec<Digest>, Error> {
+    if each.iter().all(Result::is_err) {
+        return each
+            .into_iter()
+            .find_map(Result::err)
+            .map_or(Ok(Vec::new()), Err);
+    }
+    let mut all = Vec::new();
+    for (node, output) in nodes.iter().zip(each) {
+        let text = output.map(|output| output.text()).unwrap_or_default();
+        for line in text.lines().filter(|line| !line.trim().is_empty()) {
+            all.push(digest(node, line)?);
+        }
+    }
+    Ok(all)
+}
+
+fn digest(node: &Node, line: &str) -> Result<Digest, Error> {
+    let (of, position, digest) = match line.split_whitespace().collect::<Vec<_>>()[..] {
+        [position, digest] => ("the data", position, digest),
+        [of, position, digest] => (of, position, digest),
+        _ => {
+            return Err(Error::Io {
+                node: node.name.clone(),
+                what: "the adapter's `digest` command".to_owned(),
+                reason: format!(
+                    "each line must be POSITION DIGEST or NAME POSITION DIGEST, but it printed {line:?}"
+                ),
+            });
+        }
+    };
+    Ok(Digest {
+        node: node.name.clone(),
+        of: of.to_owned(),
+        position: format!("position {position}"),
+        digest: digest.to_owned(),
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Collects the digests of nodes that printed these texts. `None` stands for a command that failed.
+    fn collected(printed: &[Option<&str>]) -> Result<Vec<String>, String> {
+        let node = |n| Node::new(format!("n{n}"), "127.0.0.1");
+        let nodes: Vec<Node> = (1..=printed.len()).map(node).collect();
+        let each = printed.iter().map(|text| match text {
+            Some(text) => Ok(Output {
+                stdout: text.as_bytes().to_vec(),
+                ..Output::default()
+            }),
+            None => Err(Error::Io {
+                node: "n1".to_owned(),
+                what: "mydb".to_owned(),
+                reason: "not found".to_owned(),
+            }),
+        });
+        let all = digests(&nodes, each.collect()).map_err(|e| e.to_string())?;
+        let line = |d: &Digest| format!("{}, {}, {}, {}", d.node, d.of, d.position, d.digest);
+        Ok(all.iter().map(line).collect())
+    }
+
+    #[test]
+    fn a_node_that_fails_or_prints_nothing_is_left_out() {
+        let printed = [
+            Some("7 ab\n"),
+            None,
+            Some(""),
+            Some("users 7 cd\n\norders 9 ef"),
+        ];
+        let expected = [
+            "n1, the data, position 7, ab",
+            "n4, users, position 7, cd",
+            "n4, orders, position 9, ef",
+        ];
+        assert_eq!(collected(&printed).unwrap(), expected);
+    }
+
+    #[test]
+    fn a_wrong_command_is_an_error() {
+        assert!(collected(&[None, None]).unwrap_err().contains("not found"));
+        let said = collected(&[Some("7 ab"), Some("ab")]).unwrap_err();
+        assert!(said.contains("POSITION DIGEST"), "{said}");
+    }
+}

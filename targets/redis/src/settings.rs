@@ -1,0 +1,164 @@
+//! The settings of the servers that decide what Redis promises, and the weaknesses that Redis documents for them.
+
+use std::time::Duration;
+
+use kit::{
+    Caveat, Excuse, Excused, Node,
+    caveat::{CRASHES, LOSS, POWER_FAILURES, STALENESS},
+};
+use redis::cmd;
+
+use crate::{
+    Flush,
+    connection::{Access, Guide},
+    info::Info,
+};
+
+/// The time within which a server that other people run must report its settings.
+const ANSWER: Duration = Duration::from_secs(2);
+/// The kinds of fault that can end a process, apart from [`CRASHES`].
+const RESTARTS: &[&str] = &["terminate", "rolling-restart", "corrupt"];
+
+/// The settings of a group of servers. If the servers differ, each field describes the weakest server.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub(crate) struct Settings {
+    pub(crate) flush: Flush,
+    /// Whether a primary has replicas.
+    pub(crate) replicated: bool,
+    /// Whether some clients read from a replica.
+    pub(crate) replica_reads: bool,
+    /// The `maxmemory-policy`, if a server evicts keys that have no expiry.
+    pub(crate) evicts: Option<String>,
+}
+
+impl Settings {
+    /// Asks running servers for their settings. A server that does not answer is left out, because the health check reports it.
+    pub(crate) fn read(access: &Access, nodes: &[Node]) -> Self {
+        let ask = async |node: &Node| {
+            let mut server = access.own(node).await?;
+            let info = Info::by(&mut server, &["INFO"]).await?;
+            // Hosted servers often forbid `CONFIG`.
+            let mut ask = cmd("CONFIG");
+            let fsync = ask
+                .arg("GET")
+                .arg("appendfsync")
+                .query_async(&mut server)
+                .await;
+            let fsync: Option<(String, String)> = fsync.ok();
+            Ok((info, fsync.map(|(_, value)| value)))
+        };
+        let mut settings = Self::default();
+        for (_, answer) in kit::ask_all(nodes, ANSWER, ask) {
+            if let Ok((info, fsync)) = answer {
+                settings.include(&info, fsync.as_deref(), access.guide());
+            }
+        }
+        settings
+    }
+
+    /// Adds what one server has reported.
+    fn include(&mut self, info: &Info, fsync: Option<&str>, guide: Guide) {
+        if info.has("aof_enabled", 0) {
+            self.flush = Flush::Lazy;
+        } else if fsync != Some("always") && self.flush == Flush::Commit {
+            self.flush = Flush::Second;
+        }
+        let replica = info.has("role", "slave");
+        self.replicated |= replica || info.number("connected_slaves") > 0;
+        self.replica_reads |= replica && guide == Guide::Nobody;
+        let policy = info.get("maxmemory_policy").unwrap_or_default();
+        if info.number("maxmemory") > 0 && policy.starts_with("allkeys") {
+            self.evicts = Some(policy.to_owned());
+        }
+    }
+
+    /// Returns the documented behaviour that can explain findings with these settings.
+    pub(crate) fn caveats(&self) -> Vec<Caveat> {
+        let loss = |text: &str| Caveat::new(text).explains(LOSS);
+        // A bank that has lost its hash has the wrong total.
+        let total_loss = |text: &str| loss(text).explains(&["wrong-total", "missing-balance"]);
+        let mut all = Vec::new();
+        match self.flush {
+            Flush::Commit => {}
+            // While the disk is busy, Redis delays even the write to the file. So a crash of the process is enough.
+            Flush::Second => all.push(
+                loss("without `appendfsync always`, changes reach the disk after they are acknowledged: the last ones may be lost, as Redis documents")
+                    .after(CRASHES),
+            ),
+            Flush::Lazy => all.push(
+                total_loss("without `appendonly`, a server that ends loses the changes since its last snapshot, as Redis documents")
+                    .after(CRASHES)
+                    .after(RESTARTS),
+            ),
+        }
+        if self.replicated {
+            let text = "replication is asynchronous: acknowledged writes may be lost when the primary fails, as Redis documents";
+            all.push(loss(text).after(&["*"]));
+        }
+        if self.replica_reads {
+            let text = "some clients read from a replica, which may lag behind its primary, as Redis documents";
+            all.push(Caveat::new(text).explains(STALENESS));
+        }
+        if let Some(policy) = &self.evicts {
+            all.push(total_loss(&format!(
+                "with `maxmemory-policy {policy}`, the server deletes keys when its memory is full, as Redis documents"
+            )));
+        }
+        all
+    }
+}
+
+/// Returns the failures that are part of Redis's design.
+pub(crate) fn excuses() -> Vec<Excuse> {
+    let damaged = |covers| {
+        let why = "Redis refuses to load an append-only file with a damaged entry until an operator repairs it with redis-check-aof";
+        let excuse = Excuse::new(covers, why).after(POWER_FAILURES);
+        excuse.saying("Bad file format reading the append only file")
+    };
+    let why = "a member of a Redis Cluster ends when it cannot save its view of the cluster";
+    let unsaved = Excuse::new(Excused::Exit, why)
+        .after(&["descriptors", "disk", "fill", "read-only"])
+        .saying("can't update cluster config file");
+    vec![damaged(Excused::Exit), damaged(Excused::Outage), unsaved]
+}
+
+/// Returns the patterns of log lines that suggest a bug: the crash report of a server, of its child or of its sentinel, and a
+/// replicated command that failed on a replica.
+pub(crate) fn leads() -> Vec<String> {
+    ["BUG REPORT START", "== CRITICAL =="]
+        .map(str::to_owned)
+        .into()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn of(info: &str, fsync: Option<&str>, guide: Guide) -> Settings {
+        let mut settings = Settings::default();
+        settings.include(&Info(info.replace(' ', "\r\n")), fsync, guide);
+        settings
+    }
+
+    #[test]
+    fn a_safe_server_has_no_caveat() {
+        let info =
+            "aof_enabled:1 role:master connected_slaves:0 maxmemory:0 maxmemory_policy:allkeys-lru";
+        assert_eq!(of(info, Some("always"), Guide::Nobody).caveats(), []);
+        assert_eq!(of(info, None, Guide::Nobody).flush, Flush::Second);
+    }
+
+    #[test]
+    fn a_cache_and_a_replica_are_recognized() {
+        let info = "aof_enabled:0 role:slave maxmemory:1000 maxmemory_policy:allkeys-lru";
+        let expected = Settings {
+            flush: Flush::Lazy,
+            replicated: true,
+            replica_reads: true,
+            evicts: Some("allkeys-lru".to_owned()),
+        };
+        assert_eq!(of(info, Some("always"), Guide::Nobody), expected);
+        // In a cluster, clients go to the primaries.
+        assert!(!of(info, None, Guide::Cluster).replica_reads);
+    }
+}

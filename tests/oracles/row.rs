@@ -1,0 +1,115 @@
+//! A row of the table: how to run one system, and how to break it.
+
+use std::{
+    collections::BTreeMap,
+    fs,
+    path::Path,
+    process::{Command, Stdio},
+};
+
+use libtest_mimic::Failed;
+use serde::Deserialize;
+
+use crate::project;
+
+/// The contents of `rows/TARGET.yaml`. All scripts are POSIX shell. `$PROJECT` is the root of the project, in scripts, `run` and
+/// `needs`. The nodes of a lab do not see a project in a home folder.
+#[derive(Debug, Clone, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct Row {
+    pub(crate) weight: Weight,
+    /// The size of the lab. With 0 there is no lab: scripts run in the run's working folder, and `$SCHISM_PID` is the run's process.
+    pub(crate) nodes: u8,
+    /// The arguments of `schism run`, without `--lab`, `--faults` and `--time`.
+    pub(crate) run: Vec<String>,
+    /// The length of the workload, such as `20s`. The default is six seconds.
+    pub(crate) time: Option<String>,
+    /// The programs and the absolute paths that the machine must have.
+    #[serde(default)]
+    needs: Vec<String>,
+    /// A script that fetches what the row needs. It runs on this machine, in the root of the project.
+    pub(crate) install: Option<String>,
+    /// The files to write into the run's working folder, by name.
+    #[serde(default)]
+    pub(crate) files: BTreeMap<String, String>,
+    /// A script that stores a value which no client could have written. It runs again and again during the workload, as root on
+    /// n1, whose address is `$ADDRESS`.
+    pub(crate) garbage: String,
+    /// A script that aborts a server. It runs once, on the last node. The default sends SIGABRT to the daemon in the pid file.
+    pub(crate) abort: Option<String>,
+}
+
+/// The place of a row in CI.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub(crate) enum Weight {
+    /// `.ci/run` runs it.
+    Light,
+    /// `.ci/nightly` runs it.
+    Heavy,
+}
+
+/// Reads all rows, by the names of their files.
+pub(crate) fn all() -> BTreeMap<String, Result<Row, String>> {
+    let files = fs::read_dir(Path::new(&project()).join("tests/oracles/rows"));
+    let paths = files
+        .expect("the folder of rows")
+        .map(|file| file.expect("a file").path());
+    let rows = paths.filter_map(|path| {
+        let name = path.file_name()?.to_str()?.strip_suffix(".yaml")?;
+        let row = read(&path).map_err(|why| format!("{}: {why}", path.display()));
+        Some((name.to_owned(), row))
+    });
+    rows.collect()
+}
+
+fn read(path: &Path) -> Result<Row, Box<dyn std::error::Error>> {
+    let mut row: Row = serde_yaml::from_str(&fs::read_to_string(path)?)?;
+    if row.nodes == 0 && row.abort.is_none() {
+        return Err("without a lab there is no pid file, so the row needs `abort`".into());
+    }
+    for word in row.run.iter_mut().chain(&mut row.needs) {
+        *word = word.replace("$PROJECT", &project());
+    }
+    Ok(row)
+}
+
+impl Row {
+    /// Returns what the row needs and this machine lacks.
+    pub(crate) fn lacking(&self) -> Vec<&str> {
+        const LOOK: &str = r#"case $1 in /*) [ -e "$1" ] ;; *) command -v "$1" ;; esac"#;
+        let missing = |need: &&str| {
+            let look = Command::new("sh").args(["-c", LOOK, "sh", need]).output();
+            !look.is_ok_and(|said| said.status.success())
+        };
+        let needs = self.needs.iter().map(String::as_str);
+        let for_lab = ["/usr/sbin/sshd", "ssh", "ip", "nft", "ps"]
+            .into_iter()
+            .filter(|_| self.nodes > 0);
+        let mut lacking: Vec<_> = needs.chain(for_lab).filter(missing).collect();
+        if self.nodes > 0 && !rustix::process::geteuid().is_root() {
+            lacking.push("root");
+        }
+        lacking
+    }
+
+    /// Runs the script `install`, unless the machine has all that the row needs.
+    pub(crate) fn install(&self) -> Result<(), Failed> {
+        let Some(script) = self.install.as_ref().filter(|_| !self.lacking().is_empty()) else {
+            return Ok(());
+        };
+        let status = Command::new("timeout")
+            .args(["3600", "sh", "-ec", script])
+            .current_dir(project())
+            .env("PROJECT", project())
+            .env("DEBIAN_FRONTEND", "noninteractive")
+            .stdin(Stdio::null())
+            .status()?;
+        match self.lacking() {
+            lacking if lacking.is_empty() && status.success() => Ok(()),
+            lacking => {
+                Err(format!("the script ended with {status}; still lacking: {lacking:?}").into())
+            }
+        }
+    }
+}
