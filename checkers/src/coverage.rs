@@ -3,7 +3,10 @@
 //! read after the last fault was healed. The check takes O((n + f) log n) time for n calls and f faults.
 //!
 //! A *window* begins when a fault is certainly in force, and ends when this fault is healed. A read belongs to a window if the
-//! two overlap.
+//! two overlap. If a fault hits most or all nodes, nobody may be left to answer a read. Such a fault counts if a call succeeded
+//! before its window, and a read succeeded after it.
+
+mod nodes;
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -14,7 +17,8 @@ use history::{
     Codec, History, Key, Nanos, Outcome, Register, RegisterCall, RegisterOp, Span, fault::FaultSpan,
 };
 
-use crate::{Budget, Cause, Checker, Evidence, Verdict};
+pub use self::nodes::Refusals;
+use crate::{Budget, Cause, Checker, Evidence, Verdict, convergence::Holds};
 
 /// A function that returns the start and the end of each period in which a system did background work, such as a job.
 pub type AtWork<O> = fn(&History<O>) -> Vec<(Nanos, Nanos)>;
@@ -28,6 +32,8 @@ pub struct Coverage<O: Codec> {
     faults: Vec<FaultSpan>,
     final_reads: Option<Nanos>,
     every_key: bool,
+    every_node: bool,
+    holds: Option<Holds<O>>,
     shortest: Duration,
 }
 
@@ -50,6 +56,8 @@ impl<O: Codec> Coverage<O> {
             faults: Vec::new(),
             final_reads: None,
             every_key: true,
+            every_node: false,
+            holds: None,
             shortest: Duration::from_millis(500),
         }
     }
@@ -85,6 +93,14 @@ impl<O: Codec> Coverage<O> {
     /// Requires a final read of at least one key, instead of every key.
     pub fn of_any_key(mut self) -> Self {
         self.every_key = false;
+        self
+    }
+
+    /// Requires that every node answers a final read, unless it refuses reads by design. With `holds`, the evidence also says how many
+    /// keys were read on every node.
+    pub fn of_every_node(mut self, holds: Option<Holds<O>>) -> Self {
+        self.every_node = true;
+        self.holds = holds;
         self
     }
 
@@ -173,6 +189,9 @@ impl<O: Codec> Coverage<O> {
         if let Some(start) = self.final_reads {
             self.judge_healing()?;
             self.judge_final_reads(start, history, &mut evidence)?;
+            if self.every_node {
+                nodes::judge(history, start, self.is_read, self.holds, &mut evidence)?;
+            }
         }
         if let Some(changes) = self.changes {
             let done =
@@ -239,7 +258,13 @@ impl<O: Codec> Coverage<O> {
             span.end.unwrap_or(span.start).max(span.start)
         });
         let reads = Reads::new(reads);
+        let succeeded = history
+            .spans()
+            .iter()
+            .filter(|span| matches!(span.outcome, Outcome::Ok(_)));
+        let first_success = succeeded.filter_map(|span| span.end).min();
         let (mut inside, mut judged, mut unasked) = (0, 0, 0);
+        let (mut outages, mut outlived) = (0, 0);
         for fault in self.faults.iter().filter(|f| f.took_effect()) {
             let from = fault.injected.unwrap_or(fault.began);
             let until = fault.healed.unwrap_or(last);
@@ -261,11 +286,37 @@ impl<O: Codec> Coverage<O> {
                 continue;
             }
             inside += n;
-            if n == 0 {
-                evidence
-                    .notes
-                    .push(format!("no read succeeded during {what}"));
+            if n > 0 {
+                continue;
             }
+            let mut note = format!("no read succeeded during {what}");
+            if hits_most_nodes(fault, history) {
+                outages += 1;
+                let before = first_success.is_some_and(|end| end <= from);
+                let after = fault.healed.is_some() && reads.starts.last() >= Some(&until);
+                if before && after {
+                    outlived += 1;
+                    note.push_str(
+                        ", which hit most or all nodes; calls succeeded before and after it",
+                    );
+                }
+            }
+            evidence.notes.push(note);
+        }
+        if outlived > 0 {
+            evidence.counts.push((
+                "outages with successful calls before and after".to_owned(),
+                outlived,
+            ));
+            return Ok(());
+        }
+        if outages > 0 && outages == judged {
+            return Err((
+                "no-calls-around-outage",
+                format!(
+                    "every fault hit most or all nodes, and none had successful calls both before and after it (number of such faults: {outages})"
+                ),
+            ));
         }
         if judged > 0 && unasked == judged {
             return Err((
@@ -376,6 +427,15 @@ impl<O: Codec> Coverage<O> {
             .push(("keys read at the end".to_owned(), read.len() as u64));
         Ok(())
     }
+}
+
+/// Returns whether a fault may leave no node that can answer: it hit more than half of the nodes, or the system has only one node.
+/// A partition that divides the nodes into sides is judged by the calls to these sides instead.
+fn hits_most_nodes<O: Codec>(fault: &FaultSpan, history: &History<O>) -> bool {
+    let all = history.nodes().iter();
+    let count = all.len();
+    let hit = all.filter(|(_, name)| fault.nodes.iter().any(|node| node == name));
+    count == 1 || (fault.sides.len() < 2 && 2 * hit.count() > count)
 }
 
 /// Returns the sides of a partition that got no calls while the partition was in force. Also adds each side's number of calls to

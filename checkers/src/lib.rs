@@ -9,6 +9,7 @@ pub mod catalogue;
 pub mod caveat;
 mod checker;
 mod consensus;
+pub mod convergence;
 mod counter;
 mod coverage;
 mod dirty_read;
@@ -46,7 +47,7 @@ pub use caveat::Caveat;
 pub use checker::Checker;
 pub use consensus::Agreement;
 pub use counter::{Bounds, ConvergingBounds, EventualBounds};
-pub use coverage::{AtWork, Coverage};
+pub use coverage::{AtWork, Coverage, Refusals};
 pub use dirty_read::CommittedReads;
 pub use echo::Repeats;
 pub use election::OneLeaderPerTerm;
@@ -67,3 +68,8 @@ pub use unique_ids::Uniqueness;
 pub use verdict::{Budget, Cause, Check, Dependency, Evidence, Finding, Precedence, Verdict};
 pub use weak::Sessions;
 pub use write_skew::{GuardedInserts, SkewAllowed};
+
+/// The names of the checks that do not depend on the workload.
+pub const OF_EVERY_RUN: [&str; 7] = [
+    "coverage", "cap", "stats", "values", "nodes", "replicas", "logs",
+];

@@ -20,6 +20,7 @@ const NOT_CODES: &[&str] = &[
     "monotonic-reads",
     "monotonic-writes",
     "mutual-exclusion",
+    "no-connection",
     "producer-order",
     "read-your-writes",
     "sequential-keys",
@@ -118,6 +119,7 @@ fn every_code_of_a_checker_is_in_the_catalogue_and_the_other_way_round() {
     let dead: Vec<&String> = known
         .iter()
         .filter(|code| !used.contains(*code) && !txn.contains(&code.as_str()))
+        .filter(|code| !schism_checkers::health::CODES.contains(&code.as_str()))
         .collect();
     assert!(dead.is_empty(), "no checker reports these codes: {dead:?}");
 }

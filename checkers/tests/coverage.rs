@@ -117,6 +117,28 @@ fn reads_must_go_on_while_a_fault_is_in_force() {
 }
 
 #[test]
+fn a_fault_on_every_node_counts_if_calls_succeeded_before_and_after_it() {
+    let kill = |nodes: &[&str], from, until| {
+        let nodes = nodes.iter().map(|node| (*node).to_owned()).collect();
+        coverage().faults(vec![FaultSpan {
+            nodes,
+            ..fault(Some(from), until, true)
+        }])
+    };
+    let one =
+        "p0@n1: |--write x 1--|  |------read x fail------|  |--read x -> 1--|  |--read x fail--|";
+    let three = format!("{one}\np1@n2: |--read x fail--|\np2@n3: |--read x fail--|");
+    for (nodes, calls) in [(&["n1"][..], one), (&["n1", "n2", "n3"], &three)] {
+        let verdict = kill(nodes, 25, 45).check(&history(calls), Budget::default());
+        assert_eq!(verdict.word(), "pass", "{verdict:?}");
+        unknown(&kill(nodes, 0, 45), calls, "no-calls-around-outage");
+        unknown(&kill(nodes, 72, 80), calls, "no-calls-around-outage");
+    }
+    // Two of the three nodes were left, and could have answered.
+    unknown(&kill(&["n1"], 25, 45), &three, "no-reads-during-fault");
+}
+
+#[test]
 fn a_partition_counts_only_if_both_sides_got_calls() {
     let partition = |from, until| FaultSpan {
         kind: "partition".to_owned(),

@@ -218,7 +218,12 @@ pub(super) const DOUBTS: &[Doubt] = &[
     Doubt {
         code: "coverage/no-reads-during-fault",
         words: "no read succeeded while a fault was active",
-        remedy: "raise --time to 60s or more, or make faults shorter and less frequent",
+        remedy: "make faults last longer than a failover takes (faults.KIND.for), and give every node a client (--concurrency 2n); if the system has no failover, aim at all nodes, as in kill@all",
+    },
+    Doubt {
+        code: "coverage/no-calls-around-outage",
+        words: "faults took the whole system down, and calls did not succeed both before and after any of them",
+        remedy: "let calls succeed before the first fault (schedule.quiet.first), and check in the node logs whether the system came back",
     },
     Doubt {
         code: "coverage/idle-during-faults",
@@ -234,6 +239,21 @@ pub(super) const DOUBTS: &[Doubt] = &[
         code: "coverage/no-final-reads",
         words: "no read succeeded after all faults were healed",
         remedy: "raise run.settle, the time for recovery, or check which nodes did not recover",
+    },
+    Doubt {
+        code: "coverage/node-not-read",
+        words: "a node answered no read after all faults were healed, so its data was not checked",
+        remedy: "check in the node's log why it does not answer, or raise run.settle, the time for recovery",
+    },
+    Doubt {
+        code: "convergence/unsettled",
+        words: "the last answers of two nodes differ, but the nodes were still changing their answers, or stopped answering",
+        remedy: "raise run.settle, the time for recovery, or lower --rate, so that replicas have less to catch up with",
+    },
+    Doubt {
+        code: "convergence/unfinished",
+        words: "the newest reads lack acknowledged data, but the run did not finish its final reads, so the data may only be late",
+        remedy: "remove what ended the run early, and run it again",
     },
     Doubt {
         code: "coverage/final-reads-missed-keys",

@@ -4,11 +4,11 @@
 //! Half of all calls are reads, since only a read can show that money was lost or created. Amounts are small, so that few
 //! transfers are refused for lack of money.
 
-use checkers::{Balances, online::Alone};
+use checkers::{Balances, convergence::Holds, online::Alone};
 use generator::{GeneratorExt as _, from_fn, phases, repeat};
 use history::{
     History, Key,
-    ops::{Bank, BankCall},
+    ops::{Bank, BankCall, BankReturn},
 };
 use rand::RngExt as _;
 use serde::{Deserialize, Serialize};
@@ -45,19 +45,23 @@ impl Default for BankSettings {
 
 impl Settings for BankSettings {
     const KEYS: &'static [(&'static str, &'static str)] = &[
-        ("accounts", "the number of accounts that money is moved between"),
+        (
+            "accounts",
+            "the number of accounts that money is moved between",
+        ),
         ("balance", "the initial balance of each account"),
         ("transfer", "the maximum amount of a transfer"),
     ];
 
     fn wrong(&self) -> Option<(&'static str, String)> {
         match self {
-            Self { accounts: 0 | 1, .. } => {
-                Some(("accounts", "a transfer needs two accounts".to_owned()))
-            }
-            Self { accounts, .. } if *accounts > KEYS => {
-                Some(("accounts", format!("it must be at most {KEYS}, because each read returns all accounts")))
-            }
+            Self {
+                accounts: 0 | 1, ..
+            } => Some(("accounts", "a transfer needs two accounts".to_owned())),
+            Self { accounts, .. } if *accounts > KEYS => Some((
+                "accounts",
+                format!("it must be at most {KEYS}, because each read returns all accounts"),
+            )),
             Self { transfer: 0, .. } => Some(("transfer", "it must be at least 1".to_owned())),
             _ => None,
         }
@@ -70,10 +74,22 @@ impl Workload for Banks {
 
     const NAME: &'static str = "bank";
     const ABOUT: &'static str = "transfers between accounts do not change the total";
-    const ASKS: &'static str = "If money only moves between accounts, does the total stay the same?";
+    const ASKS: &'static str =
+        "If money only moves between accounts, does the total stay the same?";
     const HARM: &'static str = "Money vanishes or appears, in the accounts or in a report.";
     const FUNCTIONS: &'static [&'static str] = &["transfer", "read"];
     const SMALLER: &'static [&'static str] = &["accounts"];
+    const HOLDS: Option<Holds<Bank>> = Some(|_, ret| match ret {
+        BankReturn::Balances(all) => {
+            let accounts = all.iter();
+            Some(
+                accounts
+                    .map(|(key, balance)| (Some(key.clone()), Vec::from_iter(*balance)))
+                    .collect(),
+            )
+        }
+        BankReturn::Done => None,
+    });
 
     fn expects() -> Vec<&'static str> {
         vec!["no-overdraft", "constant-total"]
@@ -121,11 +137,7 @@ impl Workload for Banks {
         });
         Some(Load {
             // Read the initial balances before any transfer, because every later read is compared with them.
-            calls: phases([
-                repeat(BankCall::Read).until_ok().boxed(),
-                calls.boxed(),
-            ])
-            .boxed(),
+            calls: phases([repeat(BankCall::Read).until_ok().boxed(), calls.boxed()]).boxed(),
             last: last::each_once::<Bank>(|| vec![BankCall::Read]),
             watch: Some(Box::new(Alone::new("bank", opened))),
         })

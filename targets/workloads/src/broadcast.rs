@@ -1,7 +1,7 @@
 //! The broadcast workload: clients send messages to any node, and in the end every node must have all messages. The workload is
 //! modelled on the `broadcast` workload of Kyle Kingsbury's Maelstrom.
 
-use checkers::{Everywhere, online};
+use checkers::{Everywhere, convergence::Holds, online};
 use generator::{GeneratorExt as _, from_fn};
 use history::{
     History,
@@ -25,6 +25,7 @@ impl Workload for Broadcasts {
     const HARM: &'static str = "Some users never see a message that others have.";
     const FUNCTIONS: &'static [&'static str] = &["add", "read"];
     const ONLY_AT_THE_END: &'static [&'static str] = &["everywhere"];
+    const HOLDS: Option<Holds<Set>> = set::Sets::HOLDS;
 
     fn expects() -> Vec<&'static str> {
         vec!["everywhere"]
@@ -36,6 +37,10 @@ impl Workload for Broadcasts {
 
     fn changes(call: &SetCall) -> bool {
         !Self::is_read(call)
+    }
+
+    fn needs_final_reads(_: &str) -> &'static [&'static str] {
+        &["missing-message", "forgotten-message"]
     }
 
     fn checkers(_: &History<Set>, _: &Assumed, _: &str) -> Checks<Set> {

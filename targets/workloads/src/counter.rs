@@ -1,6 +1,6 @@
 //! The counter workload: clients add to a number and read it. It is modelled on Jepsen's `counter`.
 
-use checkers::{Bounds, ConvergingBounds, EventualBounds, online};
+use checkers::{Bounds, ConvergingBounds, EventualBounds, convergence::Holds, online};
 use generator::{GeneratorExt as _, Rng, from_fn};
 use history::{
     History, Key,
@@ -61,12 +61,20 @@ impl Workload for Counters {
 
     const NAME: &'static str = "counter";
     const ALSO: &'static [&'static str] = &["g-counter", "pn-counter"];
-    const ABOUT: &'static str = "reads of a counter lie between what was certainly added and what may have been added";
-    const ASKS: &'static str = "Does the count include every increment that was confirmed, and no other?";
+    const ABOUT: &'static str =
+        "reads of a counter lie between what was certainly added and what may have been added";
+    const ASKS: &'static str =
+        "Does the count include every increment that was confirmed, and no other?";
     const HARM: &'static str = "Stock, quotas or bills are wrong, and nobody can say by how much.";
     const FUNCTIONS: &'static [&'static str] = &["add", "read"];
     const SMALLER: &'static [&'static str] = &["keys"];
     const ONLY_AT_THE_END: &'static [&'static str] = &["eventual", "everywhere"];
+    const HOLDS: Option<Holds<Counter>> = Some(|call, ret| match (call.op, ret) {
+        (CounterOp::Read, CounterReturn::Value(value)) => {
+            Some(vec![(call.key.clone(), vec![*value])])
+        }
+        _ => None,
+    });
 
     fn expects() -> Vec<&'static str> {
         vec!["bounded", "eventual", "everywhere"]
@@ -78,6 +86,13 @@ impl Workload for Counters {
 
     fn changes(call: &CounterCall) -> bool {
         !Self::is_read(call)
+    }
+
+    fn needs_final_reads(expect: &str) -> &'static [&'static str] {
+        match Self::ONLY_AT_THE_END.contains(&expect) {
+            true => &["counter-too-low"],
+            false => &[],
+        }
     }
 
     fn checkers(_: &History<Counter>, _: &Assumed, expect: &str) -> Checks<Counter> {
@@ -108,12 +123,10 @@ impl Workload for Counters {
             };
             Some(CounterCall { key, op })
         });
-        let clients = conditions.clients;
         Some(Load {
             calls: calls.boxed(),
-            // At the end, every client reads every counter.
             last: last::each_once::<Counter>(move || {
-                let all = (0..clients).flat_map(move |_| 0..i64::from(keys));
+                let all = 0..i64::from(keys);
                 let read = |key| CounterCall {
                     key: Some(Key::Int(key)),
                     op: CounterOp::Read,

@@ -49,6 +49,7 @@ fn last<O: Operation>(
         rest: VecDeque::new(),
         given: None,
         open: BTreeMap::new(),
+        answered: Workers::NONE,
     })
 }
 
@@ -63,6 +64,8 @@ struct Last<O: Operation> {
     rest: VecDeque<O::Call>,
     given: Option<Task<O::Call>>,
     open: BTreeMap<Worker, Task<O::Call>>,
+    /// The workers on which a call has succeeded.
+    answered: Workers,
 }
 
 struct Task<C> {
@@ -108,25 +111,37 @@ impl<O: Operation> Last<O> {
 impl<O: Operation> Generator<O> for Last<O> {
     fn next(&mut self, cx: &Context) -> Next<O::Call> {
         self.begin(cx);
-        let can = |task: &Task<O::Call>| task.on.is_none_or(|worker| cx.free.contains(worker));
+        // Keep calls away from nodes that refuse them, because each refusal uses up one of the call's attempts.
+        let free = match self.answered.is_empty() {
+            true => cx.free,
+            false => cx.free.and(&self.answered),
+        };
+        let can = |task: &Task<O::Call>| {
+            task.on
+                .map_or(!free.is_empty(), |worker| cx.free.contains(worker))
+        };
         let ready = |task: &Task<O::Call>| can(task) && task.not_before <= cx.now;
         if let Some(at) = self.due.iter().position(ready) {
             let task = self.due.swap_remove(at);
-            return self.give(task, &cx.free);
+            return self.give(task, &free);
         }
-        if let Some(call) = self.rest.pop_front() {
+        if !free.is_empty()
+            && let Some(call) = self.rest.pop_front()
+        {
             let task = Task {
                 call,
                 on: None,
                 tries: 0,
                 not_before: cx.now,
             };
-            return self.give(task, &cx.free);
+            return self.give(task, &free);
         }
         let waiting = self.due.iter().filter(|task| can(task));
         match waiting.map(|task| task.not_before).min() {
             Some(at) => Next::NotBefore(at),
-            None if self.due.is_empty() && self.open.is_empty() => Next::Done,
+            None if self.due.is_empty() && self.rest.is_empty() && self.open.is_empty() => {
+                Next::Done
+            }
             None => Next::Pending,
         }
     }
@@ -145,6 +160,9 @@ impl<O: Operation> Generator<O> for Last<O> {
         let Some(mut task) = self.open.remove(&worker) else {
             return;
         };
+        if matches!(outcome, Outcome::Ok(_)) {
+            self.answered.insert(worker);
+        }
         match outcome {
             Outcome::Ok(ret) if (self.enough)(ret) => return,
             Outcome::Ok(_) => task.tries = 0,

@@ -5,6 +5,7 @@
 //! [`every_workload!`] is the only list of all workloads. If the function `load` of a workload returns `None`, the workload never
 //! runs against a system: it only judges histories that other programs recorded.
 
+pub mod everywhere;
 #[cfg(test)]
 mod honest;
 mod keys;

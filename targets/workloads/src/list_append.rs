@@ -1,7 +1,7 @@
 //! The workload of transactions that append to lists and read them. It follows Elle (Kingsbury & Alvaro 2020): the content of a
 //! list shows the order of its appends, so cycles between transactions can be found in linear time.
 
-use checkers::txn::Level;
+use checkers::{convergence::Holds, txn::Level};
 use generator::Rng;
 use history::{History, Txn, TxnCall, TxnOp, TxnStep, foreign::Imported};
 
@@ -27,6 +27,7 @@ impl Workload for ListAppend {
     const HARM: &'static str = "A payment uses a balance that another payment has already spent, or part of a change is lost.";
     const FUNCTIONS: &'static [&'static str] = &["txn"];
     const SMALLER: &'static [&'static str] = &["keys", "steps"];
+    const HOLDS: Option<Holds<Txn>> = Some(transactions::holds);
 
     fn expects() -> Vec<&'static str> {
         transactions::levels()

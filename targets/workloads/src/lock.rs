@@ -9,7 +9,7 @@ use std::{
     time::Duration,
 };
 
-use checkers::{Fencing, MutualExclusion};
+use checkers::{Fencing, MutualExclusion, convergence::Holds};
 use generator::{Context, Generator, GeneratorExt as _, Next, Rng, each_process};
 use history::{
     Event, History, Key, Moment, Nanos, Outcome,
@@ -90,8 +90,15 @@ impl Workload for Locks {
     const ABOUT: &'static str = "no two clients hold a lock at the same time";
     const ASKS: &'static str = "While I hold the lock, can somebody else use what it protects?";
     const HARM: &'static str = "Two workers write the same file or ship the same order at once.";
-    const FUNCTIONS: &'static [&'static str] = &["acquire", "release", "write", "write-unfenced", "read"];
+    const FUNCTIONS: &'static [&'static str] =
+        &["acquire", "release", "write", "write-unfenced", "read"];
     const SMALLER: &'static [&'static str] = &["keys"];
+    const HOLDS: Option<Holds<Protected>> = Some(|call, ret| match (call, ret) {
+        (ProtectedCall::Read { key }, ProtectedReturn::Tokens(tokens)) => {
+            Some(vec![(key.clone(), tokens.clone())])
+        }
+        _ => None,
+    });
 
     fn expects() -> Vec<&'static str> {
         vec!["mutual-exclusion", "fenced"]

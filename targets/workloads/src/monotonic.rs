@@ -2,11 +2,11 @@
 //! and the system adds a timestamp to the row. Rows with larger values must have later timestamps. The workload follows
 //! `monotonic` of Jepsen's CockroachDB tests.
 
-use checkers::TimestampOrder;
+use checkers::{TimestampOrder, convergence::Holds};
 use generator::{GeneratorExt as _, from_fn};
 use history::{
     History,
-    ops::{Monotonic, MonotonicCall, MonotonicOp},
+    ops::{Monotonic, MonotonicCall, MonotonicOp, MonotonicReturn},
 };
 use rand::RngExt as _;
 use serde::{Deserialize, Serialize};
@@ -55,11 +55,21 @@ impl Workload for Timestamps {
     type Settings = TimestampSettings;
 
     const NAME: &'static str = "monotonic";
-    const ABOUT: &'static str = "rows inserted one after the other get increasing timestamps from the system";
-    const ASKS: &'static str = "Do the system's timestamps reflect the order in which things happened?";
+    const ABOUT: &'static str =
+        "rows inserted one after the other get increasing timestamps from the system";
+    const ASKS: &'static str =
+        "Do the system's timestamps reflect the order in which things happened?";
     const HARM: &'static str = "A log sorted by time shows the effect before its cause.";
     const FUNCTIONS: &'static [&'static str] = &["add", "read"];
     const SMALLER: &'static [&'static str] = &["keys", "rows"];
+    const HOLDS: Option<Holds<Monotonic>> = Some(|call, ret| match ret {
+        MonotonicReturn::Rows(rows) => {
+            let mut values: Vec<i64> = rows.iter().map(|row| row.value).collect();
+            values.sort_unstable();
+            Some(vec![(call.key.clone(), values)])
+        }
+        MonotonicReturn::Inserted(_) => None,
+    });
 
     fn expects() -> Vec<&'static str> {
         vec!["timestamp-order"]

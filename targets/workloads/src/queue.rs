@@ -50,7 +50,8 @@ impl Workload for Queues {
     const ALSO: &'static [&'static str] = &["total-queue"];
     const ABOUT: &'static str = "every enqueued message is dequeued, and no other message is";
     const ASKS: &'static str = "Does every message that was accepted come out again?";
-    const HARM: &'static str = "Jobs, emails or payments that were accepted are never processed, or are processed twice.";
+    const HARM: &'static str =
+        "Jobs, emails or payments that were accepted are never processed, or are processed twice.";
     const FUNCTIONS: &'static [&'static str] = &["enqueue", "dequeue", "drain"];
     const SMALLER: &'static [&'static str] = &["keys"];
 
@@ -66,6 +67,11 @@ impl Workload for Queues {
         !Self::is_read(call)
     }
 
+    /// A queue may look empty while a consumer that has lost its connection still holds a message.
+    fn needs_final_reads(_: &str) -> &'static [&'static str] {
+        &["lost-message"]
+    }
+
     fn checkers(_: &History<Queue>, _: &Assumed, expect: &str) -> Checks<Queue> {
         Ok(match expect {
             "producer-order" => vec![Box::new(Delivery::at_least_once()), Box::new(ProducerOrder)],
@@ -74,10 +80,7 @@ impl Workload for Queues {
         })
     }
 
-    fn import(
-        text: Text<'_>,
-        how: &Reading,
-    ) -> Result<(Imported<Queue>, Vec<String>), Error> {
+    fn import(text: Text<'_>, how: &Reading) -> Result<(Imported<Queue>, Vec<String>), Error> {
         reading::queues(text, how)
     }
 

@@ -14,6 +14,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use checkers::{
     BoundedStaleness, Checker, Linearizable,
+    convergence::Holds,
     online,
     weak::{Guarantee, Sessions},
 };
@@ -92,6 +93,12 @@ impl Workload for Registers {
     const SMALLER: &'static [&'static str] = &["keys"];
     const JUDGE: Option<MakesJudge<Register>> =
         Some(|assumed| Box::new(Linearizable::starting_with(assumed.initial)));
+    const HOLDS: Option<Holds<Register>> = Some(|call, ret| match (call.op, ret) {
+        (RegisterOp::Read, RegisterReturn::Value(value)) => {
+            Some(vec![(Some(call.key.clone()), Vec::from_iter(*value))])
+        }
+        _ => None,
+    });
 
     fn expects() -> Vec<&'static str> {
         let weaker = Guarantee::ALL.map(Guarantee::name);
@@ -115,10 +122,7 @@ impl Workload for Registers {
         (shape.reads_only_scalars() || written && shape.reads_nothing()) && !shape.reads_name_keys()
     }
 
-    fn import(
-        text: Text<'_>,
-        how: &Reading,
-    ) -> Result<(Imported<Register>, Vec<String>), Error> {
+    fn import(text: Text<'_>, how: &Reading) -> Result<(Imported<Register>, Vec<String>), Error> {
         reading::registers(text, how)
     }
 
@@ -248,10 +252,7 @@ fn missed_again(whole: &History<Register>, part: &History<Register>) -> Option<I
 
 /// Returns the values that calls have written, or may have written, each with its key. Leaves out the pairs that `wanted`
 /// rejects.
-fn left(
-    history: &History<Register>,
-    wanted: impl Fn(&(Key, i64)) -> bool,
-) -> BTreeSet<(Key, i64)> {
+fn left(history: &History<Register>, wanted: impl Fn(&(Key, i64)) -> bool) -> BTreeSet<(Key, i64)> {
     let spans = history.spans().iter();
     let happened = spans.filter(|span| !matches!(span.outcome, Outcome::Fail(_)));
     let values = happened.filter_map(|span| match span.call.op {

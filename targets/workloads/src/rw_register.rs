@@ -1,6 +1,7 @@
 //! The workload of transactions that read and write registers. It follows Elle (Kingsbury & Alvaro 2020). Registers reveal less
 //! about the order of writes than lists do, but most databases support registers.
 
+use checkers::convergence::Holds;
 use generator::Rng;
 use history::{History, Txn, TxnCall, TxnOp, TxnStep, foreign::Imported};
 use rand::RngExt as _;
@@ -27,6 +28,7 @@ impl Workload for RwRegister {
     const HARM: &'static str = "A decision relies on values that never existed at the same time.";
     const FUNCTIONS: &'static [&'static str] = &["txn"];
     const SMALLER: &'static [&'static str] = &["keys", "steps"];
+    const HOLDS: Option<Holds<Txn>> = Some(transactions::holds);
 
     fn expects() -> Vec<&'static str> {
         transactions::levels()

@@ -1,7 +1,7 @@
 //! The set workload: clients add unique elements to a set, and read the whole set. It is modelled on `set-full` in Kyle Kingsbury's
 //! Jepsen.
 
-use checkers::{SetFull, online};
+use checkers::{SetFull, convergence::Holds, online};
 use generator::{GeneratorExt as _, Seed, from_fn};
 use history::{
     History,
@@ -69,6 +69,14 @@ impl Workload for Sets {
     const FUNCTIONS: &'static [&'static str] = &["add", "read"];
     const SMALLER: &'static [&'static str] = &["keys", "elements"];
     const ONLY_AT_THE_END: &'static [&'static str] = &["eventual", "last-read"];
+    const HOLDS: Option<Holds<Set>> = Some(|call, ret| match ret {
+        SetReturn::Elements(all) => {
+            let mut all = all.clone();
+            all.sort_unstable();
+            Some(vec![(call.key.clone(), all)])
+        }
+        SetReturn::Done => None,
+    });
 
     fn expects() -> Vec<&'static str> {
         vec!["eventual", "linearizable", "last-read"]
@@ -80,6 +88,13 @@ impl Workload for Sets {
 
     fn changes(call: &SetCall) -> bool {
         !Self::is_read(call)
+    }
+
+    fn needs_final_reads(expect: &str) -> &'static [&'static str] {
+        match Self::ONLY_AT_THE_END.contains(&expect) {
+            true => &["lost-element"],
+            false => &[],
+        }
     }
 
     fn checkers(_: &History<Set>, _: &Assumed, expect: &str) -> Checks<Set> {
@@ -94,10 +109,7 @@ impl Workload for Sets {
         shape.reads_lists() || shape.reads_nothing()
     }
 
-    fn import(
-        text: Text<'_>,
-        how: &Reading,
-    ) -> Result<(Imported<Set>, Vec<String>), Error> {
+    fn import(text: Text<'_>, how: &Reading) -> Result<(Imported<Set>, Vec<String>), Error> {
         reading::sets(text, how)
     }
 

@@ -3,14 +3,17 @@
 //! misses another that had completed before that write began. The workload is modelled on Jepsen's `long-fork`, `causal-reverse`
 //! and `sequential`.
 
-use std::{collections::VecDeque, sync::{Arc, Mutex, PoisonError}};
+use std::{
+    collections::VecDeque,
+    sync::{Arc, Mutex, PoisonError},
+};
 
-use checkers::{CausalReverse, LongFork, Sequential};
+use checkers::{CausalReverse, LongFork, Sequential, convergence::Holds};
 use generator::{GeneratorExt as _, from_fn};
 use history::{
     History, Key,
     foreign::Imported,
-    ops::{Snapshot, SnapshotCall},
+    ops::{Snapshot, SnapshotCall, SnapshotReturn},
 };
 use rand::{RngExt as _, seq::SliceRandom as _};
 
@@ -34,10 +37,23 @@ impl Workload for Snapshots {
 
     const NAME: &'static str = "snapshot";
     const ALSO: &'static [&'static str] = &["long-fork", "causal-reverse", "sequential"];
-    const ABOUT: &'static str = "registers written once and read several at a time: long fork, causal reverse, sessions";
+    const ABOUT: &'static str =
+        "registers written once and read several at a time: long fork, causal reverse, sessions";
     const ASKS: &'static str = "Do two readers agree on which of two changes came first?";
-    const HARM: &'static str = "One user sees the answer without the question, another the question without the answer.";
+    const HARM: &'static str =
+        "One user sees the answer without the question, another the question without the answer.";
     const FUNCTIONS: &'static [&'static str] = &["write", "read"];
+    const HOLDS: Option<Holds<Snapshot>> = Some(|call, ret| match (call, ret) {
+        (SnapshotCall::Read(keys), SnapshotReturn::Values(values)) => {
+            let pairs = keys.iter().zip(values);
+            Some(
+                pairs
+                    .map(|(key, value)| (Some(key.clone()), Vec::from_iter(*value)))
+                    .collect(),
+            )
+        }
+        _ => None,
+    });
 
     fn expects() -> Vec<&'static str> {
         vec!["snapshot-isolation", "strict-serializable", "sequential"]
@@ -69,10 +85,7 @@ impl Workload for Snapshots {
         shape.reads_sets().then_some("strict-serializable")
     }
 
-    fn import(
-        text: Text<'_>,
-        how: &Reading,
-    ) -> Result<(Imported<Snapshot>, Vec<String>), Error> {
+    fn import(text: Text<'_>, how: &Reading) -> Result<(Imported<Snapshot>, Vec<String>), Error> {
         reading::snapshots(text, how)
     }
 
@@ -103,7 +116,14 @@ impl Workload for Snapshots {
             calls: calls.boxed(),
             last: last::each_once::<Snapshot>(move || {
                 let recent = lately.lock().unwrap_or_else(PoisonError::into_inner);
-                vec![SnapshotCall::Read(recent.iter().cloned().collect())]
+                let newest = match recent.back() {
+                    Some(Key::Int(newest)) => *newest,
+                    _ => 0,
+                };
+                let all: Vec<Key> = (0..=newest).map(Key::Int).collect();
+                all.rchunks(RECENT)
+                    .map(|keys| SnapshotCall::Read(keys.to_vec()))
+                    .collect()
             }),
             watch: None,
         })

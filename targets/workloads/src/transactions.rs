@@ -1,8 +1,8 @@
 //! The isolation levels and the calls that the workloads `list-append` and `rw-register` share.
 
-use checkers::{Isolation, txn::Level};
+use checkers::{Isolation, convergence::Contents, txn::Level};
 use generator::{Generator, GeneratorExt as _, Rng, from_fn};
-use history::{Key, Txn, TxnCall, TxnOp, TxnStep};
+use history::{Key, Seen, Txn, TxnCall, TxnOp, TxnReturn, TxnStep};
 use rand::RngExt as _;
 use serde::{Deserialize, Serialize};
 
@@ -79,6 +79,19 @@ pub(crate) fn writes(call: &TxnCall) -> bool {
     call.0.iter().any(|step| step.op != TxnOp::Read)
 }
 
+/// Returns the state that a transaction has read, unless it also writes.
+pub(crate) fn holds(call: &TxnCall, ret: &TxnReturn) -> Option<Contents> {
+    let contents = call.0.iter().zip(ret.reads()).map(|(step, seen)| {
+        let values = match seen {
+            Seen::Nothing => Vec::new(),
+            Seen::Value(value) => vec![value],
+            Seen::List(list) => list.to_vec(),
+        };
+        (Some(step.key.clone()), values)
+    });
+    (!writes(call)).then(|| contents.collect())
+}
+
 /// Returns the checker for the isolation level named by `expect`.
 pub(crate) fn checkers(assumed: &Assumed, expect: &str) -> Checks<Txn> {
     let level = Level::ALL.into_iter().find(|l| l.name() == expect);
@@ -151,7 +164,7 @@ mod tests {
     use std::collections::BTreeSet;
 
     use generator::{Seed, perfect, simulate};
-    use history::{Moment, TxnReturn};
+    use history::Moment;
 
     use super::*;
     use crate::{Lacks, ListAppend, RwRegister, Workload};

@@ -3,7 +3,7 @@
 
 use std::{fmt, sync::Arc, time::Duration};
 
-use checkers::{AtWork, Checker, linear::Judge, online::Watch};
+use checkers::{AtWork, Checker, convergence::Holds, linear::Judge, online::Watch};
 use generator::{Boxed, Seed};
 use history::{Codec, History, Operation, foreign::Imported};
 use serde::{Serialize, de::DeserializeOwned};
@@ -58,6 +58,9 @@ pub trait Workload: Send + Sync + 'static {
     /// A function that finds the periods of background work in a history, if the system does such work. A run with faults passes
     /// only if a fault hit one of these periods.
     const AT_WORK: Option<AtWork<Self::Op>> = None;
+    /// A function that returns the state that a read has shown. If the workload has one, its final reads are sent to every node, and
+    /// the answers of the nodes must agree.
+    const HOLDS: Option<Holds<Self::Op>> = None;
 
     /// Returns the properties that a system may promise. The first one is the default.
     fn expects() -> Vec<&'static str>;
@@ -79,6 +82,12 @@ pub trait Workload: Send + Sync + 'static {
     /// Returns the checkers for one of the properties in [`expects`](Self::expects). If the workload has a
     /// [`JUDGE`](Self::JUDGE), [`LINEARIZABLE`] is never passed to this function.
     fn checkers(history: &History<Self::Op>, assumed: &Assumed, expect: &str) -> Checks<Self::Op>;
+
+    /// Returns the codes of the findings that take the newest reads for the final ones, if this property is expected. They prove
+    /// nothing about a run that did not finish its final reads.
+    fn needs_final_reads(_expect: &str) -> &'static [&'static str] {
+        &[]
+    }
 
     /// Returns whether a history file from another tool belongs to this workload. The caller has already checked that all functions
     /// in the file are among [`FUNCTIONS`](Self::FUNCTIONS).
