@@ -19,7 +19,7 @@ use history::{
 use rand::RngExt as _;
 use serde::{Deserialize, Serialize};
 
-use crate::{Conditions, Load, Settings, workload::zero};
+use crate::{Conditions, Load, Settings, Watches, workload::zero};
 
 /// The pause of a consumer after a poll that returned nothing.
 const PAUSE: Duration = Duration::from_millis(10);
@@ -29,6 +29,9 @@ const QUIET: Duration = Duration::from_secs(5);
 const READ_ALL: usize = 8;
 /// The largest number of messages in a transaction.
 const TOGETHER: usize = 4;
+/// The number of polls with messages after which a watcher that starts over does so for the first time. The number doubles each
+/// time, so that rereading the logs takes a constant share of the run.
+const FIRST_ROUND: u64 = 16;
 
 /// The number of logs or of watched keys.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -67,12 +70,21 @@ pub(crate) struct Streams {
 impl Streams {
     /// Returns the calls of a run.
     pub(crate) fn load(self, conditions: &Conditions) -> Load<Log> {
+        self.calls(conditions, false)
+    }
+
+    /// Returns the calls of a run in which the logs are watched keys. Some messages are deleted, and some watchers start over.
+    pub(crate) fn watched(self, conditions: &Conditions) -> Load<Log> {
+        self.calls(conditions, true)
+    }
+
+    fn calls(self, conditions: &Conditions, watched: bool) -> Load<Log> {
         let (clients, seed) = (conditions.clients.max(1), conditions.seed.derive("log"));
         let shared = Shared::default();
         let known = shared.clone();
         let calls = each_process(move |process| {
             let rng = seed.nth(process.0.into()).rng();
-            self.client(process.0 as usize % clients, rng, &shared)
+            self.client(process.0 as usize % clients, rng, &shared, watched)
         });
         let last = each_process(move |process| {
             let from_start = (process.0 as usize % clients).is_multiple_of(READ_ALL);
@@ -102,7 +114,7 @@ impl Streams {
 
     /// Returns the generator of one client. The first client consumes and the second client sends, so that even a run with only
     /// two clients has both roles.
-    fn client(self, worker: usize, rng: Rng, shared: &Shared) -> Boxed<Log> {
+    fn client(self, worker: usize, rng: Rng, shared: &Shared, watched: bool) -> Boxed<Log> {
         let keys = self.all();
         match worker % 4 {
             0 => Box::new(Consumer::of(LogCall::Assign {
@@ -110,15 +122,20 @@ impl Streams {
                 from_start: false,
             })),
             2 if self.subscribe => Box::new(Consumer::of(LogCall::Subscribe(keys))),
-            2 => Box::new(Consumer::of(LogCall::Assign {
-                keys,
-                from_start: true,
-            })),
+            2 => Box::new(Consumer {
+                starts_over: (watched && worker % 8 == 2).then_some(FIRST_ROUND),
+                ..Consumer::of(LogCall::Assign {
+                    keys,
+                    from_start: true,
+                })
+            }),
             _ => Box::new(Producer {
                 streams: self,
                 rng,
                 shared: shared.clone(),
                 open: None,
+                deletes: watched,
+                deletion: None,
             }),
         }
     }
@@ -148,10 +165,17 @@ struct Producer {
     rng: Rng,
     shared: Shared,
     open: Option<LogCall>,
+    /// Whether the client deletes the messages that [`Watches::is_deleted`] names.
+    deletes: bool,
+    /// The deletion that the client sends next.
+    deletion: Option<LogStep>,
 }
 
 impl Generator<Log> for Producer {
     fn next(&mut self, cx: &Context) -> Next<LogCall> {
+        if let Some(deletion) = self.deletion.take() {
+            return Next::Call(LogCall::Do([deletion].into()), cx.free);
+        }
         let count = match self.streams.txn && self.rng.random_ratio(1, 4) {
             true => self.rng.random_range(2..=TOGETHER),
             false => 1,
@@ -182,7 +206,13 @@ impl Generator<Log> for Producer {
         };
         let mut shared = self.shared.lock();
         for both in asked.iter().zip(steps) {
-            if let (LogStep::Send { key, .. }, LogSeen::Sent(Some(offset))) = both {
+            if let (LogStep::Send { key, value }, LogSeen::Sent(Some(offset))) = both {
+                if self.deletes && Watches::is_deleted(key, *value) {
+                    self.deletion = Some(LogStep::Send {
+                        key: key.clone(),
+                        value: -value,
+                    });
+                }
                 let head = shared.heads.entry(key.clone()).or_insert(*offset);
                 *head = (*head).max(*offset);
             }
@@ -197,6 +227,10 @@ struct Consumer {
     begun: bool,
     /// The end of the current pause.
     rests: Nanos,
+    /// The number of polls that returned messages.
+    polls: u64,
+    /// The value of `polls` at which the client chooses its logs again, if it ever does.
+    starts_over: Option<u64>,
 }
 
 impl Consumer {
@@ -205,6 +239,8 @@ impl Consumer {
             begins,
             begun: false,
             rests: Nanos(0),
+            polls: 0,
+            starts_over: None,
         }
     }
 }
@@ -218,6 +254,11 @@ fn polled(event: &Event<Log>) -> Option<&[(Key, Vec<Record>)]> {
         },
         _ => None,
     }
+}
+
+/// Returns whether an entry of a poll moves its consumer forward. A progress notice does not.
+fn is_news(entry: &(Key, Vec<Record>)) -> bool {
+    !entry.1.is_empty() && !Judge::is_progress(entry)
 }
 
 impl Generator<Log> for Consumer {
@@ -239,7 +280,13 @@ impl Generator<Log> for Consumer {
                 false
             }
             Moment::Complete(Outcome::Ok(_)) => {
-                polled(event).is_some_and(|logs| logs.iter().all(|(_, new)| new.is_empty()))
+                let idle = polled(event).is_some_and(|logs| !logs.iter().any(is_news));
+                self.polls += u64::from(!idle);
+                if self.starts_over == Some(self.polls) {
+                    self.starts_over = Some(self.polls * 2);
+                    self.begun = false;
+                }
+                idle
             }
             Moment::Complete(_) => true,
             Moment::Invoke(_) => false,
@@ -281,12 +328,12 @@ impl Generator<Log> for Looking {
 
     fn update(&mut self, cx: &Context, event: &Event<Log>) {
         self.consumer.update(cx, event);
-        for (log, records) in polled(event).into_iter().flatten() {
+        for entry @ (log, records) in polled(event).into_iter().flatten() {
             let offsets = records.iter().filter_map(|record| record.offset);
             if let Some(offset) = offsets.max() {
                 self.seen.insert(log.clone(), offset);
             }
-            if !records.is_empty() {
+            if is_news(entry) {
                 self.progress = Some(event.time);
             }
         }
@@ -306,13 +353,16 @@ mod tests {
     use crate::Lacks;
 
     /// Runs the workload on simulated logs that lose nothing. Every poll returns all messages from the start of the log.
-    fn run(streams: Streams, clients: usize) -> (Vec<Event<Log>>, Vec<Event<Log>>) {
-        let load = streams.load(&Conditions {
-            seed: Seed(5),
-            clients,
-            lacks: Lacks::default(),
-            settle: std::time::Duration::from_secs(15),
-        });
+    fn run(streams: Streams, clients: usize, watched: bool) -> (Vec<Event<Log>>, Vec<Event<Log>>) {
+        let load = streams.calls(
+            &Conditions {
+                seed: Seed(5),
+                clients,
+                lacks: Lacks::default(),
+                settle: std::time::Duration::from_secs(15),
+            },
+            watched,
+        );
         let logs: Arc<Mutex<BTreeMap<Key, Vec<i64>>>> = Arc::default();
         let system = |logs: Arc<Mutex<BTreeMap<Key, Vec<i64>>>>| {
             move |call: &LogCall| {
@@ -358,7 +408,7 @@ mod tests {
             subscribe: true,
             txn: true,
         };
-        let (calls, last) = run(streams, 9);
+        let (calls, last) = run(streams, 9, false);
         let kinds: BTreeSet<&str> = calls
             .iter()
             .filter_map(|event| match &event.moment {
@@ -382,7 +432,7 @@ mod tests {
             subscribe: false,
             txn: false,
         };
-        let (calls, _) = run(streams, 8);
+        let (calls, _) = run(streams, 8, false);
         for event in &calls {
             match &event.moment {
                 Moment::Invoke(LogCall::Subscribe(_)) => panic!("{event:?}"),
@@ -395,5 +445,29 @@ mod tests {
         let history = History::new(Nodes::default(), calls).unwrap();
         let verdict = Judge::default().check(&history, Budget::default());
         assert!(matches!(verdict, Verdict::Fail(_)), "{verdict:?}");
+    }
+
+    #[test]
+    fn watched_messages_are_deleted_once_and_some_watchers_start_over() {
+        let streams = Streams {
+            keys: 2,
+            subscribe: false,
+            txn: false,
+        };
+        let (mut sent, mut assigned) = (BTreeSet::new(), [0; 4]);
+        for event in run(streams, 4, true).0 {
+            match event.moment {
+                Moment::Invoke(LogCall::Assign { .. }) => assigned[event.process.0 as usize] += 1,
+                Moment::Invoke(LogCall::Do(steps)) => {
+                    if let [LogStep::Send { key, value }] = &*steps {
+                        assert!(*value > 0 || sent.contains(&(key.clone(), -value)));
+                        assert!(sent.insert((key.clone(), *value)));
+                    }
+                }
+                _ => {}
+            }
+        }
+        assert!(sent.iter().any(|(_, value)| *value < 0));
+        assert!(assigned[0] == 1 && assigned[2] > 1, "{assigned:?}");
     }
 }
