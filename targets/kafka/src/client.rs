@@ -20,7 +20,6 @@ use crate::{
     member::Member,
     queue::Queues,
     reader::Reader,
-    set::Sets,
     topics::Made,
 };
 
@@ -58,7 +57,6 @@ pub struct KafkaClient {
     pub(crate) reader: Reader,
     /// The client's membership in a consumer group, if it subscribed to its logs.
     pub(crate) member: Option<Member>,
-    pub(crate) sets: Sets,
     pub(crate) queues: Queues,
 }
 
@@ -74,7 +72,6 @@ impl Clients {
             revision: None,
             logs: Vec::new(),
             member: None,
-            sets: Sets::default(),
             queues: Queues::default(),
         }))
     }

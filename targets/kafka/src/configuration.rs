@@ -15,6 +15,9 @@ const CONTROLLERS: u16 = 9093;
 /// - A transaction that has timed out is aborted within 1 second instead of 10.
 /// - A lost consumer is noticed after 5 seconds instead of 45.
 /// - If a client does not acknowledge a message from a queue, another client gets the message after 2 seconds instead of 30.
+///
+/// Messages never expire, because a wrong clock would otherwise delete them. A server that starts while it is cut off waits for
+/// the controller for a day. By default, it would end after a minute.
 const SHARED: &str = "\
 process.roles=broker,controller
 controller.listener.names=CONTROLLER
@@ -22,6 +25,8 @@ inter.broker.listener.name=PLAINTEXT
 listener.security.protocol.map=PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT
 auto.create.topics.enable=false
 num.partitions=1
+log.retention.ms=-1
+initial.broker.registration.timeout.ms=86400000
 offsets.topic.num.partitions=1
 transaction.state.log.num.partitions=1
 share.coordinator.state.topic.num.partitions=1

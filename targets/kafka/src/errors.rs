@@ -33,7 +33,8 @@ const ABORTED: &str = "core/coordinator/transaction/TransactionCoordinator.scala
     cannot be aborted; the answer is INVALID_TXN_STATE";
 const OPEN: &str = "clients/producer/KafkaProducer.java, commitTransaction: after a timeout, the commit may already be in the progress \
     of completing";
-const LOCK: &str = "core/server/share/SharePartition.java, acknowledge: a message that this client no longer holds stays in the queue";
+const LOCK: &str = "krafka, share_consumer/acks.rs: after a network error, the driver sends an acknowledgement again. If the first \
+    one was applied, the server refuses the second with this error";
 
 /// The errors whose meaning is known. After any other error, the call may have taken effect, because the driver retries, and an
 /// earlier attempt may have written the message.
@@ -59,7 +60,7 @@ pub const ROWS: &[Row] = &[
     ),
     Row::new(
         Code(ErrorCode::InvalidRecordState),
-        DidNotHappen,
+        MayHaveHappened,
         "given-to-others",
         LOCK,
     ),
@@ -113,6 +114,12 @@ mod tests {
         let answered = |code| of_change(&KrafkaError::broker(code, "")).certainty;
         assert_eq!(answered(ErrorCode::NotEnoughReplicas), MayHaveHappened);
         assert_eq!(answered(ErrorCode::MessageTooLarge), DidNotHappen);
+    }
+
+    #[test]
+    fn a_refused_acknowledgement_may_be_the_retry_of_one_that_was_applied() {
+        let refused = KrafkaError::broker(ErrorCode::InvalidRecordState, "");
+        assert_eq!(of_change(&refused).certainty, MayHaveHappened);
     }
 
     #[test]

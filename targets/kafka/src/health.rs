@@ -22,25 +22,30 @@ impl View {
         })
     }
 
-    /// Checks the cluster. Returns an error if a server is missing, a partition has no leader, or a replica is out of sync.
-    pub(crate) fn check(&self, servers: usize) -> Result<(), String> {
-        let there = self.servers.len();
-        if there < servers {
-            return Err(format!("{there} of {servers} servers are in the cluster"));
+    /// Checks a cluster whose servers have the IDs 1 to `servers`. If a server is missing, a partition has no leader, or a
+    /// replica is out of sync, returns the ID of the server at fault, and what is wrong.
+    pub(crate) fn check(&self, servers: usize) -> Result<(), (i32, String)> {
+        let is_missing = |id: &i32| self.servers.iter().all(|server| server.id() != *id);
+        if let Some(missing) = (1..).take(servers).find(is_missing) {
+            return Err((missing, "it is not in the cluster".to_owned()));
         }
         for topic in &self.topics {
             for partition in topic.partitions_iter() {
-                if partition.leader < 0 {
-                    return Err(format!("{} has no leader", topic.name));
-                }
-                let (in_sync, all) = (partition.isr.len(), partition.replicas.len());
-                if in_sync < all {
-                    let name = &topic.name;
-                    return Err(format!("{in_sync} of {all} replicas of {name} are in sync"));
-                }
+                check_partition(
+                    &topic.name,
+                    partition.leader,
+                    &partition.replicas,
+                    &partition.isr,
+                )?;
             }
         }
         Ok(())
+    }
+
+    /// Returns the names of the topics that clients use.
+    pub(crate) fn topics(&self) -> impl Iterator<Item = &str> {
+        let used = self.topics.iter().filter(|topic| !topic.is_internal);
+        used.map(|topic| &topic.name[..])
     }
 
     /// Returns the ID of the leader of each partition. Leaves out Kafka's internal topics, which clients do not use.
@@ -48,5 +53,41 @@ impl View {
         let used = self.topics.iter().filter(|topic| !topic.is_internal);
         let partitions = used.flat_map(TopicInfo::partitions_iter);
         partitions.map(|partition| partition.leader).collect()
+    }
+}
+
+/// Checks that a partition has a leader, and that all its replicas are in sync.
+fn check_partition(
+    topic: &str,
+    leader: i32,
+    replicas: &[i32],
+    in_sync: &[i32],
+) -> Result<(), (i32, String)> {
+    if leader < 0 {
+        // Only a replica that is in sync can become the leader.
+        let candidate = in_sync.iter().chain(replicas).next().unwrap_or(&leader);
+        return Err((
+            *candidate,
+            format!("it has a replica of {topic}, which has no leader"),
+        ));
+    }
+    match replicas.iter().find(|replica| !in_sync.contains(replica)) {
+        Some(behind) => Err((*behind, format!("its replica of {topic} is not in sync"))),
+        None => Ok(()),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_server_whose_replica_lags_is_at_fault() {
+        let at_fault = |leader, in_sync| {
+            check_partition("t", leader, &[2, 3, 1], in_sync).map_err(|(id, _)| id)
+        };
+        assert_eq!(at_fault(2, &[1, 2, 3]), Ok(()));
+        assert_eq!(at_fault(2, &[1, 2]), Err(3));
+        assert_eq!(at_fault(-1, &[1]), Err(1));
     }
 }

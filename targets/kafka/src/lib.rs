@@ -6,6 +6,7 @@
 //! - [`KafkaClient`] makes the calls. The calls of each workload are in a file named after the workload.
 //! - [`errors`] says for each error whether the failed call may have taken effect.
 
+mod caveats;
 mod client;
 mod configuration;
 mod connection;
@@ -20,7 +21,9 @@ mod others;
 mod product;
 mod queue;
 mod reader;
+mod replica;
 mod set;
+mod settings;
 mod system;
 mod topics;
 mod transactions;

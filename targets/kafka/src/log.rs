@@ -120,12 +120,19 @@ impl KafkaClient {
     }
 }
 
-/// Returns the number in a message.
+/// Returns the number in a message. Clients write nothing else, so any other content is corrupt.
 pub(crate) fn number(record: &ConsumerRecord) -> Result<i64, CallError> {
-    let number = record.value_str().and_then(|text| text.parse().ok());
+    parse(&record.topic, record.offset, record.value.as_deref())
+}
+
+fn parse(topic: &str, offset: i64, value: Option<&[u8]>) -> Result<i64, CallError> {
+    let text = value.map(String::from_utf8_lossy);
+    let number = text.as_ref().and_then(|text| text.parse().ok());
     number.ok_or_else(|| {
-        let text = format!("{:?} is not a message from this run", record.value);
-        CallError::unsent("bad-message", text)
+        let quoted = text.map_or_else(|| "null".to_owned(), |text| format!("{text:?}"));
+        CallError::corrupt(format!(
+            "offset {offset} of {topic} holds {quoted:.200}, which is not a number"
+        ))
     })
 }
 
@@ -150,5 +157,21 @@ impl Speaks<Logs> for LogClient {
             true => lacks,
             false => Lacks::these(["txn"]),
         })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_message_that_is_not_a_number_is_corrupt() {
+        assert_eq!(parse("t", 7, Some(b"42")), Ok(42));
+        let corrupt = CallError::corrupt("offset 7 of t holds \"4x2\", which is not a number");
+        assert_eq!(parse("t", 7, Some(b"4x2")), Err(corrupt));
+        for value in [None, Some(&b""[..]), Some(&[0xff; 4000])] {
+            let error = parse("t", 7, value).expect_err("not a number");
+            assert!(error.class == kit::CORRUPT_VALUE && error.text.chars().count() < 300);
+        }
     }
 }

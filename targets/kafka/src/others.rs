@@ -7,13 +7,12 @@ use kit::{Attachment, Node};
 use krafka::{
     KrafkaError,
     admin::{
-        AdminClient, ConfigOp, ConfigResource, DeleteConsumerGroupsOptions, DeleteTopicsOptions,
-        IncrementalAlterConfigsOptions, ListTopicsOptions,
+        AdminClient, ConfigOp, DeleteConsumerGroupsOptions, DeleteTopicsOptions, ListTopicsOptions,
     },
     error::ErrorCode,
 };
 
-use crate::{connection::Access, features, queue::SETTINGS};
+use crate::{connection::Access, features, queue};
 
 /// The pause between attempts to remove a consumer group. The first attempt may fail because the last members are still leaving.
 const PAUSE: Duration = Duration::from_millis(500);
@@ -57,7 +56,8 @@ impl Attachment for Others {
         // Remove the groups before the topics. If the removal is interrupted, the next attempt sees from the remaining topics
         // that there may still be a group to remove.
         if any("queue") {
-            self.remove_settings(&admin).await?;
+            let unset = queue::configure(&admin, &self.space, |name, _| ConfigOp::delete(name));
+            unset.await.map_err(|e| kit::causes(&e))?;
             remove_group(&admin, &self.space).await?;
         }
         if any("log") {
@@ -72,17 +72,6 @@ impl Attachment for Others {
             "each topic that begins with {0}-, and the groups {0} and {0}-log,",
             self.space
         )
-    }
-}
-
-impl Others {
-    /// Removes the settings of the group that consumed the queues.
-    async fn remove_settings(&self, admin: &AdminClient) -> Result<(), String> {
-        let settings = SETTINGS.map(|(name, _)| ConfigOp::delete(name)).to_vec();
-        let change = [(ConfigResource::group(&self.space), settings)];
-        let changed =
-            admin.incremental_alter_configs(change, IncrementalAlterConfigsOptions::default());
-        all_went_well(changed.await)
     }
 }
 

@@ -1,13 +1,14 @@
-//! The entry point of `schism run kafka`: declares the target's options, its workloads, and the caveats of each configuration.
+//! The entry point of `schism run kafka`: declares the target's options and its workloads.
 
 use std::{sync::Arc, time::Duration};
 
 use control::{Node, System};
-use kit::{Attached, Servers, Service};
+use kit::{Attached, Caveat, Servers, Service};
 use workloads::{Logs, Queues, Sets, UniqueIds};
 
 use crate::{
-    Acks, Isolation, Kafka, Mechanism, Options, client::Clients, connection::Access, others::Others,
+    Acks, Isolation, Kafka, Mechanism, Options, caveats, client::Clients, connection::Access,
+    others::Others, settings::Settings,
 };
 
 /// The prefix of all topic names on servers that schism started.
@@ -74,9 +75,12 @@ impl kit::Product for Product {
         };
         let kafka = Kafka::new(nodes.clone(), &options);
         let clients = clients(Arc::clone(&kafka.access));
-        Ok(serving(kafka, clients).with_caveat(
-            "messages reach the disk after they are acknowledged: the most recent ones are lost if all replicas lose power at once",
-        ))
+        let settings = Settings {
+            transaction_version: options.transaction_version.map(i16::from),
+            ..Settings::default()
+        };
+        let caveats = caveats::of(&options, &settings, &["*"]);
+        Ok(serving(kafka, clients, caveats))
     }
 
     fn attached(options: Options, servers: Servers) -> Result<Service, String> {
@@ -89,6 +93,10 @@ impl kit::Product for Product {
         }
         let access = Access::new(servers.at.clone(), servers.login, options.mechanism);
         let access = Arc::new(access);
+        let first = servers.at.first();
+        let settings = first.map(|first| Settings::ask(&access, &first.node));
+        // The operators of these servers may cause faults that schism does not know of.
+        let caveats = caveats::of(&options, &settings.unwrap_or_default(), &[]);
         let others = Others {
             access: Arc::clone(&access),
             space: servers.space.clone(),
@@ -101,7 +109,7 @@ impl kit::Product for Product {
             made: Arc::default(),
             producers: Arc::default(),
         };
-        Ok(serving(Attached::new(servers.at, others), clients))
+        Ok(serving(Attached::new(servers.at, others), clients, caveats))
     }
 
     fn variant(options: &Options) -> Option<String> {
@@ -122,34 +130,20 @@ impl kit::Product for Product {
     }
 }
 
-/// Returns the service for a system. The options in `clients` decide which workloads the service offers, and which caveats it has.
-fn serving(system: impl System + 'static, clients: Clients) -> Service {
-    let options = clients.options.clone();
+/// Returns the service for a system. The options in `clients` decide which workloads the service offers.
+fn serving(system: impl System + 'static, clients: Clients, caveats: Vec<Caveat>) -> Service {
+    let acks = clients.options.acks;
     let log = clients.clone();
     let open = move |node| clients.clone().open(node);
-    let mut service = Service::new(system)
+    let service = Service::new(system)
         .connecting_within(CONNECTS)
         .serves::<Logs, _, _>(move |node| log.clone().open_log(node))
         .serves::<Queues, _, _>(open.clone())
         .serves::<Sets, _, _>(open.clone());
-    if options.isolation_level == Isolation::ReadUncommitted {
-        service = service.with_caveat(
-            "isolation_level is `read_uncommitted`: consumers also receive messages of transactions that are open or were aborted, \
-             as Kafka documents",
-        );
-    }
-    if let Some(0 | 1) = options.transaction_version {
-        service = service.with_caveat(
-            "transaction_version is below 2: a request that arrives late can end a later transaction, as KIP-890 describes",
-        );
-    }
-    match options.acks {
-        Acks::All => service.serves::<UniqueIds, _, _>(open),
-        Acks::Leader => service.serves::<UniqueIds, _, _>(open).with_caveat(
-            "acks=1 acknowledges messages that only the leader has: they are lost if the leader fails, as Kafka documents, and a retried message \
-             may be stored twice",
-        ),
+    let service = caveats.into_iter().fold(service, Service::explaining);
+    match acks {
+        Acks::All | Acks::Leader => service.serves::<UniqueIds, _, _>(open),
         // With `acks=0`, producers get no offsets back. The unique-ids workload uses offsets as ids, so it is not offered.
-        Acks::Nobody => service.with_caveat("with acks=0, a message counts as acknowledged even if no server got it, as Kafka documents"),
+        Acks::Nobody => service,
     }
 }

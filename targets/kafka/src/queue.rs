@@ -11,9 +11,11 @@ use kit::{CallError, Certainty, Key, Queue};
 use krafka::{
     Kafka as Connection, KrafkaError,
     admin::{
-        ConfigOp, ConfigResource, DescribeShareGroupOffsetsOptions, IncrementalAlterConfigsOptions,
+        AdminClient, ConfigOp, ConfigResource, DescribeShareGroupOffsetsOptions,
+        IncrementalAlterConfigsOptions,
     },
     consumer::TopicPartition,
+    error::ErrorCode,
     share_consumer::{AcknowledgementMode, AcquireMode, ShareConsumer},
 };
 
@@ -35,12 +37,33 @@ const WAIT: Duration = Duration::from_millis(200);
 /// (`WAIT`). Otherwise the server could reserve a late message for a client that has stopped waiting.
 const HELD: Duration = Duration::from_millis(100);
 
-/// The settings of the run's share group that differ from the server's defaults. The group starts at the earliest offset. It
-/// discards an unacknowledged message only after 10 deliveries, the highest limit that Kafka allows.
-pub(crate) const SETTINGS: [(&str, &str); 2] = [
-    ("share.auto.offset.reset", "earliest"),
-    ("share.delivery.count.limit", "10"),
-];
+/// The setting that makes the run's share group start at the earliest offset.
+const START: (&str, &str) = ("share.auto.offset.reset", "earliest");
+/// The setting that makes the group discard an unacknowledged message only after 10 deliveries, the highest limit that Kafka
+/// allows by default. Groups have this setting since Kafka 4.3. Before that, the limit of the servers applies.
+const DELIVERIES: (&str, &str) = ("share.delivery.count.limit", "10");
+
+/// Changes the settings of the run's share group. `change` gets the name and the value of each setting.
+pub(crate) async fn configure(
+    admin: &AdminClient,
+    group: &str,
+    change: fn(&str, &str) -> ConfigOp,
+) -> Result<(), KrafkaError> {
+    let alter = async |(name, value): (&str, &str)| {
+        let changes = [(ConfigResource::group(group), vec![change(name, value)])];
+        let changed =
+            admin.incremental_alter_configs(changes, IncrementalAlterConfigsOptions::default());
+        changed.await?.into_values().collect::<Result<(), _>>()
+    };
+    alter(START).await?;
+    match alter(DELIVERIES).await {
+        Err(KrafkaError::Broker {
+            code: ErrorCode::InvalidConfig,
+            ..
+        }) => Ok(()),
+        changed => changed,
+    }
+}
 
 /// The consumers of this client in the group, one for each queue.
 #[derive(Default)]
@@ -60,13 +83,11 @@ impl Drop for Queues {
 
 impl Queue for KafkaClient {
     async fn create(&mut self) -> Result<(), CallError> {
-        let group = ConfigResource::group(&*self.clients.space);
-        let settings = SETTINGS.map(|(name, value)| ConfigOp::set(name, value));
-        let options = IncrementalAlterConfigsOptions::default();
         let admin = self.connection.admin();
-        let changed = admin.incremental_alter_configs([(group, settings.to_vec())], options);
-        let mut changed = changed.await.map_err(|e| unsent(&e))?.into_values();
-        changed.try_for_each(|result| result.map_err(|e| unsent(&e)))?;
+        let set = configure(&admin, &self.clients.space, |name, value| {
+            ConfigOp::set(name, value)
+        });
+        set.await.map_err(|e| unsent(&e))?;
         // A cluster needs some time to create its first group. So write a message, and try to take it until this succeeds.
         self.enqueue(&UNUSED, 0).await?;
         let began = Instant::now();

@@ -6,7 +6,7 @@ use krafka::{
     ConsumerRecord, Kafka as Connection, KrafkaError,
     consumer::{AutoOffsetReset, Consumer, IsolationLevel},
 };
-use tokio::time::timeout;
+use tokio::time::{Instant, timeout, timeout_at};
 
 /// The time for which a poll waits for the first message.
 pub(crate) const WAIT: Duration = Duration::from_millis(100);
@@ -45,13 +45,8 @@ impl Reader {
         self.consumer = None;
     }
 
-    /// Returns whether the client reads this topic.
-    pub(crate) fn reads(&self, topic: &String) -> bool {
-        self.topics.contains(topic)
-    }
-
     /// Returns the offset of the next message of a topic.
-    pub(crate) fn next(&self, topic: &str) -> i64 {
+    fn next(&self, topic: &str) -> i64 {
         self.next.get(topic).copied().unwrap_or(0)
     }
 
@@ -76,6 +71,16 @@ impl Reader {
                 .insert(record.topic.to_string(), record.offset + 1);
         }
         Ok(records)
+    }
+
+    /// Returns all messages that a topic has now. This is only for clients that are not assigned to any topic.
+    pub(crate) async fn whole(
+        &mut self,
+        connection: &Connection,
+        topic: &str,
+    ) -> Result<Vec<ConsumerRecord>, KrafkaError> {
+        let records = async { read_whole(self.consumer(connection).await?, topic).await }.await;
+        records.inspect_err(|_| self.consumer = None)
     }
 
     /// Returns the end of a topic: the offset after the last message that all in-sync replicas have.
@@ -112,4 +117,29 @@ impl Reader {
         };
         Ok(self.consumer.insert(consumer))
     }
+}
+
+/// Reads a topic from its first message to its present end. Fails if no message arrives for too long.
+async fn read_whole(consumer: &Consumer, topic: &str) -> Result<Vec<ConsumerRecord>, KrafkaError> {
+    let (mut next, end) = consumer.fetch_watermarks(topic, 0).await?;
+    consumer.unsubscribe().await?;
+    consumer.assign(topic, vec![0]).await?;
+    consumer.seek(topic, 0, next).await?;
+    let mut records = Vec::new();
+    let mut deadline = Instant::now() + POLLED;
+    while next < end {
+        let polled = timeout_at(deadline, consumer.poll(WAIT)).await;
+        for record in polled.map_err(|_| KrafkaError::timeout("poll"))?? {
+            // The driver goes back by itself if the log was truncated. The messages would then be a mix of two logs.
+            if record.offset < next {
+                return Err(KrafkaError::illegal_state(
+                    "the log was truncated during the read",
+                ));
+            }
+            next = record.offset + 1;
+            deadline = Instant::now() + POLLED;
+            records.push(record);
+        }
+    }
+    Ok(records)
 }

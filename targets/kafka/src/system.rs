@@ -7,9 +7,11 @@ use control::{
     Cluster, Command, Daemon, Daemons, DataFiles, Error, Node, Primaries, Processes,
     RemoteExt as _, System,
 };
-use kit::{JavaServer, Login, Server};
+use kit::{Digest, Excuse, Excused, JavaServer, Login, Replicas, Server};
 
-use crate::{Mechanism, Options, configuration, connection::Access, health::View, jars::JARS};
+use crate::{
+    Mechanism, Options, configuration, connection::Access, health::View, jars::JARS, replica,
+};
 
 /// The port at which servers serve clients.
 pub const PORT: u16 = 9092;
@@ -87,12 +89,27 @@ impl Kafka {
         kit::ask_all(&self.nodes, TOLD, look)
     }
 
-    /// Checks the cluster, as each node reports it. Returns the first error.
-    fn healthy(&self) -> Result<(), String> {
-        self.views().into_iter().try_for_each(|(node, view)| {
-            let whole = view.and_then(|view| view.check(self.nodes.len()));
-            whole.map_err(|why| format!("{node}: {why}"))
+    /// Checks the cluster, as each node reports it. An error has the node at fault, and the reason. A node that does not answer
+    /// is blamed first, because its absence explains what the others report.
+    fn healthy(&self) -> Result<(), (Node, String)> {
+        let mut views = Vec::new();
+        for (node, view) in self.views() {
+            views.push((view.map_err(|why| (node.clone(), why))?, node));
+        }
+        views.iter().try_for_each(|(view, witness)| {
+            view.check(self.nodes.len()).map_err(|(id, why)| {
+                let node = self.nodes.iter().find(|node| self.has_id(node, id));
+                (
+                    node.unwrap_or(witness).clone(),
+                    format!("{why}, according to {witness}"),
+                )
+            })
         })
+    }
+
+    /// Returns whether the other servers know a node by this ID.
+    fn has_id(&self, node: &Node, id: i32) -> bool {
+        usize::try_from(id) == Ok(configuration::number(&self.nodes, node))
     }
 }
 
@@ -129,9 +146,59 @@ impl System for Kafka {
     }
 
     fn await_healthy(&self, cluster: &Cluster, within: Duration) -> Result<(), Error> {
-        let healthy = || self.healthy();
+        let mut blamed = None;
+        let healthy = || {
+            self.healthy()
+                .map_err(|fault| blamed.insert(fault).1.clone())
+        };
         let runs = || kit::all_run(cluster, self, &self.nodes);
-        kit::await_healthy("Kafka", &self.nodes[0], LOG, within, healthy, runs)
+        let waited = kit::await_healthy("Kafka", &self.nodes[0], LOG, within, healthy, runs);
+        waited.map_err(|error| match (error, blamed) {
+            (Error::Io { what, reason, .. }, Some((node, why))) if reason == why => Error::Io {
+                node: node.name,
+                what,
+                reason,
+            },
+            (error, _) => error,
+        })
+    }
+
+    fn replicas(&self) -> Option<&dyn Replicas> {
+        Some(self)
+    }
+
+    fn excuses(&self) -> Vec<Excuse> {
+        vec![
+            Excuse::new(Excused::Exit, "a server ends when it cannot use its only data directory")
+                .after(&["disk", "fill", "read-only", "descriptors"])
+                .saying("Shutdown broker because|Too many open files"),
+            Excuse::new(Excused::Exit, "schism limits the heap to 256 MB, and tells Java to end when the heap is full")
+                .saying("Terminating due to java.lang.OutOfMemoryError: Java heap space"),
+            Excuse::new(Excused::Divergence, "Kafka does not sync its logs, so a replica can lose committed messages in a power failure")
+                .after(kit::caveat::POWER_FAILURES),
+        ]
+    }
+
+    fn leads(&self) -> Vec<String> {
+        let leads = [
+            "Encountered (fatal|quorum controller|metadata (loading|publishing)) fault",
+            // A follower has removed messages that it knew to be committed.
+            "Truncating .* below high watermark",
+            "UnexpectedAppendOffsetException|OffsetsOutOfOrderException",
+        ];
+        leads.map(str::to_owned).to_vec()
+    }
+}
+
+impl Replicas for Kafka {
+    fn digests(&self, _: &Cluster) -> Result<Vec<Digest>, Error> {
+        let view = self.views().into_iter().find_map(|(_, view)| view.ok());
+        let topics: Vec<&str> = view.iter().flat_map(View::topics).collect();
+        let each = self
+            .nodes
+            .iter()
+            .flat_map(|node| replica::digests(node, &topics));
+        Ok(each.collect())
     }
 }
 
@@ -162,9 +229,7 @@ impl Primaries for Kafka {
         let views = self.views().into_iter();
         let seen = views.filter_map(|(_, view)| Some(view.ok()?.leaders()));
         let leaders: Vec<i32> = seen.flatten().collect();
-        let is = |leader: &i32, node: &Node| {
-            usize::try_from(*leader) == Ok(configuration::number(&self.nodes, node))
-        };
+        let is = |leader: &i32, node: &Node| self.has_id(node, *leader);
         Ok(kit::most_named(&self.nodes, &leaders, is))
     }
 }

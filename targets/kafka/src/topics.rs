@@ -1,4 +1,4 @@
-//! Creates the Kafka topics of a run: one per log, one per queue, one for all sets, and one for ids. Each topic has a single
+//! Creates the Kafka topics of a run: one per log, one per queue, one per set, and one for ids. Each topic has a single
 //! partition, so its messages are in order.
 
 use std::collections::BTreeSet;

@@ -85,7 +85,17 @@ impl KafkaClient {
         };
         producer.begin().map_err(|e| unsent(&e))?;
         let mut polled = Polled::new();
-        let why = match self.perform(&producer, steps, &mut polled).await {
+        let performed = self.perform(&producer, steps, &mut polled).await;
+        // A corrupt message must be reported as such, however the transaction ends.
+        let is_corrupt = matches!(&performed, Err(error) if error.class == kit::CORRUPT_VALUE);
+        let failed = |why, text| {
+            let mut error = because(why, text);
+            if is_corrupt {
+                error.class = kit::CORRUPT_VALUE;
+            }
+            error
+        };
+        let why = match performed {
             Ok(_) if is_aborted(steps) => "aborted on purpose".to_owned(),
             Ok(seen) => match producer.commit().await {
                 Ok(()) => {
@@ -99,7 +109,7 @@ impl KafkaClient {
         // If a commit got no answer, the driver refuses to abort, because the transaction may be committed.
         if let Err(error) = producer.abort().await {
             let text = format!("{why}; then: {}", kit::causes(&error));
-            return Err(because(Why::Open, text));
+            return Err(failed(Why::Open, text));
         }
         self.transactions = Some(producer);
         for (topic, (first, _)) in &polled {
@@ -108,7 +118,7 @@ impl KafkaClient {
                 None => self.reader.go_back(topic, *first),
             }
         }
-        Err(because(Why::Aborted, why))
+        Err(failed(Why::Aborted, why))
     }
 
     async fn perform(

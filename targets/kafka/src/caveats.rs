@@ -1,0 +1,98 @@
+//! The documented behaviour of Kafka that can explain findings, for each setting.
+
+use kit::{
+    Caveat,
+    caveat::{DUPLICATES, LOSS, POWER_FAILURES},
+};
+
+use crate::{Acks, Isolation, Options, settings::Settings};
+
+/// The findings that appear when a consumer gets messages of a transaction that was not committed.
+const UNCOMMITTED: &[&str] = &["aborted-read", "precommitted-read", "G1c"];
+
+/// Returns the caveats of a run. `trouble` lists the kinds of fault of which one is needed to replace a leader or to delay a
+/// request. It is empty if that can also happen without schism.
+pub(crate) fn of(options: &Options, settings: &Settings, trouble: &[&str]) -> Vec<Caveat> {
+    let loss = |text| Caveat::new(text).explains(LOSS);
+    let mut caveats = vec![
+        loss("messages reach the disk after they are acknowledged: the most recent ones are lost if all replicas lose power at once")
+            .after(POWER_FAILURES),
+    ];
+    match options.acks {
+        Acks::All if options.min_insync_replicas > 1 => {}
+        Acks::All => caveats.push(
+            loss("min_insync_replicas is 1: a leader may acknowledge messages that no other replica has, and they are lost with its data")
+                .after(POWER_FAILURES)
+                .after(&["corrupt", "disk"]),
+        ),
+        Acks::Leader => caveats.push(
+            loss("acks=1 acknowledges messages that only the leader has: they are lost if the leader fails, as Kafka documents, and a \
+                 retried message may be stored twice")
+                .explains(DUPLICATES)
+                .after(trouble),
+        ),
+        Acks::Nobody => caveats.push(loss("with acks=0, a message counts as acknowledged even if no server got it, as Kafka documents")),
+    }
+    if options.isolation_level == Isolation::ReadUncommitted {
+        let text = "isolation_level is `read_uncommitted`: consumers also receive messages of transactions that are open or were \
+                    aborted, as Kafka documents";
+        caveats.push(Caveat::new(text).explains(UNCOMMITTED));
+    }
+    if options.transactions && options.acks == Acks::All {
+        let torn = Caveat::new("transaction_version is below 2: a request that arrives late can end a later transaction, as KIP-890 describes")
+            .explains(UNCOMMITTED)
+            .explains(&["lost-write", "poll-skip", "int-poll-skip"])
+            .after(trouble);
+        match settings.transaction_version {
+            Some(2..) => {}
+            Some(_) => caveats.push(torn),
+            None => caveats.push(torn.before("4.0")),
+        }
+    }
+    if settings.elects_unclean {
+        let text = "unclean.leader.election.enable is true on the servers: a replica that lacks acknowledged messages may become \
+                    the leader, as Kafka documents";
+        caveats.push(loss(text).after(trouble));
+    }
+    if settings.expires_early {
+        let text = "the servers keep messages for less than an hour, or less than 1 GiB of them (log.retention): they may have \
+                    deleted messages of this run";
+        caveats.push(Caveat::new(text).explains(&[
+            "lost-write",
+            "lost-element",
+            "lost-message",
+            "poll-skip",
+            "int-poll-skip",
+        ]));
+    }
+    caveats
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn at_safe_settings_only_a_power_failure_explains_a_loss() {
+        let settings = Settings {
+            transaction_version: Some(2),
+            ..Settings::default()
+        };
+        let caveats = of(&Options::default(), &settings, &["*"]);
+        let conditions: Vec<_> = caveats.iter().map(|caveat| &caveat.after).collect();
+        assert_eq!(conditions, [POWER_FAILURES]);
+    }
+
+    #[test]
+    fn uncommitted_reads_do_not_explain_a_loss() {
+        let options = Options {
+            isolation_level: Isolation::ReadUncommitted,
+            ..Options::default()
+        };
+        let caveats = of(&options, &Settings::default(), &["*"]);
+        let caveat = caveats
+            .iter()
+            .find(|caveat| caveat.text.contains("read_uncommitted"));
+        assert_eq!(caveat.expect("a caveat").explains, UNCOMMITTED);
+    }
+}
