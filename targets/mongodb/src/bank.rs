@@ -7,8 +7,9 @@ use mongodb::bson::doc;
 
 use crate::{
     MongodbClient,
-    client::{VALUE, id},
+    client::id,
     errors::without_effect,
+    values::{VALUE, number, whole},
 };
 
 const ACCOUNTS: &str = "accounts";
@@ -32,9 +33,11 @@ impl MongodbClient {
         let mut all = BTreeMap::new();
         while let Some(account) = found.next(&mut self.session).await {
             let account = account.map_err(|e| without_effect(&e))?;
-            if let (Ok(id), Ok(balance)) = (account.get_i64("_id"), account.get_i64(VALUE)) {
-                all.insert(Key::Int(id), balance);
-            }
+            let id = account.get("_id").and_then(whole).ok_or_else(|| {
+                let account = account.to_string();
+                CallError::corrupt(format!("the account {account:.200} has no number"))
+            })?;
+            all.insert(Key::Int(id), number(&account)?);
         }
         Ok(all)
     }
@@ -67,7 +70,14 @@ impl Bank for MongodbClient {
                 Ok(false)
             }
             Ok(true) => {
-                let added = self.add_to(to, amount, i64::MIN).await;
+                let added = match self.add_to(to, amount, i64::MIN).await {
+                    // A commit would destroy the money. The reads of the balances report what is wrong with the account.
+                    Ok(false) => Err(CallError::unsent(
+                        "refused",
+                        format!("the account {to} has no balance"),
+                    )),
+                    added => added,
+                };
                 self.end(added).await
             }
             Err(error) => self.end(Err(error)).await,

@@ -15,6 +15,7 @@ use crate::{
     Options, ReadConcern,
     connection::Access,
     errors::{of_change, without_effect, words},
+    values::{VALUE, number},
 };
 
 /// The error code NamespaceExists: the collection exists already.
@@ -127,16 +128,13 @@ impl MongodbClient {
             .session(&mut self.session)
             .await;
         let added = added.map_err(|e| of_change(&e))?;
-        number(added.as_ref()).ok_or_else(|| CallError {
+        number(&added.ok_or_else(|| CallError {
             certainty: Certainty::MayHaveHappened,
-            class: "bad-value",
-            text: format!("{added:?} does not contain a number"),
-        })
+            class: "strange-answer",
+            text: "the server did not return the changed document".to_owned(),
+        })?)
     }
 }
-
-/// The name of the field that holds a document's value.
-pub(crate) const VALUE: &str = "value";
 
 /// Converts a key to a document ID.
 pub(crate) fn id(key: &Key) -> Bson {
@@ -144,20 +142,6 @@ pub(crate) fn id(key: &Key) -> Bson {
         Key::Int(id) => Bson::Int64(*id),
         Key::Text(name) => Bson::String(name.to_string()),
     }
-}
-
-/// Returns the number in a document.
-pub(crate) fn number(document: Option<&Document>) -> Option<i64> {
-    document?.get_i64(VALUE).ok()
-}
-
-/// Returns the list of numbers in a document. The list is empty if there is no document.
-pub(crate) fn numbers(document: Option<&Document>) -> Vec<i64> {
-    let list = document.and_then(|document| document.get_array(VALUE).ok());
-    list.into_iter()
-        .flatten()
-        .filter_map(Bson::as_i64)
-        .collect()
 }
 
 /// Returns whether the server refused a command with this code.

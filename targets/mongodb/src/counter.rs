@@ -2,7 +2,7 @@
 
 use kit::{CallError, Counter, Key};
 
-use crate::{MongodbClient, client::number};
+use crate::{MongodbClient, values::number};
 
 const COUNTERS: &str = "counters";
 
@@ -17,6 +17,6 @@ impl Counter for MongodbClient {
 
     async fn sum(&mut self, counter: &Key) -> Result<i64, CallError> {
         let found = self.find(COUNTERS, counter).await?;
-        Ok(number(found.as_ref()).unwrap_or(0))
+        found.as_ref().map_or(Ok(0), number)
     }
 }

@@ -1,13 +1,12 @@
 //! Decides whether a call that ended with an error may have taken effect.
 //!
-//! If an error comes before the commit is sent, a transaction certainly has no effect, because the server rolls it back. For
-//! errors of commits, and of changes outside of transactions, [`CODES`] says whether the change may have taken effect.
+//! If an error comes before the commit is sent, a transaction certainly has no effect, because the server rolls it back. After
+//! any error of a commit, the transaction may have taken effect. For errors of changes outside of transactions, [`CODES`] says
+//! whether the change may have taken effect.
 
 use Certainty::{DidNotHappen, MayHaveHappened};
 use kit::{CallError, Certainty};
-use mongodb::error::{
-    Error, ErrorKind, SYSTEM_OVERLOADED_ERROR, UNKNOWN_TRANSACTION_COMMIT_RESULT, WriteFailure,
-};
+use mongodb::error::{Error, ErrorKind, RETRYABLE_ERROR, SYSTEM_OVERLOADED_ERROR, WriteFailure};
 
 /// An error code of the server, and whether a change that failed with this code may have taken effect.
 #[derive(Debug)]
@@ -70,27 +69,46 @@ pub const CODES: &[Code] = &[
 
 /// Returns whether a change may have taken effect despite the error, and the short name of the error.
 fn look_up(error: &Error) -> (Certainty, &'static str) {
-    let server = |number: i32| {
-        let known = CODES.iter().find(|code| code.number == number);
-        known.map_or((MayHaveHappened, "error"), |code| {
-            (code.certainty, code.class)
-        })
-    };
     match &*error.kind {
         // The driver found no server for the call, so nothing was sent.
         ErrorKind::ServerSelection { .. } => (DidNotHappen, "no-primary"),
         ErrorKind::Authentication { .. } => (DidNotHappen, "refused"),
-        // The driver uses this label for errors that occur while it opens a connection, so nothing was sent.
-        _ if error.contains_label(SYSTEM_OVERLOADED_ERROR) => (DidNotHappen, "not-connected"),
+        _ if was_shed(|label| error.contains_label(label)) => (DidNotHappen, "not-connected"),
         // If a server stops answering, the driver aborts calls with this error, even calls that were already sent.
         ErrorKind::ConnectionPoolCleared { .. } => (MayHaveHappened, "connection-lost"),
-        ErrorKind::Command(command) => server(command.code),
-        ErrorKind::Write(WriteFailure::WriteError(write)) => server(write.code),
+        ErrorKind::Command(command) => server(command.code, &command.message),
+        ErrorKind::Write(WriteFailure::WriteError(write)) => server(write.code, &write.message),
         // The primary has the change, but may lose it.
         ErrorKind::Write(WriteFailure::WriteConcernError(_)) => (MayHaveHappened, "not-replicated"),
         ErrorKind::Io(_) => (MayHaveHappened, "connection-lost"),
         _ => (MayHaveHappened, "error"),
     }
+}
+
+/// Returns the meaning of an error that a server returned.
+fn server(number: i32, message: &str) -> (Certainty, &'static str) {
+    // With these errors (BadValue and TypeMismatch), the server refuses to change a stored value of the wrong type.
+    let proofs = [
+        (2, "must be an array but is of type"),
+        (14, "Cannot apply $inc to a value of non-numeric type"),
+    ];
+    if proofs
+        .iter()
+        .any(|(code, says)| *code == number && message.contains(says))
+    {
+        return (DidNotHappen, kit::CORRUPT_VALUE);
+    }
+    let known = CODES.iter().find(|code| code.number == number);
+    known.map_or((MayHaveHappened, "error"), |code| {
+        (code.certainty, code.class)
+    })
+}
+
+/// Returns whether the labels of an error say that the command never ran: the server turned it away, or the driver could not
+/// open a connection. The first label alone is not enough, because an overloaded server may also interrupt a running command
+/// (Client Backpressure specification).
+fn was_shed(has_label: impl Fn(&str) -> bool) -> bool {
+    has_label(SYSTEM_OVERLOADED_ERROR) && has_label(RETRYABLE_ERROR)
 }
 
 /// Converts the error of a change that was made outside of a transaction.
@@ -103,13 +121,13 @@ pub(crate) fn of_change(error: &Error) -> CallError {
     }
 }
 
-/// Converts the error of a commit.
+/// Converts the error of a commit. The driver always retries a commit once, so an earlier attempt may have succeeded even if
+/// the server refused the last one.
 pub(crate) fn of_commit(error: &Error) -> CallError {
-    let mut made = of_change(error);
-    if error.contains_label(UNKNOWN_TRANSACTION_COMMIT_RESULT) {
-        made.certainty = MayHaveHappened;
+    CallError {
+        certainty: MayHaveHappened,
+        ..of_change(error)
     }
-    made
 }
 
 /// Converts the error of a read, or of a transaction whose commit was never sent. Such a call has no effect.
@@ -164,6 +182,25 @@ mod tests {
         let lost = Error::from(io::Error::from(io::ErrorKind::ConnectionReset));
         assert_eq!(of_change(&lost).certainty, MayHaveHappened);
         assert_eq!(without_effect(&lost).certainty, DidNotHappen);
+    }
+
+    #[test]
+    fn an_overloaded_server_may_have_run_a_command_unless_it_allows_a_retry() {
+        assert!(!was_shed(|label| label == "SystemOverloadedError"));
+        assert!(was_shed(|label| [
+            "SystemOverloadedError",
+            "RetryableError"
+        ]
+        .contains(&label)));
+    }
+
+    #[test]
+    fn a_refusal_because_of_the_stored_type_proves_a_corrupt_value() {
+        let push = "The field 'value' must be an array but is of type string in document {_id: 0}";
+        assert_eq!(server(2, push).1, kit::CORRUPT_VALUE);
+        let add = "Plan executor error during findAndModify :: caused by :: Cannot apply $inc to a value of non-numeric type.";
+        assert_eq!(server(14, add).1, kit::CORRUPT_VALUE);
+        assert_eq!(server(2, "unknown operator"), (MayHaveHappened, "error"));
     }
 
     #[test]

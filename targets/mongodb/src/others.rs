@@ -1,15 +1,18 @@
 //! Lets a run use existing MongoDB servers, which schism does not start or manage. A run keeps all its data in one database,
 //! which is removed at the end of the run.
 
-use std::sync::Arc;
+use std::{sync::Arc, time::Duration};
 
-use kit::{Attachment, Node};
+use control::{Cluster, Error};
+use kit::{Attachment, Digest, Node, Replicas};
 use mongodb::bson::{Document, doc};
 
-use crate::{Options, client::is_command, connection::Access, errors::words};
+use crate::{Options, client::is_command, connection::Access, digests, errors::words};
 
 /// The error code Unauthorized, which MongoDB returns to a client that has not logged in.
 const UNAUTHORIZED: i32 = 13;
+/// The time within which a server must report its settings.
+const TOLD: Duration = Duration::from_secs(3);
 const WHO: &str = "log in with --set target.user=NAME --set 'target.password=${env:NAME}'";
 
 /// Existing servers, and the means to reach them.
@@ -17,6 +20,31 @@ pub(crate) struct Others {
     pub(crate) access: Arc<Access>,
     /// The database of the run.
     pub(crate) space: String,
+    pub(crate) nodes: Vec<Node>,
+}
+
+impl Others {
+    /// Asks the replica set whether a write with the concern `majority` waits for the journal. Returns `None` if the server does
+    /// not tell, for example because the user may not read the configuration.
+    pub(crate) fn journals(&self) -> Option<bool> {
+        let node = self.nodes.first()?;
+        let said = kit::block_on(kit::within(TOLD, async {
+            let admin = self.access.own(node)?;
+            let said = admin.run_command(doc! { "replSetGetConfig": 1 }).await;
+            said.map_err(|e| words(&e))
+        }));
+        said.ok()?
+            .get_document("config")
+            .ok()?
+            .get_bool("writeConcernMajorityJournalDefault")
+            .ok()
+    }
+}
+
+impl Replicas for Others {
+    fn digests(&self, _: &Cluster) -> Result<Vec<Digest>, Error> {
+        Ok(digests::of(&self.access, &self.nodes, &self.space))
+    }
 }
 
 impl Attachment for Others {
@@ -52,6 +80,10 @@ impl Attachment for Others {
             collection.drop().await.map_err(|e| words(&e))?;
         }
         Ok(())
+    }
+
+    fn replicas(&self) -> Option<&dyn Replicas> {
+        Some(self)
     }
 
     fn made(&self) -> String {

@@ -3,12 +3,12 @@
 use std::sync::Arc;
 
 use control::{Node, System};
-use kit::{Attached, Servers, Service};
+use kit::{Attached, Caveat, Servers, Service};
 use workloads::{Banks, Counters, ListAppend, Queues, Registers, RwRegister, Sets, UniqueIds};
 
 use crate::{
     Mongodb, Options, ReadConcern, ReadPreference, WriteConcern, client::Clients,
-    connection::Access, others::Others,
+    connection::Access, others::Others, promises, system::SPACE,
 };
 
 /// The target for MongoDB.
@@ -55,7 +55,8 @@ impl kit::Product for Product {
         }
         let mongodb = Mongodb::new(nodes, &options);
         let access = Arc::clone(&mongodb.access);
-        Ok(serving(mongodb, access, options, "schism"))
+        let caveats = promises::caveats(&options, &["*"], true);
+        Ok(serving(mongodb, access, options, SPACE, caveats))
     }
 
     fn attached(options: Options, servers: Servers) -> Result<Service, String> {
@@ -67,9 +68,16 @@ impl kit::Product for Product {
         let others = Others {
             access: Arc::clone(&access),
             space: servers.space.clone(),
+            nodes: servers
+                .at
+                .iter()
+                .map(|server| server.node.clone())
+                .collect(),
         };
+        // The operators of these servers may cause faults that schism does not know of.
+        let caveats = promises::caveats(&options, &[], others.journals().unwrap_or(true));
         let others = Attached::new(servers.at, others);
-        Ok(serving(others, access, options, &servers.space))
+        Ok(serving(others, access, options, &servers.space, caveats))
     }
 
     fn variant(options: &Options) -> Option<String> {
@@ -100,30 +108,15 @@ fn check(options: &Options) -> Result<(), String> {
     }
 }
 
-/// Returns the guarantees that MongoDB gives for registers and for sets. Each register and each set is a single document. With
-/// the strongest read concern and write concern, documents are linearizable. With weaker settings, a guarantee holds only within
-/// a session. Each client has its own session. Source: MongoDB's documentation, "Causal Consistency and Read and Write Concerns".
-fn promised(options: &Options) -> (&'static str, &'static str) {
-    match (options.write_concern, options.read_concern) {
-        (WriteConcern::Majority, ReadConcern::Linearizable) => ("linearizable", "linearizable"),
-        (WriteConcern::Majority, ReadConcern::Majority) => ("causal", "eventual"),
-        (WriteConcern::Nodes(_), ReadConcern::Linearizable | ReadConcern::Majority) => {
-            ("monotonic-reads", "eventual")
-        }
-        (_, ReadConcern::Local) => ("monotonic-writes", "eventual"),
-    }
-}
-
 /// Returns the workloads that the system serves, and the guarantee that it gives for each.
 fn serving(
     system: impl System + 'static,
     access: Arc<Access>,
     options: Options,
     space: &str,
+    caveats: Vec<Caveat>,
 ) -> Service {
-    let (registers, sets) = promised(&options);
-    let loses = options.write_concern != WriteConcern::Majority;
-    let stale = options.read_concern != ReadConcern::Linearizable;
+    let promised = promises::of(&options);
     let clients = Clients {
         access,
         options: Arc::new(options),
@@ -135,9 +128,9 @@ fn serving(
             move |node| clients.clone().open::<$workload>(node)
         }};
     }
-    let mut service = Service::new(system)
+    let service = Service::new(system)
         .serves::<Registers, _, _>(opens!(Registers))
-        .promising::<Registers>(registers)
+        .promising::<Registers>(promised.registers)
         .serves::<ListAppend, _, _>(opens!(ListAppend))
         .promising::<ListAppend>("snapshot-isolation")
         .serves::<RwRegister, _, _>(opens!(RwRegister))
@@ -145,19 +138,10 @@ fn serving(
         .serves::<Banks, _, _>(opens!(Banks))
         .promising::<Banks>("no-overdraft")
         .serves::<Sets, _, _>(opens!(Sets))
-        .promising::<Sets>(sets)
+        .promising::<Sets>(promised.sets)
         .serves::<Counters, _, _>(opens!(Counters))
+        .promising::<Counters>(promised.counters)
         .serves::<Queues, _, _>(opens!(Queues))
         .serves::<UniqueIds, _, _>(opens!(UniqueIds));
-    if loses {
-        service = service.with_caveat(
-            "write_concern is not majority: acknowledged writes may be lost when the primary fails, as MongoDB documents",
-        );
-    }
-    if stale {
-        service = service.with_caveat(
-            "read_concern is not linearizable: reads may be stale, as MongoDB documents",
-        );
-    }
-    service
+    caveats.into_iter().fold(service, Service::explaining)
 }

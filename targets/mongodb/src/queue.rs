@@ -6,8 +6,9 @@ use mongodb::bson::doc;
 
 use crate::{
     MongodbClient,
-    client::{VALUE, id, number},
+    client::id,
     errors::of_change,
+    values::{VALUE, number},
 };
 
 const MESSAGES: &str = "messages";
@@ -31,6 +32,6 @@ impl Queue for MongodbClient {
             .sort(doc! { "_id": 1 });
         let taken = oldest.session(&mut self.session).await;
         let taken = taken.map_err(|e| of_change(&e))?;
-        Ok(number(taken.as_ref()))
+        taken.as_ref().map(number).transpose()
     }
 }

@@ -5,8 +5,9 @@ use mongodb::bson::doc;
 
 use crate::{
     MongodbClient,
-    client::{VALUE, id, number},
+    client::id,
     errors::of_change,
+    values::{VALUE, number},
 };
 
 const REGISTERS: &str = "registers";
@@ -18,7 +19,7 @@ impl Registers for MongodbClient {
 
     async fn read(&mut self, key: &Key) -> Result<Option<i64>, CallError> {
         let found = self.find(REGISTERS, key).await?;
-        Ok(number(found.as_ref()))
+        found.as_ref().map(number).transpose()
     }
 
     async fn write(&mut self, key: &Key, value: i64) -> Result<(), CallError> {

@@ -41,20 +41,35 @@ pub(crate) fn address(node: &Node) -> String {
 }
 
 /// Asks each member for the status of the set. Checks that there is one primary, and that all other members are secondaries that
-/// have caught up.
-pub(crate) fn healthy(access: &Access, nodes: &[Node]) -> Result<(), String> {
+/// have caught up. An error has the node at fault, and the reason. A node that does not answer is blamed first, because its
+/// absence explains what the others report.
+pub(crate) fn healthy(access: &Access, nodes: &[Node]) -> Result<(), (Node, String)> {
     let ask = async |node: &Node| {
         let admin = access.own(node)?;
         let status = admin.run_command(doc! { "replSetGetStatus": 1 }).await;
-        well(&status.map_err(|e| words(&e))?, nodes.len())
+        status.map_err(|e| words(&e))
     };
-    let mut answers = kit::ask_all(nodes, ANSWER, ask).into_iter();
-    answers.try_for_each(|(node, answer)| answer.map_err(|why| format!("{node}: {why}")))
+    let mut answers = Vec::new();
+    for (node, status) in kit::ask_all(nodes, ANSWER, ask) {
+        answers.push((status.map_err(|why| (node.clone(), why))?, node));
+    }
+    answers.iter().try_for_each(|(status, witness)| {
+        well(status, nodes.len()).map_err(|(member, why)| {
+            let node = nodes.iter().find(|node| member == Some(&address(node)));
+            (
+                node.unwrap_or(witness).clone(),
+                format!("{why}, according to {witness}"),
+            )
+        })
+    })
 }
 
-/// Checks the status of the replica set that one member reported. Returns an error that says what is wrong.
-fn well(status: &Document, size: usize) -> Result<(), String> {
-    let members = status.get_array("members").map_err(|e| e.to_string())?;
+/// Checks the status of the replica set that one member reported. An error has the address of the member at fault, if a single
+/// member is, and says what is wrong.
+fn well(status: &Document, size: usize) -> Result<(), (Option<&str>, String)> {
+    let members = status
+        .get_array("members")
+        .map_err(|e| (None, e.to_string()))?;
     let members: Vec<&Document> = members.iter().filter_map(|m| m.as_document()).collect();
     let state = |member: &Document| member.get_str("stateStr").unwrap_or("?").to_owned();
     let done = |member: &Document| {
@@ -63,23 +78,33 @@ fn well(status: &Document, size: usize) -> Result<(), String> {
     };
     let (leads, others): (Vec<&Document>, Vec<&Document>) =
         members.iter().partition(|m| state(m) == "PRIMARY");
+    if let Some(odd) = others.iter().find(|other| state(other) != "SECONDARY") {
+        return Err((odd.get_str("name").ok(), format!("it is {}", state(odd))));
+    }
     let [primary] = leads[..] else {
-        return Err(format!("the replica set has {} primaries", leads.len()));
+        return Err((
+            None,
+            format!("the replica set has {} primaries", leads.len()),
+        ));
     };
     if members.len() != size {
-        return Err(format!(
-            "{} of {size} nodes have joined the replica set",
-            members.len()
+        return Err((
+            None,
+            format!(
+                "{} of {size} nodes have joined the replica set",
+                members.len()
+            ),
         ));
     }
     for other in others {
-        let name = other.get_str("name").unwrap_or("?");
-        if state(other) != "SECONDARY" {
-            return Err(format!("{name} is {}", state(other)));
-        }
         match (done(primary), done(other)) {
             (Some(all), Some(some)) if all.saturating_sub(some) <= BEHIND => {}
-            _ => return Err(format!("{name} has not caught up")),
+            _ => {
+                return Err((
+                    other.get_str("name").ok(),
+                    "it has not caught up".to_owned(),
+                ));
+            }
         }
     }
     Ok(())
@@ -97,18 +122,23 @@ mod tests {
                 time: *time,
                 increment: 1,
             };
-            doc! { "name": "n", "stateStr": *state, "optime": { "ts": ts } }
+            doc! { "name": state.to_lowercase(), "stateStr": *state, "optime": { "ts": ts } }
         };
         doc! { "members": members.iter().map(member).collect::<Vec<_>>() }
     }
 
     #[test]
     fn a_set_is_healthy_if_it_has_one_primary_and_all_secondaries_have_caught_up() {
-        let well = |members: &[(&str, u32)]| well(&set(members), 2);
+        let well = |members: &[(&str, u32)]| {
+            well(&set(members), 2)
+                .map_err(|(member, why)| format!("{}: {why}", member.unwrap_or("all")))
+        };
         assert_eq!(well(&[("PRIMARY", 9), ("SECONDARY", 8)]), Ok(()));
         let why = |members| well(members).expect_err("the set is unhealthy");
-        assert!(why(&[("PRIMARY", 9), ("SECONDARY", 7)]).contains("caught up"));
-        assert!(why(&[("PRIMARY", 9), ("ROLLBACK", 9)]).contains("is ROLLBACK"));
+        assert!(
+            why(&[("PRIMARY", 9), ("SECONDARY", 7)]).contains("secondary: it has not caught up")
+        );
+        assert!(why(&[("PRIMARY", 9), ("ROLLBACK", 9)]).contains("rollback: it is ROLLBACK"));
         assert!(why(&[("SECONDARY", 9), ("SECONDARY", 9)]).contains("has 0 primaries"));
         assert!(why(&[("PRIMARY", 9)]).contains("1 of 2"));
     }

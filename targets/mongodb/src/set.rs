@@ -6,7 +6,7 @@ use mongodb::bson::doc;
 
 use crate::{
     MongodbClient,
-    client::{VALUE, numbers},
+    values::{VALUE, numbers},
 };
 
 const SETS: &str = "sets";
@@ -24,6 +24,6 @@ impl Set for MongodbClient {
 
     async fn elements(&mut self, set: &Key) -> Result<Vec<i64>, CallError> {
         let found = self.find(SETS, set).await?;
-        Ok(numbers(found.as_ref()))
+        numbers(found.as_ref())
     }
 }

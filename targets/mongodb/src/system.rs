@@ -6,13 +6,16 @@ use control::{
     Cluster, Command, Daemon, Daemons, DataFiles, Error, Node, Password, Primaries, Processes,
     RemoteExt, System,
 };
-use kit::{Login, Server, Tls};
+use kit::{Digest, Excuse, Excused, Login, Replicas, Server, Tls};
 use mongodb::bson::doc;
 
-use crate::{Options, connection::Access, errors::words, replica_set};
+use crate::{Options, connection::Access, digests, errors::words, replica_set};
 
 /// The port on which each server listens for clients and for the other servers.
 pub const PORT: u16 = 27017;
+
+/// The database of a run on servers that schism started.
+pub(crate) const SPACE: &str = "schism";
 
 const HOME: &str = "/var/lib/schism-mongodb";
 const LOG: &str = "/var/log/schism-mongodb.log";
@@ -109,9 +112,47 @@ impl System for Mongodb {
     }
 
     fn await_healthy(&self, cluster: &Cluster, within: Duration) -> Result<(), Error> {
-        let healthy = || replica_set::healthy(&self.access, &self.nodes);
+        let mut blamed = None;
+        let healthy = || {
+            replica_set::healthy(&self.access, &self.nodes)
+                .map_err(|fault| blamed.insert(fault).1.clone())
+        };
         let runs = || kit::all_run(cluster, self, &self.nodes);
-        kit::await_healthy("MongoDB", &self.nodes[0], LOG, within, healthy, runs)
+        let waited = kit::await_healthy("MongoDB", &self.nodes[0], LOG, within, healthy, runs);
+        waited.map_err(|error| match (error, blamed) {
+            (Error::Io { what, reason, .. }, Some((node, why))) if reason == why => Error::Io {
+                node: node.name,
+                what,
+                reason,
+            },
+            (error, _) => error,
+        })
+    }
+
+    fn replicas(&self) -> Option<&dyn Replicas> {
+        Some(self)
+    }
+
+    fn excuses(&self) -> Vec<Excuse> {
+        vec![
+            Excuse::new(Excused::Exit, "the server ends when its storage engine cannot open a file").after(&["descriptors"]),
+            Excuse::new(Excused::Outage, "a member that has fallen behind the oldest entry of the oplog needs a new initial sync")
+                .after(&["*"])
+                .saying("(?i)too stale"),
+        ]
+    }
+
+    /// Returns the patterns for log lines of the severity "fatal", and for the assertions that the server survives.
+    fn leads(&self) -> Vec<String> {
+        [r#""s":"F""#, "Tripwire assertion"]
+            .map(str::to_owned)
+            .to_vec()
+    }
+}
+
+impl Replicas for Mongodb {
+    fn digests(&self, _: &Cluster) -> Result<Vec<Digest>, Error> {
+        Ok(digests::of(&self.access, &self.nodes, SPACE))
     }
 }
 

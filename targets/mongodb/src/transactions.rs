@@ -10,9 +10,9 @@ use workloads::{ListAppend, Workload as _};
 
 use crate::{
     MongodbClient,
-    client::{VALUE, numbers},
     connection::write_concern,
     errors::{of_commit, without_effect},
+    values::{VALUE, corrupt, numbers},
 };
 
 const LISTS: &str = "lists";
@@ -64,7 +64,11 @@ impl MongodbClient {
                 TxnOp::Write(value) => doc! { "$set": { VALUE: [value] } },
                 TxnOp::Read => {
                     let found = self.find(collection, &step.key).await?;
-                    lists.push(numbers(found.as_ref()));
+                    let list = numbers(found.as_ref())?;
+                    if let (Some(cell), false, 2..) = (&found, has_lists, list.len()) {
+                        return Err(corrupt(cell, "a list with one number"));
+                    }
+                    lists.push(list);
                     continue;
                 }
             };
