@@ -6,7 +6,7 @@ use kit::{CallError, Certainty, Key, Node, Session, Via};
 use scylla::{
     client::caching_session::CachingSession,
     deserialize::row::DeserializeRow,
-    response::query_result::QueryResult,
+    response::query_result::{MaybeFirstRowError, QueryResult},
     serialize::row::SerializeRow,
     statement::{Consistency as Level, SerialConsistency, Statement},
     value::{CqlValue, Row},
@@ -139,7 +139,14 @@ impl CassandraClient {
         let answer = self.session.execute_unpaged(statement, (key.to_string(),));
         let answer = answer.await.map_err(|e| of_read(&e))?;
         let row = answer.into_rows_result().map_err(|e| garbled(&e))?;
-        let row: Option<(Option<T>,)> = row.maybe_first_row().map_err(|e| garbled(&e))?;
+        let row: Option<(Option<T>,)> = row.maybe_first_row().map_err(|e| match e {
+            // The answer is whole and has the right types, but the bytes of the cell are not a value of its type.
+            MaybeFirstRowError::DeserializationFailed(e) => CallError::corrupt(format!(
+                "the row {key} of {table} has a malformed value: {}",
+                kit::causes(&e)
+            )),
+            e => garbled(&e),
+        })?;
         Ok(row.and_then(|(value,)| value))
     }
 
@@ -155,10 +162,9 @@ impl CassandraClient {
         }
         match self.change_if(table, assignment, ALWAYS, values).await? {
             true => Ok(()),
-            false => Err(CallError::unsent(
-                "rejected",
-                format!("the condition {ALWAYS} is false, so another program has changed the row"),
-            )),
+            false => Err(CallError::corrupt(format!(
+                "a row of {table} has sealed = true, which no client writes"
+            ))),
         }
     }
 

@@ -1,17 +1,21 @@
 //! Opens connections to Cassandra. Each connection goes to a single node, which forwards requests to other nodes if necessary.
 
-use std::{net::SocketAddr, path::Path, sync::Arc, time::Duration};
+use std::{fmt, net::SocketAddr, sync::Arc, time::Duration};
 
-use kit::{Login, Node, Server, Tls};
-use openssl::ssl::{SslConnector, SslConnectorBuilder, SslMethod, SslVerifyMode};
+use kit::{Login, Node, Server};
 use scylla::{
     client::{
         caching_session::CachingSession, execution_profile::ExecutionProfile,
-        session::OpenSsl010Config, session_builder::SessionBuilder,
+        session_builder::SessionBuilder,
     },
     cluster::{NodeAddr, metadata::Peer},
-    policies::{host_filter::HostFilter, retry::FallthroughRetryPolicy},
+    policies::{
+        host_filter::HostFilter, retry::FallthroughRetryPolicy,
+        timestamp_generator::MonotonicTimestampGenerator,
+    },
 };
+
+use crate::tls::encryption;
 
 /// The time within which a server must accept a connection.
 const CONNECT: Duration = Duration::from_secs(1);
@@ -21,10 +25,20 @@ const TOLD: Duration = Duration::from_secs(2);
 const STATEMENTS: usize = 16;
 
 /// The addresses of the servers, and the credentials for them.
-#[derive(Debug)]
 pub(crate) struct Access {
     servers: Vec<Server>,
     login: Login,
+    /// The clock from which all clients take the timestamps of their writes. Cassandra orders plain writes by these timestamps.
+    /// The servers' own timestamps would not do: they have a resolution of a millisecond, and come from different clocks.
+    clock: Arc<MonotonicTimestampGenerator>,
+}
+
+impl fmt::Debug for Access {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Access")
+            .field("servers", &self.servers)
+            .finish_non_exhaustive()
+    }
 }
 
 /// A filter that restricts the driver to one address. Without the filter, the driver would also connect to the other nodes.
@@ -43,7 +57,11 @@ impl HostFilter for Alone {
 
 impl Access {
     pub(crate) fn new(servers: Vec<Server>, login: Login) -> Self {
-        Self { servers, login }
+        Self {
+            servers,
+            login,
+            clock: Arc::new(MonotonicTimestampGenerator::new()),
+        }
     }
 
     /// Opens a session with the server of a node, and with no other. Tries only once.
@@ -74,7 +92,8 @@ impl Access {
             // forbids that.
             .auto_await_schema_agreement(false)
             .driver_config_reporting(false)
-            .tls_context(encryption(&self.login.tls)?);
+            .timestamp_generator(self.clock.clone())
+            .tls_context(encryption(&self.login.tls, host, address.ip())?);
         if let Some(user) = &self.login.user {
             let password = self.login.password.as_ref();
             session = session.user(user, password.map_or("", |password| password.reveal()));
@@ -82,28 +101,4 @@ impl Access {
         let session = session.build().await.map_err(|e| kit::causes(&e))?;
         Ok(CachingSession::from(session, STATEMENTS))
     }
-}
-
-/// Returns the settings for encrypted connections, or `None` if they are not encrypted.
-fn encryption(tls: &Tls) -> Result<Option<OpenSsl010Config>, String> {
-    if *tls == Tls::Off {
-        return Ok(None);
-    }
-    let mut builder = SslConnector::builder(SslMethod::tls()).map_err(|e| e.to_string())?;
-    match tls {
-        Tls::Off | Tls::Unverified => builder.set_verify(SslVerifyMode::NONE),
-        Tls::Verified { ca: Some(file) } => trust(&mut builder, file)?,
-        Tls::Verified { ca: None } => {
-            // A statically linked OpenSSL does not know where the system keeps its certificates.
-            if let Some(file) = &openssl_probe::probe().cert_file {
-                trust(&mut builder, file)?;
-            }
-        }
-    }
-    Ok(Some(OpenSsl010Config::new(builder)))
-}
-
-fn trust(builder: &mut SslConnectorBuilder, ca: &Path) -> Result<(), String> {
-    let set = builder.set_ca_file(ca);
-    set.map_err(|e| format!("no certificates in {}: {e}", ca.display()))
 }

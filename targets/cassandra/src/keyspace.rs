@@ -22,7 +22,7 @@ const PAUSE: Duration = Duration::from_millis(200);
 const EMPTY: &str = "nodes";
 
 /// Runs a query that the connected server answers without asking other nodes.
-async fn ask<R>(session: &CachingSession, text: &str) -> Result<Vec<R>, String>
+pub(crate) async fn ask<R>(session: &CachingSession, text: &str) -> Result<Vec<R>, String>
 where
     R: for<'a> DeserializeRow<'a, 'a>,
 {
@@ -52,15 +52,21 @@ pub(crate) async fn others(session: &CachingSession) -> Result<usize, String> {
     Ok(peers.len())
 }
 
-/// Creates a keyspace. Each data centre gets as many replicas as it has nodes, but at most three.
-pub(crate) async fn make(session: &CachingSession, space: &str) -> Result<(), String> {
-    let mut centres: BTreeMap<String, usize> = BTreeMap::new();
+/// Returns the number of nodes in each data centre.
+async fn centres(session: &CachingSession) -> Result<BTreeMap<String, usize>, String> {
+    let mut centres = BTreeMap::new();
     for table in ["local", "peers"] {
         let text = format!("SELECT data_center FROM system.{table}");
         for (centre,) in ask::<(Option<String>,)>(session, &text).await? {
             *centres.entry(centre.unwrap_or_default()).or_default() += 1;
         }
     }
+    Ok(centres)
+}
+
+/// Creates a keyspace. Each data centre gets as many replicas as it has nodes, but at most three.
+pub(crate) async fn make(session: &CachingSession, space: &str) -> Result<(), String> {
+    let centres = centres(session).await?;
     let replicas: Vec<String> = centres
         .iter()
         .map(|(centre, nodes)| format!(", '{centre}': {}", MOST.min(*nodes)))

@@ -17,7 +17,9 @@ mod others;
 mod product;
 mod registers;
 mod set;
+mod settings;
 mod system;
+mod tls;
 
 pub use client::CassandraClient;
 pub use options::{CommitlogSync, Consistency, Options, PaxosVariant};

@@ -3,12 +3,15 @@
 use std::sync::Arc;
 
 use control::{Node, System};
-use kit::{Attached, Servers, Service};
+use kit::{
+    Attached, Caveat, Servers, Service,
+    caveat::{CRASHES, LOSS, STALENESS},
+};
 use workloads::{Counters, Registers, Sets};
 
 use crate::{
     Cassandra, CommitlogSync, Consistency, Options, PaxosVariant, client::Clients,
-    connection::Access, others::Others, registers::Plain, system::SPACE,
+    connection::Access, others::Others, registers::Plain, settings::Settings, system::SPACE,
 };
 
 /// The time within which a client must connect. It is generous, because a server that has just started is slow.
@@ -53,14 +56,7 @@ impl kit::Product for Product {
             paxos: options.paxos_variant,
             space: SPACE.into(),
         };
-        let service = serving(cassandra, clients);
-        Ok(match options.commitlog_sync {
-            CommitlogSync::Batch => service,
-            CommitlogSync::Periodic => service.with_caveat(
-                "commitlog_sync is periodic: writes reach the disk up to 10 s after they are acknowledged, and are lost if all \
-                 replicas lose power before then, as Cassandra documents",
-            ),
-        })
+        Ok(serving(cassandra, clients, Settings::of(&options)))
     }
 
     fn attached(options: Options, servers: Servers) -> Result<Service, String> {
@@ -75,6 +71,12 @@ impl kit::Product for Product {
             );
         }
         let access = Arc::new(Access::new(servers.at.clone(), servers.login));
+        let nodes: Vec<Node> = servers
+            .at
+            .iter()
+            .map(|server| server.node.clone())
+            .collect();
+        let settings = Settings::ask(&access, &nodes);
         let others = Others {
             access: Arc::clone(&access),
             space: servers.space.clone(),
@@ -82,12 +84,16 @@ impl kit::Product for Product {
         let clients = Clients {
             access,
             consistency: options.consistency,
-            // The Paxos variant of these servers is unknown. `V1` is the safe assumption, because it makes the client treat fewer
-            // errors as proof that a write had no effect.
+            // The Paxos variant can change while the servers run. `V1` is the safe assumption, because it makes the client treat
+            // fewer errors as proof that a write had no effect.
             paxos: PaxosVariant::V1,
             space: servers.space.into(),
         };
-        Ok(serving(Attached::new(servers.at, others), clients))
+        Ok(serving(
+            Attached::new(servers.at, others),
+            clients,
+            settings,
+        ))
     }
 
     fn variant(options: &Options) -> Option<String> {
@@ -110,8 +116,8 @@ impl kit::Product for Product {
 }
 
 /// Returns the workloads that the system serves, and the guarantee that it gives for each.
-fn serving(system: impl System + 'static, clients: Clients) -> Service {
-    let (consistency, paxos) = (clients.consistency, clients.paxos);
+fn serving(system: impl System + 'static, clients: Clients, settings: Settings) -> Service {
+    let consistency = clients.consistency;
     let open = move |node| clients.clone().open(node);
     let plain = {
         let open = open.clone();
@@ -120,31 +126,91 @@ fn serving(system: impl System + 'static, clients: Clients) -> Service {
             async move { client.await.map(Plain) }
         }
     };
-    let service = Service::new(system)
+    let mut service = Service::new(system)
         .connecting_within(CONNECTS)
         .serves::<Sets, _, _>(open.clone())
         .serves::<Counters, _, _>(open.clone());
-    match consistency {
-        Consistency::Serial => {
-            let service = service.serves::<Registers, _, _>(open);
-            match paxos {
-                PaxosVariant::V1 | PaxosVariant::V2 => service.promising::<Sets>("linearizable"),
-                PaxosVariant::V1WithoutLinearizableReadsOrRejectedWrites => service
-                    .promising::<Registers>("monotonic-writes")
-                    .with_caveat("this paxos_variant is not linearizable, as its name says"),
-            }
-        }
-        // A read asks several replicas at slightly different moments. If elements are added to a set meanwhile, the read may
-        // return a new element but miss an earlier one. So sets are not linearizable.
-        Consistency::All | Consistency::Quorum | Consistency::LocalQuorum => service
-            .serves::<Registers, _, _>(plain)
-            .with_caveat(
-                "Cassandra orders plain writes by the clocks of the nodes: if the clocks differ, an older value may win",
-            ),
-        Consistency::One => service
-            .serves::<Registers, _, _>(plain)
+    if settings.syncs_later {
+        let text = "commitlog_sync is periodic: writes reach the disk some seconds after they are acknowledged, and are lost if \
+                    their replicas crash or lose power before then, as Cassandra documents";
+        service = service.explaining(Caveat::new(text).explains(LOSS).after(CRASHES));
+    }
+    let stale = |service: Service, text: &str| {
+        let caveat = Caveat::new(text)
+            .explains(STALENESS)
+            .explains(&["incomparable-reads", "causal-reverse"]);
+        service
             .promising::<Registers>("monotonic-writes")
             .promising::<Counters>("eventual")
-            .with_caveat("consistency is one: reads may be stale, as Cassandra documents"),
+            .explaining(caveat)
+    };
+    match consistency {
+        Consistency::Serial if settings.has_weak_paxos => {
+            let caveat = Caveat::new("this paxos_variant is not linearizable, as its name says");
+            service
+                .serves::<Registers, _, _>(open)
+                .promising::<Registers>("monotonic-writes")
+                .explaining(caveat.explains(STALENESS).explains(&["incomparable-reads"]))
+        }
+        Consistency::Serial => service
+            .serves::<Registers, _, _>(open)
+            .promising::<Sets>("linearizable"),
+        Consistency::LocalQuorum if settings.spans_centres => stale(
+            service.serves::<Registers, _, _>(plain),
+            "consistency is local-quorum, and the servers are in several data centres: reads may be stale, as Cassandra documents",
+        ),
+        // A read asks several replicas at slightly different moments. If elements are added to a set meanwhile, the read may
+        // return a new element but miss an earlier one. So sets are not linearizable.
+        Consistency::All | Consistency::Quorum | Consistency::LocalQuorum => {
+            service.serves::<Registers, _, _>(plain)
+        }
+        Consistency::One => stale(
+            service.serves::<Registers, _, _>(plain),
+            "consistency is one: reads may be stale, as Cassandra documents",
+        ),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn service(consistency: Consistency, settings: Settings) -> Service {
+        let cassandra = Cassandra::new(Vec::new(), &Options::default());
+        let clients = Clients {
+            access: Arc::clone(&cassandra.access),
+            consistency,
+            paxos: PaxosVariant::V1,
+            space: SPACE.into(),
+        };
+        serving(cassandra, clients, settings)
+    }
+
+    #[test]
+    fn a_local_quorum_is_linearizable_only_within_one_data_centre() {
+        let promise = |spans_centres| {
+            let settings = Settings {
+                spans_centres,
+                ..Settings::default()
+            };
+            service(Consistency::LocalQuorum, settings).promise("register")
+        };
+        assert_eq!([false, true].map(promise), [None, Some("monotonic-writes")]);
+    }
+
+    #[test]
+    fn a_periodic_sync_explains_a_loss_only_after_a_crash() {
+        assert_eq!(
+            service(Consistency::Quorum, Settings::default()).explanations(),
+            []
+        );
+        let settings = Settings {
+            syncs_later: true,
+            ..Settings::default()
+        };
+        assert_eq!(
+            service(Consistency::Quorum, settings).explanations()[0].after,
+            CRASHES
+        );
     }
 }

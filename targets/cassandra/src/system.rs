@@ -5,7 +5,7 @@ use std::{sync::Arc, time::Duration};
 use control::{
     Cluster, Command, Daemon, Daemons, DataFiles, Error, Node, Processes, RemoteExt as _, System,
 };
-use kit::{JavaServer, Login, Server};
+use kit::{Excuse, Excused, JavaServer, Login, Server};
 
 use crate::{Consistency, Options, configuration, connection::Access, jars::JARS, keyspace};
 
@@ -84,7 +84,7 @@ impl Cassandra {
     }
 
     /// Checks that all servers know each other, and creates the keyspace of the run.
-    fn begin(&self) -> Result<(), String> {
+    fn begin(&self) -> Result<(), (Node, String)> {
         let met = async |node: &Node| {
             let met = keyspace::others(&self.access.open(node).await?).await? + 1;
             match met == self.nodes.len() {
@@ -97,12 +97,20 @@ impl Cassandra {
             let session = self.access.open(&self.nodes[0]).await?;
             keyspace::make(&session, SPACE).await
         })
+        .map_err(|why| (self.nodes[0].clone(), why))
     }
 
     /// Checks that every server can read from all nodes. If the run uses the consistency level `one`, also triggers a read repair,
     /// which gives each replica the changes that it lacks. At that level, the reads of clients never trigger a read repair, because
     /// each of them reads only one replica.
-    fn healthy(&self) -> Result<(), String> {
+    fn healthy(&self) -> Result<(), (Node, String)> {
+        // If one server is down, the reads fail on all servers. So first look for a server that does not answer by itself.
+        let answers = async |node: &Node| {
+            keyspace::version(&self.access.open(node).await?)
+                .await
+                .map(drop)
+        };
+        all_well(kit::ask_all(&self.nodes, TOLD, answers))?;
         let read = async |node: &Node| keyspace::whole(&self.access.open(node).await?, SPACE).await;
         all_well(kit::ask_all(&self.nodes, TOLD, read))?;
         if self.options.consistency != Consistency::One {
@@ -117,17 +125,27 @@ impl Cassandra {
         &self,
         cluster: &Cluster,
         within: Duration,
-        well: impl FnMut() -> Result<(), String>,
+        well: impl Fn() -> Result<(), (Node, String)>,
     ) -> Result<(), Error> {
         let runs = || kit::all_run(cluster, self, &self.nodes);
-        kit::await_healthy("Cassandra", &self.nodes[0], LOG, within, well, runs)
+        let mut blamed = None;
+        let well = || well().map_err(|fault| blamed.insert(fault).1.clone());
+        let waited = kit::await_healthy("Cassandra", &self.nodes[0], LOG, within, well, runs);
+        waited.map_err(|error| match (error, blamed) {
+            (Error::Io { what, reason, .. }, Some((node, why))) if reason == why => Error::Io {
+                node: node.name,
+                what,
+                reason,
+            },
+            (error, _) => error,
+        })
     }
 }
 
-/// Returns the first error.
-fn all_well(answers: Vec<(Node, Result<(), String>)>) -> Result<(), String> {
+/// Returns the first error, with its node.
+fn all_well(answers: Vec<(Node, Result<(), String>)>) -> Result<(), (Node, String)> {
     let mut answers = answers.into_iter();
-    answers.try_for_each(|(node, answer)| answer.map_err(|why| format!("{node}: {why}")))
+    answers.try_for_each(|(node, answer)| answer.map_err(|why| (node, why)))
 }
 
 impl System for Cassandra {
@@ -165,6 +183,31 @@ impl System for Cassandra {
 
     fn await_healthy(&self, cluster: &Cluster, within: Duration) -> Result<(), Error> {
         self.await_that(cluster, within, || self.healthy())
+    }
+
+    fn excuses(&self) -> Vec<Excuse> {
+        vec![
+            Excuse::new(Excused::Exit, "a server that is not a seed ends if it reaches no other server while it starts")
+                .after(&["*"])
+                .saying("Unable to gossip with any peers"),
+            Excuse::new(Excused::Exit, "the server ends when it runs out of file descriptors").after(&["descriptors"]),
+            Excuse::new(Excused::Exit, "schism limits the heap to 384 MB, and tells Java to end when the heap is full")
+                .saying("Terminating due to java.lang.OutOfMemoryError: Java heap space"),
+            Excuse::new(
+                Excused::Outage,
+                "with commit_failure_policy `stop`, a server that cannot write its commit log stops serving until an operator restarts it",
+            )
+            .after(&["disk", "fill", "read-only", "descriptors"])
+            .saying("failure policy is stop|Stopping (gossiper|native transport)"),
+        ]
+    }
+
+    fn leads(&self) -> Vec<String> {
+        let leads = [
+            "Linearizability violation",
+            "Corrupt(SSTable|Block)Exception",
+        ];
+        leads.map(str::to_owned).to_vec()
     }
 }
 
