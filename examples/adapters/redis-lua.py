@@ -4,16 +4,17 @@ import socket
 import sys
 
 SCRIPTS = {  # S is this run's own Redis key (or key prefix), and V is the value of the call.
+    # A stored value that is not a number is returned as it is, so that schism reports it.
     ("bank", "prepare"): "for i = 0, V.accounts - 1 do redis.call('hsetnx', S, i, V.balance) end",
     ("bank", "read"): """local all, list = {}, redis.call('hgetall', S)
-        for i = 1, #list, 2 do all[list[i]] = tonumber(list[i + 1]) end return cjson.encode(all)""",
+        for i = 1, #list, 2 do all[list[i]] = tonumber(list[i + 1]) or list[i + 1] end return cjson.encode(all)""",
     ("bank", "transfer"): """if tonumber(redis.call('hget', S, V.from)) < V.amount then return redis.error_reply('no money') end
         redis.call('hincrby', S, V.from, -V.amount)
         redis.call('hincrby', S, V.to, V.amount)""",
     ("list-append", "txn"): """for _, step in ipairs(V) do
             if step[1] == 'append' then redis.call('rpush', S .. step[2], step[3]) else
                 local list = redis.call('lrange', S .. step[2], 0, -1)
-                for i, element in ipairs(list) do list[i] = tonumber(element) end
+                for i, element in ipairs(list) do list[i] = tonumber(element) or element end
                 step[3] = #list > 0 and list or cjson.null
             end
         end

@@ -4,6 +4,7 @@ The important part is the error handling at the end of the file. It reports `fai
 the call may have happened.
 """
 import json
+import re
 import socket
 import sys
 
@@ -53,7 +54,10 @@ class Redis:
         if kind == b"$" and rest == b"-1":
             return None
         if kind == b"$":
-            return self.stream.read(int(rest) + 2)[:-2].decode()
+            value = self.stream.read(int(rest) + 2)
+            if len(value) < int(rest) + 2:
+                raise ConnectionError("connection lost")
+            return value[:-2].decode(errors="replace")
         return rest.decode()
 
 
@@ -67,7 +71,10 @@ for line in sys.stdin:
     try:
         if m["op"] == "read":
             value = redis.ask("GET", m["key"])
-            say(id=m["id"], ok=None if value is None else int(value))
+            if value is not None and not re.fullmatch("-?[0-9]+", value):
+                say(id=m["id"], corrupt=value)  # no client could have written this value
+            else:
+                say(id=m["id"], ok=None if value is None else int(value))
         elif m["op"] == "write":
             redis.ask("SET", m["key"], m["value"])
             say(id=m["id"], ok=None)

@@ -226,6 +226,13 @@ mod tests {
             (class::<Register>, class::<Set>, class::<Txn>);
         let (none, steps) = (json!(null), json!([["append", 1, 2], ["r", 1, null]]));
         let cases = [
+            (
+                class::<Bank> as Class,
+                "read",
+                &none,
+                json!({ "error": "bad gateway" }),
+                strange,
+            ),
             (register, "read", &none, json!("4x2"), corrupt),
             (register, "read", &none, json!(""), corrupt),
             (register, "read", &none, json!(1.5), corrupt),

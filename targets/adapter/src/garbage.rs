@@ -52,10 +52,12 @@ fn mend(value: &Value, call: &Call, sound: &Value, found: &mut bool) -> Value {
     let is_garbage = match value {
         Value::Array(list) => return list.iter().map(|v| mend(v, call, sound, found)).collect(),
         Value::Object(map) => {
-            let members = map.iter();
-            return members
-                .map(|(name, v)| (name.clone(), mend(v, call, sound, found)))
-                .collect();
+            // The keys of a workload are numbers. A member with another name, such as `error`, holds no stored value.
+            let member = |(name, v): (&String, &Value)| match name.parse::<i64>() {
+                Ok(_) => (name.clone(), mend(v, call, sound, found)),
+                Err(_) => (name.clone(), v.clone()),
+            };
+            return map.iter().map(member).collect();
         }
         Value::Number(n) => !n.is_i64() && n.as_f64().is_some_and(|n| !is_integer(n)),
         // An answer may repeat words of the call, such as the names of the steps of a transaction.

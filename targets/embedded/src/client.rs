@@ -4,15 +4,18 @@
 use std::time::Duration;
 
 use history::ops::ElectionReturn;
-use serde::de::DeserializeOwned;
+use serde::{Deserialize, de::DeserializeOwned};
 use serde_json::json;
 
 use crate::{
     siblings::{Context, Found},
-    state::Command,
+    state::{self, Command},
     value::Value,
     wire::{Answer, Op},
 };
+
+/// The maximum number of characters of a corrupt value that are quoted.
+const QUOTED: usize = 200;
 
 /// A client that talks to one node.
 #[derive(Debug)]
@@ -42,12 +45,15 @@ pub enum ClientError {
     /// The answer was lost. The call may have happened, or may still happen.
     #[error("lost: {0}")]
     Lost(String),
+    /// The answer has a stored value that no client could have written. The call may have happened.
+    #[error("{0}")]
+    Corrupt(String),
 }
 
 impl ClientError {
     /// Returns whether the call certainly did not happen and never will.
     pub fn is_definite(&self) -> bool {
-        !matches!(self, Self::Lost(_))
+        !matches!(self, Self::Lost(_) | Self::Corrupt(_))
     }
     /// Returns a short name for the kind of error, for use in statistics.
     pub fn class(&self) -> &'static str {
@@ -58,7 +64,12 @@ impl ClientError {
             Self::Rejected(_) => "rejected",
             Self::NotSent(_) => kit::NO_CONNECTION,
             Self::Lost(_) => "lost",
+            Self::Corrupt(_) => kit::CORRUPT_VALUE,
         }
+    }
+    /// Returns the error for a key that holds a kind of value which the clients of the workload never write.
+    pub(crate) fn holds(key: &str, value: &Value) -> Self {
+        Self::Corrupt(format!("key {key} holds {:.QUOTED$}", state::json(value)))
     }
 }
 
@@ -75,7 +86,7 @@ impl Client {
         match self.get(key).await? {
             None => Ok(None),
             Some(Value::Number(value)) => Ok(Some(value)),
-            Some(Value::List(_)) => Err(ClientError::Rejected("it holds a list".into())),
+            Some(list) => Err(ClientError::holds(key, &list)),
         }
     }
     /// Writes a value to a key.
@@ -93,10 +104,14 @@ impl Client {
 
     /// Returns the value of a key, which is a number or a list.
     pub(crate) async fn get(&self, key: &str) -> Result<Option<Value>, ClientError> {
-        match self.call(self.http.get(self.at(key)), Op::Read).await? {
-            Answer::Value(value) => Ok(value),
-            other => Err(ClientError::Lost(format!("unexpected answer {other:?}"))),
+        #[derive(Deserialize)]
+        struct Read {
+            value: Option<Value>,
         }
+        let read: Read = self
+            .json(self.http.get(self.at(key)), Some(&|| format!("key {key}")))
+            .await?;
+        Ok(read.value)
     }
     /// Writes a number or a list to a key.
     pub(crate) async fn put(&self, key: &str, value: Value) -> Result<(), ClientError> {
@@ -106,7 +121,8 @@ impl Client {
     /// Returns all concurrent values of a key, and their context (a version vector). A write with this context replaces these
     /// values. Works only if the store keeps conflicting writes side by side.
     pub(crate) async fn find(&self, key: &str) -> Result<Found, ClientError> {
-        self.json(self.http.get(self.at(key))).await
+        self.json(self.http.get(self.at(key)), Some(&|| format!("key {key}")))
+            .await
     }
     /// Writes a value that replaces all writes in the context `known`. Works only if the store keeps conflicting writes side by
     /// side.
@@ -122,7 +138,7 @@ impl Client {
     }
     /// Asks the node who the leader is, and in which term. Works only if the store uses gossip.
     pub(crate) async fn leader(&self) -> Result<ElectionReturn, ClientError> {
-        self.json(self.http.get(format!("{}/leader", self.base)))
+        self.json(self.http.get(format!("{}/leader", self.base)), None)
             .await
     }
     /// Sends a command and returns its answer. Nodes in the modes `consensus`, `single` and `primary` support all commands. The
@@ -132,21 +148,21 @@ impl Client {
         command: &Command,
     ) -> Result<T, ClientError> {
         let request = self.http.post(format!("{}/command", self.base));
-        self.json(request.json(command)).await
+        let of = || state::json(command);
+        let of: Option<Of<'_>> = command.returns_stored().then_some(&of);
+        self.json(request.json(command), of).await
     }
 
-    /// Sends a request whose answer is JSON.
+    /// Sends a request whose answer is JSON. If the answer has stored values, `of` names them.
     async fn json<T: DeserializeOwned>(
         &self,
         request: reqwest::RequestBuilder,
+        of: Option<Of<'_>>,
     ) -> Result<T, ClientError> {
         let (status, body) = self.send(request).await?;
-        let unreadable = |why: String| ClientError::Lost(format!("unreadable answer: {why}"));
         match settle(Answer::of_command(status, &body))? {
-            Answer::Json(json) => {
-                serde_json::from_str(&json).map_err(|e| unreadable(e.to_string()))
-            }
-            other => Err(unreadable(format!("{other:?}"))),
+            Answer::Json(json) => parse(&json, of),
+            other => Err(ClientError::Lost(format!("unreadable answer: {other:?}"))),
         }
     }
 
@@ -182,6 +198,20 @@ impl Client {
     }
 }
 
+/// A function that names the stored values that a request asks for.
+type Of<'a> = &'a (dyn Fn() -> String + Sync);
+
+/// Parses an answer. Stored values are corrupt if the answer is complete JSON, but has values of the wrong kind.
+fn parse<T: DeserializeOwned>(json: &str, of: Option<Of<'_>>) -> Result<T, ClientError> {
+    serde_json::from_str(json).map_err(|e| {
+        let is_complete = serde_json::from_str::<serde::de::IgnoredAny>(json).is_ok();
+        match of.filter(|_| is_complete) {
+            Some(of) => ClientError::Corrupt(format!("{} returned {json:.QUOTED$}", of())),
+            None => ClientError::Lost(format!("unreadable answer: {e}")),
+        }
+    })
+}
+
 /// Turns an answer into a result: an error says whether the call did not happen, or may have happened.
 fn settle(answer: Answer) -> Result<Answer, ClientError> {
     match answer {
@@ -215,4 +245,18 @@ pub(crate) fn innermost(error: &dyn std::error::Error) -> String {
         at = source;
     }
     at.to_string()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn garbage_is_corrupt_only_in_a_complete_answer_with_stored_values() {
+        let class = |json, of| parse::<Vec<i64>>(json, of).unwrap_err().class();
+        let set: Of<'_> = &|| "set 0".to_owned();
+        assert_eq!(class(r#"[1,"4x2"]"#, Some(set)), kit::CORRUPT_VALUE);
+        assert_eq!(class(r#"[1,"4x2","#, Some(set)), "lost");
+        assert_eq!(class(r#"[1,"4x2"]"#, None), "lost");
+    }
 }

@@ -3,7 +3,7 @@
 //!
 //! ```text
 //! guard     --dir D --parent PID          serve  --dir D --parent PID NODE
-//! start|kill|terminate|pause|resume|state|remaining --dir D NODE
+//! start|kill|terminate|pause|resume|state|ending|remaining --dir D NODE
 //! cut       --dir D --fault F NODE FROM…  heal|dropped --dir D --fault F NODE
 //! slow      --dir D --fault F --seed S NODE FROM=DELAY,JITTER,LOSS…
 //! reaches   --dir D NODE TO               clock  --dir D --offset MS NODE
@@ -17,6 +17,7 @@ use std::{
     collections::BTreeMap,
     ffi::OsString,
     io::{self, Write},
+    net::{Ipv4Addr, TcpStream},
     path::{Path, PathBuf},
     process::ExitCode,
     sync::Arc,
@@ -40,13 +41,23 @@ const SIGNAL: Duration = Duration::from_secs(10);
 /// The number of messages that a round-trip measurement sends.
 const ROUND_TRIPS: usize = 5;
 const PATIENCE: Duration = Duration::from_secs(3);
+/// The longest time that the command `start` watches a server that does not listen yet.
+const AT_ONCE: Duration = Duration::from_millis(500);
 /// The time limit of a probe.
 const PROBE: Duration = Duration::from_secs(1);
 
 /// Runs the command `schism node embedded ARGS`.
 pub fn node_main(args: &[OsString]) -> ExitCode {
-    match Arguments::parse(args).and_then(|arguments| arguments.perform()) {
-        Ok(text) => match io::stdout().write_all(text.as_bytes()) {
+    let performed = Arguments::parse(args)
+        .and_then(|arguments| Ok((arguments.perform()?, arguments.ended_at_once())));
+    match performed {
+        Ok((_, Some(ending))) => {
+            server::complain(&format!(
+                "the server ended right after it started ({ending})"
+            ));
+            ExitCode::from(control::ENDED_AT_ONCE as u8)
+        }
+        Ok((text, None)) => match io::stdout().write_all(text.as_bytes()) {
             Ok(()) => ExitCode::SUCCESS,
             Err(_) => ExitCode::FAILURE,
         },
@@ -110,7 +121,7 @@ impl Arguments {
             _ if guard::lives(&dir) => {}
             "state" => return Ok("gone\n".into()),
             "start" | "kill" | "terminate" | "pause" | "resume" | "cut" | "slow" | "heal"
-            | "remaining" | "clock" => {
+            | "remaining" | "clock" | "ending" => {
                 server::complain("the cluster is gone");
                 return Ok(String::new());
             }
@@ -127,6 +138,11 @@ impl Arguments {
         };
         match self.command.as_str() {
             "start" => done(guard::tell(&dir, &format!("start {node}"))),
+            "ending" => match guard::ask(&dir, &format!("ending {node}")) {
+                Ok(ending) if ending.is_empty() => Ok(ending),
+                Ok(ending) => Ok(format!("{ending}\n")),
+                Err(e) => Err(format!("{node}: {e}")),
+            },
             "kill" => done(process()?.map_or(Ok(()), |p| p.kill(SIGNAL))),
             "terminate" => done(process()?.map_or(Ok(()), |p| p.terminate(SIGNAL))),
             "pause" => match process()? {
@@ -195,6 +211,29 @@ impl Arguments {
             }
             other => Err(format!("unknown command {other:?}")),
         }
+    }
+
+    /// After the command `start`, watches the server until it listens, or for a moment. Returns how the server ended, if it ended
+    /// by itself in that time.
+    fn ended_at_once(&self) -> Option<String> {
+        if self.command != "start" {
+            return None;
+        }
+        let (dir, node) = (Path::new(self.option("dir").ok()?), self.word(0).ok()?);
+        let layout = Layout::load(dir).ok()?;
+        let port = layout.members[layout.position(node)?].port;
+        let deadline = Instant::now() + AT_ONCE;
+        let address = (Ipv4Addr::LOCALHOST, port).into();
+        while Instant::now() < deadline {
+            match guard::ask(dir, &format!("ending {node}")).ok()?.as_str() {
+                "" if TcpStream::connect_timeout(&address, AT_ONCE).is_ok() => break,
+                "" => std::thread::sleep(Duration::from_millis(5)),
+                // Another fault has sent SIGKILL or SIGTERM.
+                "137" | "143" => break,
+                ending => return Some(ending.to_owned()),
+            }
+        }
+        None
     }
 
     fn serve(&self, dir: &Path) -> Result<String, String> {

@@ -6,9 +6,9 @@
 //! Because a server dies with its parent, a short-lived command such as `schism node embedded start` cannot start the server
 //! itself. The command asks the guard to do so.
 //!
-//! The guard takes requests through a Unix socket in the cluster's directory, one line per connection: `start NODE`, `reset`
-//! (kills all servers and removes their data), and `stop` (does the same, and then ends the guard). The guard answers `ok` or an
-//! error message.
+//! The guard takes requests through a Unix socket in the cluster's directory, one line per connection: `start NODE`, `ending
+//! NODE` (asks how the server ended), `reset` (kills all servers and removes their data), and `stop` (does the same, and then ends
+//! the guard). The guard answers with an error message, or with `ok:` and the result.
 
 use std::{
     collections::BTreeMap,
@@ -29,7 +29,7 @@ use std::{
 
 use crate::{
     layout::{Layout, node_dir},
-    process::{Identity, ProcessState, die_with},
+    process::{Identity, ProcessState, die_with, ending, starved},
     server::reserve,
 };
 
@@ -41,7 +41,15 @@ const ANSWER: Duration = Duration::from_secs(10);
 struct Guard<'a> {
     dir: &'a Path,
     layout: Layout,
-    servers: BTreeMap<String, (Identity, Arc<Mutex<Child>>)>,
+    servers: BTreeMap<String, Server>,
+}
+
+/// The last process of a node.
+struct Server {
+    identity: Identity,
+    child: Arc<Mutex<Child>>,
+    /// The result of [`starved`] when the process started.
+    starved: Option<u64>,
 }
 
 /// Runs the guard until it is told to stop or its parent dies.
@@ -71,7 +79,7 @@ pub(crate) fn guard(dir: &Path, parent: i32) -> io::Result<()> {
         let result = guard.obey(&line);
         let answer = result
             .as_ref()
-            .map_or_else(ToString::to_string, |()| "ok".into());
+            .map_or_else(ToString::to_string, |said| format!("ok:{said}"));
         // An error only means that the sender is gone. The guard has carried out the request anyway.
         let _: io::Result<()> = writeln!(stream, "{answer}");
         if line == "stop" && result.is_ok() {
@@ -82,10 +90,11 @@ pub(crate) fn guard(dir: &Path, parent: i32) -> io::Result<()> {
 }
 
 impl Guard<'_> {
-    fn obey(&mut self, line: &str) -> io::Result<()> {
+    fn obey(&mut self, line: &str) -> io::Result<String> {
         match line.split_once(' ').unwrap_or((line, "")) {
-            ("start", node) => self.start(node),
-            ("reset" | "stop", "") => self.reset(),
+            ("start", node) => self.start(node).map(|()| String::new()),
+            ("ending", node) => self.ending(node),
+            ("reset" | "stop", "") => self.reset().map(|()| String::new()),
             _ => Err(io::Error::other(format!("not understood: {line:?}"))),
         }
     }
@@ -94,8 +103,8 @@ impl Guard<'_> {
         if self.layout.position(node).is_none() {
             return Err(io::Error::other(format!("no node {node:?}")));
         }
-        if let Some((server, _)) = self.servers.get(node)
-            && server.state() != ProcessState::Gone
+        if let Some(server) = self.servers.get(node)
+            && server.identity.state() != ProcessState::Gone
         {
             return Ok(());
         }
@@ -105,6 +114,7 @@ impl Guard<'_> {
             .create(true)
             .append(true)
             .open(home.join("server.log"))?;
+        let starved = starved();
         let child = Command::new(std::env::current_exe()?)
             .args(["node", "embedded", "serve", "--parent"])
             .arg(std::process::id().to_string())
@@ -124,13 +134,31 @@ impl Guard<'_> {
             let reap = || reaped.lock().unwrap_or_else(PoisonError::into_inner).wait();
             identity.wait().and_then(|()| reap())
         });
-        self.servers.insert(node.to_owned(), (identity, child));
+        self.servers.insert(
+            node.to_owned(),
+            Server {
+                identity,
+                child,
+                starved,
+            },
+        );
         Ok(())
     }
 
+    /// Says how the server of a node ended. Returns an empty text if it runs or was never started.
+    fn ending(&self, node: &str) -> io::Result<String> {
+        let server = self.servers.get(node);
+        let Some(server) = server.filter(|server| server.identity.state() == ProcessState::Gone)
+        else {
+            return Ok(String::new());
+        };
+        let mut child = server.child.lock().unwrap_or_else(PoisonError::into_inner);
+        Ok(ending(child.wait()?, server.starved))
+    }
+
     fn reset(&mut self) -> io::Result<()> {
-        for (server, _) in self.servers.values() {
-            server.kill(BURIAL)?;
+        for server in self.servers.values() {
+            server.identity.kill(BURIAL)?;
         }
         self.servers.clear();
         for member in &self.layout.members {
@@ -158,12 +186,18 @@ pub(crate) fn lives(dir: &Path) -> bool {
 
 /// Sends a request to the guard of this directory, and waits until the guard has carried it out.
 pub(crate) fn tell(dir: &Path, request: &str) -> io::Result<()> {
+    ask(dir, request).map(drop)
+}
+
+/// Sends a request to the guard of this directory, and returns the result.
+pub(crate) fn ask(dir: &Path, request: &str) -> io::Result<String> {
     let mut stream = at_socket(dir, |path| UnixStream::connect(path))?;
     writeln!(stream, "{request}")?;
-    match hear(&stream)?.as_str() {
-        "ok" => Ok(()),
-        "" => Err(io::Error::other("the guard process has exited")),
-        words => Err(io::Error::other(words.to_owned())),
+    let answer = hear(&stream)?;
+    match answer.strip_prefix("ok:") {
+        Some(result) => Ok(result.to_owned()),
+        None if answer.is_empty() => Err(io::Error::other("the guard process has exited")),
+        None => Err(io::Error::other(answer)),
     }
 }
 

@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::{
     journal::Journal,
-    state::State,
+    state::{State, Summary},
     wire::{Answer, Call},
 };
 
@@ -101,6 +101,16 @@ impl Ledger {
             }
         }
         common
+    }
+
+    /// Summarizes the state. Returns `None` if no entry was applied yet. The position includes the epoch of the last entry, because
+    /// a former primary may have other entries at the same numbers; see [`Self::common`].
+    pub(crate) fn summary(&self) -> Option<Summary> {
+        let epoch = self.entries[..self.applied].last()?.epoch;
+        Some(
+            self.state
+                .summary(format!("entry {}, written in epoch {epoch}", self.applied)),
+        )
     }
 
     /// Answers a read-only call from the current state.
@@ -211,6 +221,25 @@ mod tests {
             let found = ledger.answer(on_x(Op::Read));
             assert_eq!(found, Answer::Value(Some(Value::Number(7))));
         }
+    }
+
+    #[test]
+    fn summaries_differ_if_the_data_does_and_positions_differ_if_the_epochs_do() {
+        let summary = |epoch, value| {
+            let dir = tempfile::tempdir().unwrap();
+            let mut ledger = Ledger::open(&dir.path().join("log.jsonl")).unwrap();
+            ledger
+                .append(epoch, on_x(Op::Write(Value::Number(value))))
+                .unwrap();
+            assert_eq!(ledger.summary(), None);
+            ledger.apply(1);
+            ledger.summary().unwrap()
+        };
+        let (first, damaged, rival) = (summary(0, 1), summary(0, 2), summary(1, 2));
+        assert_eq!(first, summary(0, 1));
+        assert_eq!(first.position, damaged.position);
+        assert_ne!(first.hash, damaged.hash);
+        assert_ne!(first.position, rival.position);
     }
 
     #[test]

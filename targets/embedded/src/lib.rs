@@ -39,6 +39,7 @@
 //! in force. The files are `cluster.json` (ports, token, mode), and for each node `pid.json`, `cuts.json`, `clock.json`,
 //! `epochs.json`, `decisions.jsonl`, `log.jsonl` and `server.log`.
 
+mod caveats;
 mod chronicle;
 mod client;
 mod clients;

@@ -35,6 +35,7 @@ use crate::{
     ledger::{Entry, Ledger},
     options::Commits,
     peers::{Peers, Reply},
+    state::Summary,
     wire::{Answer, Call},
 };
 
@@ -146,6 +147,11 @@ impl Primary {
     /// Returns whether this node believes that it is the primary.
     pub(crate) fn leads(&self) -> bool {
         self.is_primary(&self.lock())
+    }
+
+    /// Summarizes this node's copy of the data.
+    pub(crate) fn summary(&self) -> Option<Summary> {
+        self.lock().ledger.summary()
     }
 
     /// Performs a client's call.

@@ -223,6 +223,7 @@ fn router(server: Arc<Server>) -> Router {
         .route("/peer/gossip/{what}", post(gossip))
         .route("/admin/leads", post(leads))
         .route("/admin/agrees", post(agrees))
+        .route("/admin/summary", post(summary))
         .route("/admin/calls", post(calls))
         .route("/admin/dropped", post(dropped))
         .route("/admin/clock", post(clock))
@@ -411,6 +412,16 @@ async fn leads(State(server): State<Arc<Server>>) -> Response {
 
 async fn agrees(State(server): State<Arc<Server>>) -> Response {
     Json(server.store.agrees().await).into_response()
+}
+
+/// Returns the position and the hash of this node's data. Only the modes with a replicated log have positions.
+async fn summary(State(server): State<Arc<Server>>) -> Result<Response, Answer> {
+    let summary = match &server.store {
+        Store::Consensus(store) => store.summary(),
+        Store::Primary(store) => store.summary(),
+        _ => return Err(other_mode()),
+    };
+    Ok(Json(summary).into_response())
 }
 
 /// Returns the number of calls on the keys that this node owns. Only the sharded store counts these calls.

@@ -13,7 +13,8 @@ use std::{
 };
 
 use control::{
-    Clocks, Cluster, Command, Error, Measure, Net, Node, Peer, Primaries, Processes, Slow, System,
+    Clocks, Cluster, Command, Digest, Error, Measure, Net, Node, Peer, Primaries, Processes,
+    Replicas, Slow, System,
 };
 use serde::de::DeserializeOwned;
 
@@ -24,6 +25,7 @@ use crate::{
     peers::{Peers, Reply},
     process::Identity,
     sharded::distribution,
+    state::Summary,
 };
 
 /// The time within which the guard must become ready.
@@ -259,7 +261,9 @@ impl System for Embedded {
                     let read = tokio::time::timeout(within, client.read("health")).await;
                     let reason = match read {
                         // A node in a mode without registers answers `Unsupported`, which also shows that the node is up.
-                        Ok(Ok(_) | Err(ClientError::Unsupported)) => return Ok(()),
+                        Ok(Ok(_) | Err(ClientError::Unsupported | ClientError::Corrupt(_))) => {
+                            return Ok(());
+                        }
                         Ok(Err(e)) => e.to_string(),
                         Err(_) => "no answer".to_owned(),
                     };
@@ -307,6 +311,14 @@ impl System for Embedded {
             Mode::Quorum { .. } | Mode::MultiPrimary | Mode::Sharded { .. } => None,
         }
     }
+    /// Returns the means to compare the nodes, but only in the modes with a replicated log. The other modes have a single copy of
+    /// each key, or no position at which their copies must agree.
+    fn replicas(&self) -> Option<&dyn Replicas> {
+        match self.layout.mode {
+            Mode::Consensus { .. } | Mode::Primary { .. } => Some(self),
+            _ => None,
+        }
+    }
     fn net(&self) -> Option<&dyn Net> {
         Some(self)
     }
@@ -349,6 +361,9 @@ impl Processes for Embedded {
     fn state(&self, node: &Node) -> Command {
         self.command("state", &[&node.name])
     }
+    fn ending(&self, node: &Node) -> Option<Command> {
+        Some(self.command("ending", &[&node.name]))
+    }
     fn terminate(&self, node: &Node) -> Option<Command> {
         Some(self.command("terminate", &[&node.name]))
     }
@@ -362,6 +377,22 @@ impl Primaries for Embedded {
         let leaders = self.nodes.iter().zip(each);
         let leaders = leaders.filter(|(_, leads)| *leads == Some(true));
         Ok(leaders.map(|(node, _)| node.clone()).collect())
+    }
+}
+
+impl Replicas for Embedded {
+    fn digests(&self, _: &Cluster) -> Result<Vec<Digest>, Error> {
+        let each = self.nodes.iter().zip(self.ask_each("/admin/summary"));
+        let digests = each.filter_map(|(node, summary): (&Node, Option<Summary>)| {
+            let Summary { position, hash } = summary?;
+            Some(Digest {
+                node: node.name.clone(),
+                of: "the store".to_owned(),
+                position,
+                digest: format!("hash {hash:016x}"),
+            })
+        });
+        Ok(digests.collect())
     }
 }
 

@@ -12,7 +12,7 @@ use workloads::{
 };
 
 use crate::{
-    Client, Commits, Conflicts, Delivery, Embedded, Mode, Quorums, Reads, Reshard,
+    Client, Commits, Conflicts, Delivery, Embedded, Mode, Reads, caveats,
     clients::{Acknowledging, Consumer, Fetching, Group, Joining, Owner, Unguarded, WithoutSwaps},
 };
 
@@ -40,7 +40,8 @@ impl Embedded {
     /// Wraps the store in a `Service`, which lists the workloads that the store serves and what it promises for each.
     pub fn service(self) -> Service {
         let (target, mode, n) = (self.target(), self.mode(), self.nodes().len());
-        let service = Service::new(self);
+        let caveats = caveats::of(mode, n).into_iter();
+        let service = caveats.fold(Service::new(self), Service::explaining);
         match mode {
             Mode::Consensus { reads, delivery } => {
                 let service = target.serves_commands(service);
@@ -62,57 +63,21 @@ impl Embedded {
                 commits: Commits::Asynchronous,
             } => target
                 .serves_commands(service)
-                .promising::<Sets>("eventual")
-                .with_caveat(
-                    "asynchronous: a failover loses acknowledged writes, and replicas return stale reads",
-                ),
+                .promising::<Sets>("eventual"),
             Mode::Quorum {
                 conflicts: Conflicts::Keep,
                 ..
             } => service.serves::<Sets, _, _>(target.opens::<Joining>()),
-            Mode::Quorum { r, w, quorums, .. } => {
-                let n = quorums.homes(n);
-                let why = match (quorums, r + w > n) {
-                    (_, false) => "R + W ≤ N, so a read may miss the newest write",
-                    (Quorums::Strict, true) => "last write wins by wall clock, without consensus",
-                    (Quorums::Sloppy, true) => {
-                        "other nodes replace those that do not answer, so a read may miss the newest write"
-                    }
-                };
-                let caveat = format!("R={r}, W={w}, N={n}: {why}");
-                target.serves_values(service).with_caveat(caveat)
-            }
-            Mode::Sharded {
-                commits, reshard, ..
-            } => {
-                let mut service = target.serves_transactions(service);
-                if commits == Commits::Asynchronous {
-                    service = service.with_caveat(
-                        "asynchronous: the nodes perform their parts of a transaction one after the other, so other clients can see \
-                         a partial transaction",
-                    );
-                }
-                if reshard == Reshard::Careless {
-                    service = service.with_caveat(
-                        "careless: while keys are copied to another node, their old node accepts writes that are not copied",
-                    );
-                }
-                service
-            }
+            Mode::Quorum { .. } => target.serves_values(service),
+            Mode::Sharded { .. } => target.serves_transactions(service),
             Mode::Gossip => service
                 .serves::<Broadcasts, _, _>(target.opens::<Client>())
-                .serves::<Elections, _, _>(target.opens::<Client>())
-                .with_caveat(
-                    "gossip: leaders are not elected by vote, so a partition produces two leaders",
-                ),
+                .serves::<Elections, _, _>(target.opens::<Client>()),
             Mode::MultiPrimary => target
                 .serves_values(service)
                 .serves::<ListAppend, _, _>(target.opens::<Client>())
                 .serves::<RwRegister, _, _>(target.opens::<Client>())
-                .promising::<Registers>("sequential-keys")
-                .with_caveat(
-                    "every node accepts writes: of two concurrent changes, the later one by wall clock wins",
-                ),
+                .promising::<Registers>("sequential-keys"),
         }
     }
 }
@@ -120,9 +85,7 @@ impl Embedded {
 /// Adjusts the promises of a store with consensus to the way in which it answers reads.
 fn reading(service: Service, reads: Reads) -> Service {
     match reads {
-        Reads::Log => service,
-        Reads::Lease => service
-            .with_caveat("reads by lease: a leader whose clock is set back returns stale reads"),
+        Reads::Log | Reads::Lease => service,
         // A client writes through the leader, but reads from its own node, which may not have the write yet.
         Reads::Local => service
             .promising::<Registers>("monotonic-reads")
@@ -171,9 +134,7 @@ impl EmbeddedTarget {
                         Ok(Via(Fetching::new(client, group)))
                     }
                 };
-                service.serves::<Queues, _, _>(opens).with_caveat(
-                    "at most once: messages are removed before they are handled, and are lost if their consumer dies",
-                )
+                service.serves::<Queues, _, _>(opens)
             }
         }
     }

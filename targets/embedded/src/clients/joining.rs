@@ -33,11 +33,14 @@ impl Joining {
     async fn read(&self, set: &Key) -> Result<(BTreeSet<i64>, Context), ClientError> {
         let found = self.0.find(&name(set)).await.map_err(only_a_read)?;
         let Found { values, context } = found;
-        let elements = values.into_iter().flat_map(|value| match value {
-            Value::Number(element) => vec![element],
-            Value::List(elements) => elements,
-        });
-        Ok((elements.collect(), context))
+        let mut union = BTreeSet::new();
+        for value in values {
+            match value {
+                Value::List(elements) => union.extend(elements),
+                number @ Value::Number(_) => return Err(ClientError::holds(&name(set), &number)),
+            }
+        }
+        Ok((union, context))
     }
 }
 

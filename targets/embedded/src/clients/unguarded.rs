@@ -35,7 +35,7 @@ impl Unguarded {
         match self.get(key).await? {
             None => Ok(None),
             Some(Value::Number(number)) => Ok(Some(number)),
-            Some(Value::List(_)) => Err(ClientError::Rejected(format!("{key} holds a list"))),
+            Some(list) => Err(ClientError::holds(key, &list)),
         }
     }
     async fn balance(&self, of: &Key) -> Result<i64, ClientError> {
@@ -90,11 +90,12 @@ impl Set for Unguarded {
         self.0.put(&format!("set/{set}"), elements).await
     }
     async fn elements(&mut self, set: &Key) -> Result<Vec<i64>, ClientError> {
-        Ok(match self.get(&format!("set/{set}")).await? {
-            None => Vec::new(),
-            Some(Value::Number(element)) => vec![element],
-            Some(Value::List(elements)) => elements,
-        })
+        let key = format!("set/{set}");
+        match self.get(&key).await? {
+            None => Ok(Vec::new()),
+            Some(Value::List(elements)) => Ok(elements),
+            Some(number) => Err(ClientError::holds(&key, &number)),
+        }
     }
 }
 

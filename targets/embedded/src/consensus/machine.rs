@@ -16,7 +16,7 @@ use super::{
     time::{LogTime, Stamp},
 };
 use crate::{
-    state::{Applied, State},
+    state::{Applied, State, Summary},
     wire::{Answer, Call},
 };
 
@@ -41,6 +41,12 @@ impl Machine {
     /// not the wall clock.
     pub(crate) fn time(&self) -> Stamp {
         self.replica().time.stamp()
+    }
+    /// Summarizes the state. Returns `None` if no entry was applied yet.
+    pub(crate) fn summary(&self) -> Option<Summary> {
+        let replica = self.replica();
+        let index = replica.applied?.index;
+        Some(replica.state.summary(format!("raft index {index}")))
     }
     fn replica(&self) -> MutexGuard<'_, Replica> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)

@@ -39,7 +39,7 @@ use crate::{
     clock::WallClock,
     options::Reads,
     peers::Peers,
-    state::Applied,
+    state::{Applied, Summary},
     wire::{Answer, Call},
 };
 
@@ -132,6 +132,10 @@ impl Consensus {
     pub(crate) async fn leads(&self) -> bool {
         self.leader() == Some(self.peers.me)
             && matches!(timeout(READ_TRY, self.confirm()).await, Ok(Ok(())))
+    }
+    /// Summarizes this node's copy of the data.
+    pub(crate) fn summary(&self) -> Option<Summary> {
+        self.machine.summary()
     }
     /// Performs a client's call.
     pub(crate) async fn perform(&self, call: Call) -> Answer {

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use history::Key;
 
 /// Accounts and their balances.
-#[derive(Debug, Default)]
+#[derive(Debug, Default, Hash)]
 pub(super) struct Bank(BTreeMap<Key, i64>);
 
 impl Bank {

@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 use crate::value::Value;
 
 /// The keys and their values.
-#[derive(Debug, Default)]
+#[derive(Debug, Default, Hash)]
 pub(crate) struct Cells(BTreeMap<String, Value>);
 
 /// One step of a transaction.

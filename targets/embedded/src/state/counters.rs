@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use history::Key;
 
 /// A map of counters to their sums.
-#[derive(Debug, Default)]
+#[derive(Debug, Default, Hash)]
 pub(super) struct Counters(BTreeMap<Key, i64>);
 
 impl Counters {

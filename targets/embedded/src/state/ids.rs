@@ -1,7 +1,7 @@
 //! The generator of unique numbers in the state machine of the embedded store.
 
 /// The last number that was returned.
-#[derive(Debug, Default)]
+#[derive(Debug, Default, Hash)]
 pub(super) struct Ids(i64);
 
 impl Ids {

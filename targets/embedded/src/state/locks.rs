@@ -14,13 +14,13 @@ use history::Key;
 const LEASE: u64 = 2000;
 
 /// All locks.
-#[derive(Debug, Default)]
+#[derive(Debug, Default, Hash)]
 pub(super) struct Locks {
     locks: BTreeMap<Key, Lock>,
     last_token: i64,
 }
 
-#[derive(Debug, Default)]
+#[derive(Debug, Default, Hash)]
 struct Lock {
     owner: Option<Owner>,
     /// The tokens of all writes to the protected resource.
@@ -29,7 +29,7 @@ struct Lock {
     newest: Option<i64>,
 }
 
-#[derive(Debug)]
+#[derive(Debug, Hash)]
 struct Owner {
     token: i64,
     until: u64,

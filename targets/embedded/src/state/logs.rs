@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 const MOST: usize = 100;
 
 /// Logs and their messages. The offset of a message is its position in the log.
-#[derive(Debug, Default)]
+#[derive(Debug, Default, Hash)]
 pub(super) struct Logs(BTreeMap<Key, Vec<i64>>);
 
 /// One step of a transaction on logs.

@@ -12,6 +12,8 @@ mod logs;
 mod queues;
 mod sets;
 
+use std::hash::{DefaultHasher, Hash, Hasher};
+
 use history::Key;
 use serde::{Deserialize, Serialize};
 
@@ -23,7 +25,7 @@ pub(crate) use self::{
 };
 
 /// All data of a replica.
-#[derive(Debug, Default)]
+#[derive(Debug, Default, Hash)]
 pub(crate) struct State {
     /// The values for registers and transactions.
     pub(crate) cells: Cells,
@@ -34,6 +36,15 @@ pub(crate) struct State {
     logs: logs::Logs,
     queues: queues::Queues,
     sets: sets::Sets,
+}
+
+/// A summary of a replica. Two replicas at the same position of the log must have the same hash.
+#[derive(Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Summary {
+    /// The last entry that was applied, in words.
+    pub(crate) position: String,
+    /// The hash of all data.
+    pub(crate) hash: u64,
 }
 
 /// A command that takes effect at one moment, completely or not at all.
@@ -96,6 +107,20 @@ impl Command {
         }
     }
 
+    /// Returns whether the answer contains values that clients have stored.
+    pub(crate) fn returns_stored(&self) -> bool {
+        self.only_reads()
+            || matches!(
+                self,
+                Self::Transact(_)
+                    | Self::Add { .. }
+                    | Self::Dequeue { .. }
+                    | Self::Fetch { .. }
+                    | Self::Lease { .. }
+                    | Self::Stream { .. }
+            )
+    }
+
     /// Returns whether the effect of the command depends on the time.
     pub(crate) fn needs_time(&self) -> bool {
         matches!(
@@ -106,6 +131,14 @@ impl Command {
 }
 
 impl State {
+    /// Summarizes the state, which is at this position of the log.
+    pub(crate) fn summary(&self, position: String) -> Summary {
+        let mut hasher = DefaultHasher::new();
+        self.hash(&mut hasher);
+        let hash = hasher.finish();
+        Summary { position, hash }
+    }
+
     /// Applies a command, and returns the answer in JSON. `now` is the command's timestamp in the log, and decides whether
     /// leases have ended.
     pub(crate) fn apply(&mut self, command: Command, now: u64) -> String {

@@ -15,13 +15,13 @@ use serde::{Deserialize, Serialize};
 const LEASE: u64 = 1000;
 
 /// Queues and the messages in them.
-#[derive(Debug, Default)]
+#[derive(Debug, Default, Hash)]
 pub(super) struct Queues {
     queues: BTreeMap<Key, Queue>,
     last_lease: i64,
 }
 
-#[derive(Debug, Default)]
+#[derive(Debug, Default, Hash)]
 struct Queue {
     waiting: VecDeque<i64>,
     /// The messages that were leased and not acknowledged, each with the time at which its lease ends. The key is the number of

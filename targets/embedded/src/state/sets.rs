@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use history::Key;
 
 /// Sets and their elements.
-#[derive(Debug, Default)]
+#[derive(Debug, Default, Hash)]
 pub(super) struct Sets(BTreeMap<Key, BTreeSet<i64>>);
 
 impl Sets {

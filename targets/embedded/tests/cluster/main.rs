@@ -112,6 +112,11 @@ fn main() -> ExitCode {
         test("a_one_way_cut_is_one_way", one_way),
         test("only_the_chosen_links_are_slow_or_lossy", slow_links),
         test("terminate_stops_a_server", terminated),
+        test(
+            "a_server_that_cannot_start_on_its_data_says_how_it_ended",
+            no_restart,
+        ),
+        test("a_changed_log_shows_in_the_digest_of_its_node", digests),
         test("clients_can_be_cut_off_without_an_answer", cut_clients),
         test(
             "a_cut_survives_restart_and_healing_twice_is_healing_once",
@@ -289,6 +294,53 @@ fn kills() {
         let found = until("a read", || up.read(node, &key).ok());
         assert_eq!(found, Some(value), "{key}");
     }
+}
+
+/// Kills a server, and changes the text of its log of calls.
+fn tamper(up: &Up, node: &Node, change: impl Fn(String) -> String) {
+    run(&up.cluster.kill(node));
+    let log = up.home.path().join(format!("cluster/{node}/log.jsonl"));
+    let text = fs::read_to_string(&log).unwrap();
+    fs::write(log, change(text)).unwrap();
+}
+
+fn no_restart() {
+    let up = Up::new(Mode::Single);
+    let node = &up.nodes()[0];
+    let ending = || run(&up.cluster.ending(node).unwrap());
+    assert_eq!(ending(), "");
+    tamper(&up, node, |_| "garbage\n".to_owned());
+    assert_eq!(ending(), "137");
+    // On a busy machine, the command may stop watching before the server ends. Then try again.
+    until("a start that fails", || {
+        let start = Processes::start(&up.cluster, node);
+        let output = std::process::Command::new(&start.argv[0])
+            .args(&start.argv[1..])
+            .output();
+        (output.unwrap().status.code() == Some(control::ENDED_AT_ONCE)).then_some(())
+    });
+    assert_eq!(run(&up.cluster.state(node)), "gone");
+    assert_eq!(ending(), "1");
+}
+
+fn digests() {
+    let up = Up::new(CONSENSUS);
+    let nodes = up.nodes();
+    until("a write", || up.write(&nodes[0], "original", 1).ok());
+    let differing = || {
+        let all = until("all nodes at one position", || {
+            let all = up.cluster.replicas().unwrap().digests(&nobody()).unwrap();
+            let level =
+                all.len() == nodes.len() && all.iter().all(|d| d.position == all[0].position);
+            level.then_some(all)
+        });
+        let others = all.iter().filter(|d| d.digest != all[0].digest);
+        others.map(|d| d.node.clone()).collect::<Vec<_>>()
+    };
+    assert_eq!(differing(), [""; 0]);
+    tamper(&up, &nodes[4], |text| text.replace("original", "replaced"));
+    run(&Processes::start(&up.cluster, &nodes[4]));
+    assert_eq!(differing(), ["n5"]);
 }
 
 fn compare_and_set() {
