@@ -20,7 +20,7 @@ use runner::store::Store;
 
 use crate::{
     args::{CiChoice, OnUnknown},
-    baseline, index, pages,
+    baseline, health, index, pages,
     terminal::Terminal,
 };
 
@@ -187,6 +187,11 @@ fn marks(
             format!("{} [{}]", view.finding.title, view.finding.code),
             format!("{case}: {}{during}{show}", view.finding.explanation),
         ));
+    }
+    for warning in report.warnings.iter().filter(|w| w.code != health::EXCUSED) {
+        let text = format!("{case}: {}", warning.text);
+        let print = format!("{case} {}", warning.code);
+        marks.push(mark(Kind::Warning, Some(print), warning.code.clone(), text));
     }
     let kind = match on_unknown {
         OnUnknown::Fail => Some(Kind::Error),

@@ -5,19 +5,20 @@
 //! The code below is compiled once per workload, and not again for every target, because [`Service`] hides the type of a
 //! target's clients.
 
-use std::{marker::PhantomData, sync::Arc, time::Duration};
+use std::{marker::PhantomData, path::Path, sync::Arc, time::Duration};
 
 use checkers::online::SoFar;
 use control::Node;
-use generator::{Boxed, GeneratorExt as _, Seed};
-use history::{Codec, Nodes};
+use generator::{Boxed, GeneratorExt as _, Seed, Workers};
+use history::{Codec, Nanos, Nodes};
 use kit::{Lacks, Service};
 use runner::{
     BoxFuture, Clients, Counters, CutOff, Driver, JournalSink, Limits, PhaseSummary, RunClock,
     RunError, Sink, StopToken,
     store::{HISTORY, RunDir},
 };
-use workloads::{Conditions, Load, Workload, pace::Rate, reading::Assumed};
+use serde::{Deserialize, Serialize};
+use workloads::{Conditions, Load, Workload, everywhere::Everywhere, pace::Rate, reading::Assumed};
 
 use crate::{
     args::Loudness,
@@ -33,6 +34,31 @@ const PREPARING: Duration = Duration::from_secs(30);
 /// How long to wait between two tries.
 const AGAIN: Duration = Duration::from_millis(200);
 
+/// The shortest time for which a replica may lag at the end of a run, whatever the recovery time is.
+const LAG: Duration = Duration::from_secs(2);
+
+/// The rules by which a run makes its final reads. They are saved in the run's directory, because the checkers need them. The runs of
+/// older versions lack the file: they neither asked every node nor waited for replicas, and are not judged as if they had.
+#[derive(Debug, Clone, Copy, Serialize, Deserialize)]
+pub(crate) struct FinalReads {
+    /// The time for which the reads are repeated if the nodes disagree.
+    patience: Nanos,
+}
+
+impl FinalReads {
+    const FILE: &str = "final-reads.json";
+
+    /// Returns the rules of the run that recorded this history file, if there are any.
+    pub(crate) fn beside(history: &Path) -> Option<Self> {
+        serde_json::from_slice(&std::fs::read(history.with_file_name(Self::FILE)).ok()?).ok()
+    }
+
+    /// Returns the time for which the reads are repeated if the nodes disagree.
+    pub(crate) fn patience(self) -> Duration {
+        Duration::from_nanos(self.patience.0)
+    }
+}
+
 /// The clients of a run.
 pub(crate) trait AnyClients: Send {
     /// Makes the calls of the workload until the time is up or `stop` is requested. `cap` is a time limit for this phase.
@@ -41,7 +67,8 @@ pub(crate) trait AnyClients: Send {
         stop: &'a StopToken,
         cap: Duration,
     ) -> BoxFuture<'a, Result<PhaseSummary, RunError>>;
-    /// Makes the last calls of a run, which read the final state of the system.
+    /// Makes the last calls of a run, which read the final state of the system. `cap` is a time limit for reading each key
+    /// once. Asking the other nodes, and waiting for them to agree, may take longer.
     fn look<'a>(
         &'a mut self,
         stop: &'a StopToken,
@@ -87,6 +114,14 @@ pub(crate) struct Setup<'a> {
     pub(crate) ui: &'a Arc<Ui>,
     /// With `--fail-fast`, the token that stops the clients at the first violation.
     pub(crate) fail_fast: Option<StopToken>,
+}
+
+impl Setup<'_> {
+    /// Returns the number of workers. Every node needs one for the final reads. Workers beyond the number of clients make no other
+    /// calls.
+    fn workers(&self) -> usize {
+        self.clients.max(self.nodes.len())
+    }
 }
 
 /// A workload that can be run. The trait hides the types of its operations and settings.
@@ -179,7 +214,7 @@ impl<W: Workload> Driven for Of<W> {
         let opening = opening.ok_or_else(|| unserved::<W>(setup.service))?;
         let conditions = Conditions {
             seed: setup.seed,
-            clients: setup.clients,
+            clients: setup.workers(),
             lacks: setup.lacks.clone(),
             settle: setup.settle,
         };
@@ -206,9 +241,17 @@ impl<W: Workload> Driven for Of<W> {
                 W::checkers(history, &assumed, &expect).unwrap_or_default()
             })));
         }
+        let patience = setup.settle.max(LAG);
+        let rules = FinalReads {
+            patience: Nanos(patience.as_nanos() as u64),
+        };
+        setup.dir.write_json(FinalReads::FILE, &rules)?;
+        let everywhere =
+            W::HOLDS.map(|holds| Everywhere::new(setup.nodes.len(), patience, W::is_read, holds));
         driver(
             opening.clients.clone(),
             load,
+            everywhere,
             W::waits_at_the_end(&conditions),
             setup,
         )
@@ -228,9 +271,11 @@ fn unserved<W: Workload>(service: &Service) -> Failure {
 fn driver<O: Codec>(
     clients: Clients<O>,
     load: Load<O>,
+    everywhere: Option<Everywhere<O>>,
     waits_at_the_end: Duration,
     setup: Setup<'_>,
 ) -> Result<Box<dyn AnyClients>, Failure> {
+    let workers = setup.workers();
     let Setup {
         seed,
         rate,
@@ -259,18 +304,26 @@ fn driver<O: Codec>(
     if ui.loudness() == Loudness::Everything {
         sinks.push(Box::new(Calls::<O>::new(ui, &names)));
     }
-    let driver = Driver::new(Arc::new(clients), nodes, count, limits, clock, sinks)?;
+    let driver = Driver::new(Arc::new(clients), nodes, workers, limits, clock, sinks)?;
+    let calls = match &everywhere {
+        Some(everywhere) => everywhere.watching(load.calls),
+        None => load.calls,
+    };
     let calls = match rate {
-        Rate::Unlimited => load.calls.time_limit(time).boxed(),
+        Rate::Unlimited => calls.time_limit(time).boxed(),
         Rate::PerSecond(rate) => {
-            let paced = load.calls.rate(rate, seed.derive("rate"));
+            let paced = calls.rate(rate, seed.derive("rate"));
             paced.time_limit(time).boxed()
         }
     };
     Ok(Box::new(Typed {
         driver,
-        calls: Some(calls),
+        calls: Some(match count < workers {
+            true => calls.on(Workers::all(count)).boxed(),
+            false => calls,
+        }),
         last: Some(load.last),
+        everywhere,
         waits_at_the_end,
     }))
 }
@@ -279,6 +332,7 @@ struct Typed<O: Codec> {
     driver: Driver<O, Clients<O>>,
     calls: Option<Boxed<O>>,
     last: Option<Boxed<O>>,
+    everywhere: Option<Everywhere<O>>,
     waits_at_the_end: Duration,
 }
 
@@ -298,7 +352,15 @@ impl<O: Codec> AnyClients for Typed<O> {
         cap: Duration,
     ) -> BoxFuture<'a, Result<PhaseSummary, RunError>> {
         let last = self.last.take().unwrap_or_else(nothing);
-        Box::pin(self.driver.run(last, stop, cap + self.waits_at_the_end))
+        let cap = cap + self.waits_at_the_end;
+        let (last, cap) = match self.everywhere.take() {
+            Some(everywhere) => {
+                let longer = cap + everywhere.longest();
+                (everywhere.after(last.time_limit(cap).boxed()), longer)
+            }
+            None => (last, cap),
+        };
+        Box::pin(self.driver.run(last, stop, cap))
     }
 
     fn cut_off(&self) -> CutOff {

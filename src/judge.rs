@@ -4,11 +4,18 @@
 use std::time::Instant;
 
 use checkers::{
-    Budget, Check, Checker, Coverage, Stats, Verdict,
+    Budget, Check, Checker, Coverage, OF_EVERY_RUN, Stats, Verdict,
     cap::{Cap, Use},
+    convergence::{Convergence, Holds, without_final_reads},
+    health::Intact,
 };
 use history::{Codec, History, Operation, fault::FaultSpan};
 use reports::{FindingView, MAX_MESSAGES, NodeLog, Passage, Report, RunMeta, Summary};
+
+use crate::{
+    clients::FinalReads,
+    health::{self, Health},
+};
 
 /// Everything that is known about a run besides its calls.
 #[derive(Debug, Clone, Default)]
@@ -19,6 +26,8 @@ pub(crate) struct Circumstances {
     pub(crate) faults: Vec<FaultSpan>,
     /// The logs of the nodes.
     pub(crate) logs: Vec<NodeLog>,
+    /// What was seen of the nodes' processes and data.
+    pub(crate) health: Health,
     /// The messages between the nodes, if the run simulated their network.
     pub(crate) messages: program::Messages,
     /// The results of an earlier check. If there are any, nothing is checked again.
@@ -37,6 +46,12 @@ pub(crate) struct Looks<O: Operation> {
     pub(crate) shows: fn(&O::Call) -> bool,
     /// True if the final calls of a run read every key again.
     pub(crate) back: bool,
+    /// Returns the state that a read has shown; `None` if the answers of the nodes are not compared.
+    pub(crate) holds: Option<Holds<O>>,
+    /// Returns the codes of the findings that need final reads, for an expected level.
+    pub(crate) needs_final_reads: fn(&str) -> &'static [&'static str],
+    /// The rules of the final reads; `None` if the history does not come from a run that asks every node.
+    pub(crate) final_reads: Option<FinalReads>,
     /// True if a history can pass only if at least one call of each kind succeeded.
     pub(crate) each: bool,
 }
@@ -71,9 +86,6 @@ impl About {
     }
 }
 
-/// The checkers that apply to every run, whatever its workload.
-const OF_EVERY_RUN: [&str; 3] = ["coverage", "cap", "stats"];
-
 /// Checks a history with `checkers`, and with the checkers that apply to every run. For a history imported from another tool,
 /// only the calls are checked, because the faults and phases are unknown.
 pub(crate) fn judge<O: Codec>(
@@ -83,10 +95,20 @@ pub(crate) fn judge<O: Codec>(
     circumstances: Circumstances,
     budget: Budget,
 ) -> Report {
+    let health::Judged {
+        checks: mut of_nodes,
+        mut warnings,
+    } = health::judge(&circumstances);
+    let values = timed(&Intact, history, budget);
+    // Clients of other tools and of earlier releases did not look for corrupt values, so a pass would mean nothing for them.
+    if circumstances.health.terms.is_some() || matches!(values.verdict, Verdict::Fail(_)) {
+        of_nodes.insert(0, values);
+    }
     let Circumstances {
         meta,
         faults,
         logs,
+        health,
         messages,
         judged,
     } = circumstances;
@@ -97,6 +119,7 @@ pub(crate) fn judge<O: Codec>(
         shows,
         back,
         each,
+        ..
     } = looks;
     let serves = move |call: &O::Call| Some(if is_read(call) { Use::Read } else { Use::Write });
     let partitioned = |fault: &FaultSpan| fault.kind == "partition" && fault.took_effect();
@@ -113,6 +136,15 @@ pub(crate) fn judge<O: Codec>(
             cap.judged(&check.name, check.verdict.clone())
         })
     };
+    let mut soften = |checks: &mut [Check]| {
+        if let Some(terms) = &health.terms {
+            let soft = checks
+                .iter_mut()
+                .flat_map(|check| health::soften(check, terms));
+            warnings.splice(0..0, soft);
+        }
+    };
+    soften(&mut of_nodes);
     let (checks, cap, summary) = match judged {
         Some(checks) => {
             let cap = cap.map(|cap| told(cap, &checks));
@@ -126,6 +158,9 @@ pub(crate) fn judge<O: Codec>(
                 coverage = coverage.changes(changes).final_reads_from(last);
                 if !meta.faults.is_empty() {
                     coverage = coverage.faults(faults.clone()).at_work(at_work);
+                }
+                if looks.final_reads.is_some() {
+                    coverage = coverage.of_every_node(looks.holds);
                 }
                 if !back {
                     coverage = coverage.of_any_key();
@@ -141,9 +176,11 @@ pub(crate) fn judge<O: Codec>(
                     rayon::join(of_every_run, || Summary::new(&meta, history))
                 },
             );
+            judge_the_end(history, looks, &meta, budget, &mut checks);
             for check in &mut checks {
                 add_messages(&mut check.verdict, &messages, &faults);
             }
+            soften(&mut checks);
             let cap = cap.map(|cap| told(cap, &checks));
             let passed = matches!(coverage.verdict, Verdict::Pass(_));
             // For an imported history, the coverage check is reported only if it did not pass, for example for lack of reads. If
@@ -152,6 +189,7 @@ pub(crate) fn judge<O: Codec>(
             checks.extend((!(meta.imported && enough)).then_some(coverage));
             checks.extend(cap.as_ref().map(|cap| by(cap)));
             checks.push(stats);
+            checks.extend(of_nodes);
             (checks, cap, summary)
         }
     };
@@ -165,11 +203,44 @@ pub(crate) fn judge<O: Codec>(
     let report = report
         .with_sides(history, &serves)
         .with_logs(&logs)
+        .with_warnings(&warnings)
+        .with_caveats(health.caveats())
         .with_messages(drawn, all);
     match card {
         Some(card) => report.with_cap(card),
         None => report,
     }
+}
+
+/// Compares the final reads of the nodes, and adds that check to the workload's `checks` unless it passes. If the run did not finish its
+/// final reads, withdraws the findings that need them instead.
+fn judge_the_end<O: Codec>(
+    history: &History<O>,
+    looks: Looks<O>,
+    meta: &RunMeta,
+    budget: Budget,
+    checks: &mut Vec<Check>,
+) {
+    let Some(rules) = looks.final_reads.filter(|_| !meta.imported) else {
+        return;
+    };
+    let Some(window) = meta.phases.final_reads.filter(|_| !meta.interrupted) else {
+        let unproven = (looks.needs_final_reads)(&meta.expectation);
+        for check in checks {
+            without_final_reads(&mut check.verdict, unproven);
+        }
+        return;
+    };
+    let Some(holds) = looks.holds else {
+        return;
+    };
+    let known = checks.iter().flat_map(|check| match &check.verdict {
+        Verdict::Fail(findings) => findings.clone(),
+        _ => Vec::new(),
+    });
+    let convergence = Convergence::new(holds, window.from, rules.patience()).besides(known);
+    let check = timed(&convergence, history, budget);
+    checks.extend((!matches!(check.verdict, Verdict::Pass(_))).then_some(check));
 }
 
 /// Selects the messages to draw in the report. If a finding says that a node lacked a value, only the messages with that value are
@@ -213,6 +284,7 @@ pub(crate) fn of_every_run<O: Codec>(is_read: fn(&O::Call) -> bool) -> Vec<About
         About::of(&Coverage::<O>::new(is_read)),
         About::of(&Cap::<O>::new(serves)),
         About::of(&Stats::<O>::by(O::name)),
+        About::of::<O>(&Intact),
     ]
 }
 

@@ -20,6 +20,7 @@ mod delta_debugging;
 mod exit;
 #[cfg(test)]
 mod generated;
+mod health;
 mod index;
 mod judge;
 mod logs;

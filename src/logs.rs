@@ -88,8 +88,7 @@ pub(crate) fn read(dir: &Path) -> Vec<NodeLog> {
         let clock = std::fs::read(home.join(CLOCK)).ok();
         let clock: Option<NodeClock> = clock.and_then(|bytes| serde_json::from_slice(&bytes).ok());
         for name in entries(&home) {
-            let extension = Path::new(&name).extension().and_then(|e| e.to_str());
-            if !extension.is_some_and(|e| LOGS.contains(&e)) {
+            if !is_log(&name) {
                 continue;
             }
             if let Ok((text, left_out)) = end_of(&home.join(&name)) {
@@ -104,6 +103,12 @@ pub(crate) fn read(dir: &Path) -> Vec<NodeLog> {
         }
     }
     logs
+}
+
+/// Returns whether a file of a node is a log, and not data.
+pub(crate) fn is_log(path: &str) -> bool {
+    let extension = Path::new(path).extension().and_then(|e| e.to_str());
+    extension.is_some_and(|e| LOGS.contains(&e))
 }
 
 /// Reads the messages that the nodes sent to each other. They were recorded only if the run simulated the network.

@@ -159,7 +159,8 @@ fn folder(number: usize, code: &str) -> String {
 /// Writes `minimal.jsonl` into the folder of each finding. The file has the calls that prove the finding, and `schism check` can
 /// read it.
 pub(crate) fn minimal(dir: &RunDir, judged: &Judged) -> Result<(), Failure> {
-    for view in judged.report.findings.iter().take(MAX_FOLDERS) {
+    let findings = judged.report.findings.iter().take(MAX_FOLDERS);
+    for view in findings.filter(|view| !view.finding.witness.is_empty()) {
         let folder = folder(view.number, &view.finding.code);
         let to = dir.file(&format!("{folder}/minimal.jsonl"))?;
         let part = judged.history.part(&view.finding.witness);

@@ -6,6 +6,7 @@ use std::path::Path;
 use history::fault::{FaultEvent, FaultSpan};
 use reports::{RunMeta, across::Numbers};
 use runner::store::{HISTORY, META};
+use serde::de::DeserializeOwned;
 
 use crate::exit::Failure;
 
@@ -43,6 +44,11 @@ fn fault_track(path: &Path) -> Result<Vec<FaultSpan>, Failure> {
 
 /// Reads the steps of a run's faults.
 pub(crate) fn fault_events(path: &Path) -> Result<Vec<FaultEvent>, Failure> {
+    lines(path)
+}
+
+/// Reads a file with one JSON value on each line. A missing file is empty.
+pub(crate) fn lines<T: DeserializeOwned>(path: &Path) -> Result<Vec<T>, Failure> {
     let text = match std::fs::read(path) {
         Ok(bytes) => String::from_utf8_lossy(&bytes).into_owned(),
         Err(e) if e.kind() == std::io::ErrorKind::NotFound => return Ok(Vec::new()),
@@ -53,7 +59,7 @@ pub(crate) fn fault_events(path: &Path) -> Result<Vec<FaultEvent>, Failure> {
             )));
         }
     };
-    let mut events: Vec<FaultEvent> = Vec::new();
+    let mut events = Vec::new();
     for (i, line) in text.split_inclusive('\n').enumerate() {
         match serde_json::from_str(line) {
             Ok(event) => events.push(event),

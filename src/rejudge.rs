@@ -10,6 +10,7 @@ use serde::Deserialize;
 use crate::{
     args::OnUnknown,
     exit::{Exit, Failure},
+    health::Health,
     judge::Circumstances,
     logs, pages,
     record::Record,
@@ -75,6 +76,7 @@ pub(crate) fn told(
             meta,
             faults,
             logs: logs::read(dir.path()),
+            health: Health::read(dir.path())?,
             judged: found,
         },
     )?;

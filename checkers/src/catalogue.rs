@@ -10,6 +10,7 @@ mod collections;
 mod doubts;
 mod jobs;
 mod logs;
+mod nodes;
 mod registers;
 mod sessions;
 mod staleness;
@@ -52,7 +53,7 @@ pub struct Doubt {
 /// A part of the catalogue: its heading, an introduction, and its rows.
 type Part = (&'static str, &'static str, Vec<Row>);
 
-fn parts() -> [Part; 8] {
+fn parts() -> [Part; 9] {
     let txn = Anomaly::ALL.map(|anomaly| {
         let entry = anomaly.entry();
         Row {
@@ -108,6 +109,11 @@ fn parts() -> [Part; 8] {
             "Lists with append and read, or registers with write and read. A level excludes an anomaly if it implies \
              one of the levels listed for that anomaly.",
             txn.into(),
+        ),
+        (
+            "Nodes",
+            "Every run also judges the nodes themselves, whatever its workload: see [nodes](../nodes.md).",
+            nodes::rows(),
         ),
     ]
 }

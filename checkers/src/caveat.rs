@@ -196,3 +196,83 @@ fn numbers(text: &str) -> Option<Vec<u64>> {
     let dotted = words.find(|word| word.contains('.')).unwrap_or(text);
     dotted.split('.').map(|part| part.parse().ok()).collect()
 }
+
+#[cfg(test)]
+mod tests {
+    use history::{Nanos, fault::FaultId};
+
+    use super::*;
+
+    fn finding(code: &str) -> Finding {
+        Finding {
+            code: code.to_owned(),
+            title: String::new(),
+            property: String::new(),
+            explanation: String::new(),
+            key: None,
+            witness: Vec::new(),
+            from: Nanos(50),
+            until: Nanos(60),
+            minimal: true,
+            confidence: String::new(),
+            more: 0,
+            order: Vec::new(),
+        }
+    }
+
+    fn fault(kind: &str, at: u64, injected: bool) -> FaultSpan {
+        FaultSpan {
+            id: FaultId(1),
+            kind: kind.to_owned(),
+            what: String::new(),
+            nodes: Vec::new(),
+            sides: Vec::new(),
+            injected: injected.then_some(Nanos(at)),
+            began: Nanos(at),
+            verified: None,
+            healed: Some(Nanos(at + 1)),
+            heal_verified: None,
+            errors: Vec::new(),
+            clocks: Vec::new(),
+        }
+    }
+
+    #[test]
+    fn the_finding_the_fault_and_the_version_must_all_match() {
+        let caveat = Caveat::new("").explains(LOSS).after(POWER_FAILURES);
+        let caveat = caveat.since("2.2").before("2.10");
+        let applies = |code, fault, version| caveat.applies(&finding(code), &[fault], version);
+        let (power, old) = (|| fault("power", 10, true), Some("nats-server: v2.9.10"));
+        assert!(applies("lost-element", power(), old));
+        assert!(applies("G-single-realtime", power(), old));
+        assert!(!applies("phantom-value", power(), old));
+        for version in [Some("2.10.0"), Some("v2.1.9"), Some("unknown"), None] {
+            assert!(!applies("lost-element", power(), version), "{version:?}");
+        }
+        for (why, other) in [
+            ("another kind", fault("kill", 10, true)),
+            ("too late", fault("power", 70, true)),
+            ("skipped", fault("power", 10, false)),
+        ] {
+            assert!(!applies("lost-element", other, old), "{why}");
+        }
+    }
+
+    #[test]
+    fn lag_does_not_explain_a_long_fork_and_a_plain_caveat_does_not_explain_a_crash() {
+        let lag = Caveat::new("").explains(STALENESS);
+        assert!(lag.applies(&finding("stale-read"), &[], None));
+        assert!(!lag.applies(&finding("long-fork"), &[], None));
+        assert!(Caveat::new("").applies(&finding("long-fork"), &[], None));
+        assert!(!Caveat::new("").applies(&finding("crashed"), &[], None));
+    }
+
+    #[test]
+    fn every_listed_code_is_in_the_catalogue() {
+        let rows = crate::catalogue::rows();
+        for code in [LOSS, STALENESS, DUPLICATES, OUTAGE].concat() {
+            let list = [code.to_owned()];
+            assert!(rows.iter().any(|row| listed(&list, row.code)), "{code}");
+        }
+    }
+}

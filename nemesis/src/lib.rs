@@ -18,6 +18,7 @@ mod deadman;
 mod disks;
 mod duration;
 mod environments;
+mod excuses;
 mod faults;
 mod inject;
 mod kinds;
@@ -38,13 +39,15 @@ pub use deadman::{DeadMan, UnusedTimers};
 pub use disks::Disks;
 pub use duration::{BadTime, Time, TimeRange};
 pub use environments::Environments;
+pub use excuses::{Allowance, Lasts};
 pub use faults::{
     ClockMeans, Corrupt, Cpu, CrashLoop, Damage, Descriptors, Disk, Fill, Freeze, How, Kill,
     LoseUnsynced, Maintenance, Membership, Memory, MoveLeader, Packets, Partition, Pause, Power,
     Preset, ReadOnly, RollingRestart, Survive, Terminate, Trouble, Wan, Wrong, WrongClock,
 };
 pub use inject::{
-    CallsSoFar, Clock, HealReport, Injector, Left, Limits, OnStep, Settled, Unhealed, heal_ledger,
+    CallsSoFar, Circumstance, Clock, HealReport, Injector, Left, Life, Limits, OnSighting, OnStep,
+    ProcessExit, Settled, Sighting, Unhealed, heal_ledger,
 };
 pub use kinds::{FaultSpec, Kind};
 pub use ledger::{Ledger, LedgerError, Owed};

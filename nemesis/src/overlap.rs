@@ -4,12 +4,18 @@
 //! Two faults never affect the same process, because the second fault chooses other nodes (see the module `choice`). A node has
 //! other resources that faults cannot share, such as its clock. A fault's plan lists which of these resources the fault needs
 //! ([`Plan::sole`]). If a listed resource is in use, the fault is skipped, and the reason is reported.
+//!
+//! A disk that is full or returns errors counts as a fault of the process: the process could not be started on such a disk, and
+//! healing the disk starts the process. A slow disk does not, so it can meet a kill, a pause or the loss of unsynced data.
 
 use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
-use crate::plan::{Action, Plan, Role};
+use crate::{
+    Kind,
+    plan::{Action, Plan, Role},
+};
 
 /// A resource that exists only once on a node. If two faults used it at once, neither could restore the original state.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -45,8 +51,14 @@ impl Plan {
             .processes()
             .find(|node| other.processes().any(|theirs| theirs == *node));
         let sole = || self.sole.iter().find(|mine| other.sole.contains(mine));
+        let disk = || {
+            self.disks()
+                .iter()
+                .find(|node| other.disks().contains(node))
+        };
         process
             .map(|node| format!("the process of {node}"))
+            .or_else(|| disk().map(|node| format!("the disk of {node}")))
             .or_else(|| sole().map(|(node, what)| format!("{what} of {node}")))
     }
 
@@ -55,6 +67,19 @@ impl Plan {
         let state = |action: &&Action| action.probe.role == Role::State;
         let actions = self.actions.iter().filter(state);
         actions.map(|action| action.node.as_str())
+    }
+
+    /// Returns the nodes whose data directory this plan needs for itself, because it changes, replaces or unmounts the directory.
+    fn disks(&self) -> &[String] {
+        match self.kind {
+            Kind::Disk
+            | Kind::Fill
+            | Kind::ReadOnly
+            | Kind::Corrupt
+            | Kind::Membership
+            | Kind::Power => &self.nodes,
+            _ => &[],
+        }
     }
 
     /// Reserves these resources on each node that the plan affects.

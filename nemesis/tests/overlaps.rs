@@ -27,7 +27,7 @@ use history::{Outcome, fault::FaultId};
 use proptest::{prelude::*, test_runner::TestRunner};
 use schism_nemesis::{
     Action, Addresses, Capabilities, Carried, DeadMan, Expect, FaultSpec, Filter, Injector, Kind,
-    Ledger, Limits, Means, Order, PacketFilter, Role, Shaper,
+    Ledger, Limits, Means, Order, PacketFilter, Role, Shaper, Trouble,
 };
 use support::{Steps, nodes};
 
@@ -216,7 +216,11 @@ fn ways(kind: Kind) -> &'static [&'static str] {
             "{ at: [[n2]], machine: true }",
         ],
         Kind::MoveLeader => &["{ at: [[n3]] }", "{}"],
-        Kind::Disk => &["{ at: [[n2]] }", "{ at: [[n2]], how: full, path: wal }"],
+        Kind::Disk => &[
+            "{ at: [[n2]], how: [eio-read, eio-sync] }",
+            "{ at: [[n2]], how: full, path: wal }",
+            "{ at: [[n2]], how: slow }",
+        ],
         Kind::LoseUnsynced => &["{ at: [[n2]] }", "{ at: [[n2]], survive: torn }"],
         Kind::Packets => &[
             "{ at: [[n2]] }",
@@ -226,10 +230,13 @@ fn ways(kind: Kind) -> &'static [&'static str] {
     }
 }
 
-/// Returns whether faults of this kind stop or start the process of their node.
-fn has_the_process(kind: Kind) -> bool {
+/// Returns whether a fault stops or starts the process of its node.
+fn has_the_process(spec: &FaultSpec) -> bool {
+    if let FaultSpec::Disk(disk) = spec {
+        return disk.how != [Trouble::Slow];
+    }
     !matches!(
-        kind,
+        spec.kind(),
         Kind::Partition
             | Kind::Packets
             | Kind::Wan
@@ -252,12 +259,23 @@ fn excluded(first: &FaultSpec, second: &FaultSpec, setting: Setting) -> Option<&
         _ => false,
     };
     let frozen = kinds.contains(&Kind::Freeze);
-    if has_the_process(kinds[0]) && has_the_process(kinds[1]) {
+    if has_the_process(first) && has_the_process(second) {
         return Some("n2 is already under a fault (f1 on n2)");
     }
     // A database that is down cannot be compacted.
-    if has_the_process(kinds[0]) && kinds[1] == Kind::Maintenance {
+    if has_the_process(first) && kinds[1] == Kind::Maintenance {
         return Some("n2 is already under a fault (f1 on n2)");
+    }
+    let of_disks = [
+        Kind::Disk,
+        Kind::Fill,
+        Kind::ReadOnly,
+        Kind::Corrupt,
+        Kind::Membership,
+        Kind::Power,
+    ];
+    if kinds.iter().all(|kind| of_disks.contains(kind)) {
+        return Some("f1 still affects the disk of n2");
     }
     if both([Kind::WrongClock; 2]) {
         return Some("f1 still affects the clock of n2");
@@ -514,8 +532,11 @@ fn setting() -> impl Strategy<Value = Setting> {
 
 fn spec(kind: Kind, way: prop::sample::Index) -> FaultSpec {
     let ways = ways(kind);
-    let line = format!("{kind}: {}", ways[way.index(ways.len())]);
-    let faults: schism_nemesis::Faults = serde_yaml::from_str(&line).unwrap();
+    parsed(&format!("{kind}: {}", ways[way.index(ways.len())]))
+}
+
+fn parsed(line: &str) -> FaultSpec {
+    let faults: schism_nemesis::Faults = serde_yaml::from_str(line).unwrap();
     faults.0[0].fault.clone()
 }
 
@@ -576,6 +597,35 @@ fn overlap(specs: [&FaultSpec; 2], seeds: [u64; 2], setting: Setting, second_fir
     assert_eq!(model, Model::default(), "{kinds:?}: something is left");
     assert_eq!(bench.injector.outstanding(), []);
     true
+}
+
+#[test]
+fn a_slow_disk_meets_faults_of_the_process_and_a_failing_disk_does_not() {
+    let setting = Setting {
+        means: Means::Delayer,
+        filter: Filter::Nftables,
+        own_clocks: true,
+    };
+    for (how, other, meet) in [
+        ("slow", "kill", true),
+        ("slow", "pause", true),
+        ("slow", "lose-unsynced", true),
+        ("slow", "fill", false),
+        ("slow", "power", false),
+        ("full", "kill", false),
+    ] {
+        let disk = parsed(&format!("disk: {{ at: [[n2]], how: {how} }}"));
+        let other = parsed(&format!("{other}: {{ at: [[n2]] }}"));
+        for specs in [[&disk, &other], [&other, &disk]] {
+            for second_first in [false, true] {
+                assert_eq!(
+                    overlap(specs, [1, 2], setting, second_first),
+                    meet,
+                    "{specs:?}"
+                );
+            }
+        }
+    }
 }
 
 /// Returns the number of random cases to test for each pair of fault kinds: `SCHISM_PROPERTY_CASES`, or 3 by default.

@@ -71,6 +71,10 @@ pub(crate) fn examine<O: Codec>(
         doubts.push(Doubt::open(
             "the history comes from a file; its order of events is taken as given",
         ));
+    } else if finding.witness.is_empty() {
+        doubts.push(Doubt::settled(
+            "no fault excuses this, and the target does not declare it as intended",
+        ));
     } else {
         doubts.push(Doubt::settled(
             "one monotonic clock, outside the tested nodes, orders all calls",

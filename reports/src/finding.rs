@@ -8,7 +8,7 @@ use serde::Serialize;
 use crate::{
     Counts, Doubt, FaultView, OutcomeKind, RunMeta, doubt,
     escape::{PROSE, VALUE, inert},
-    models::{Family, catalogued, known, words},
+    models::{Family, catalogued, is_about_a_node, known, words},
 };
 
 /// One call, as a row of a table.
@@ -177,6 +177,10 @@ impl FindingView {
     /// Computes which models of this family the finding violates, rules out, or leaves open.
     pub(crate) fn place(&mut self, family: Family) {
         let named = |models: Vec<&str>| models.into_iter().map(words).collect();
+        let family = match is_about_a_node(&self.finding) {
+            true => Family::Others,
+            false => family,
+        };
         let (broken, impossible) = family.broken(&self.finding);
         let known = match family {
             Family::Transactions => known(&self.finding),
@@ -195,7 +199,9 @@ impl FindingView {
     pub fn size(&self, of: Counts) -> String {
         use crate::number::{count, grouped};
         let rows = self.rows.len() as u64 + self.missing;
-        if self.finding.minimal {
+        if self.finding.witness.is_empty() {
+            "The evidence comes from the nodes, not from calls".to_owned()
+        } else if self.finding.minimal {
             format!(
                 "{} of {} {} enough to prove it",
                 count(rows, "call", "calls"),

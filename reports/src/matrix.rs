@@ -259,10 +259,10 @@ impl<'a> Judged<'a> {
         properties
     }
 
-    /// Returns the checks that judge the answers to calls. The other checks judge the run itself, for example whether it made
-    /// enough calls.
+    /// Returns the checks that judge the answers to calls. The other checks judge the nodes, or the run itself, for example
+    /// whether it made enough calls.
     fn checks(&self) -> impl Iterator<Item = &'a CheckView> {
-        let of_the_run = |name: &str| matches!(name, "coverage" | "cap" | "stats");
+        let of_the_run = |name: &str| checkers::OF_EVERY_RUN.contains(&name);
         self.known
             .checks
             .iter()

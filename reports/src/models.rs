@@ -87,6 +87,9 @@ impl Family {
     /// Returns what a finding means for a model. A transaction anomaly counts as a violation of the weakest isolation levels that
     /// forbid it, regardless of the level that the run expected.
     pub(crate) fn says(self, finding: &Finding, model: &str) -> Says {
+        if self != Self::Others && is_about_a_node(finding) {
+            return Says::Nothing;
+        }
         if let (Self::Transactions, Some(anomaly)) = (self, anomaly(finding)) {
             let weakest = anomaly.entry().excluded_by;
             return match model.parse::<Level>() {
@@ -129,6 +132,11 @@ pub(crate) fn words(model: &str) -> String {
         "pram" => "PRAM".to_owned(),
         _ => model.replace('-', " "),
     }
+}
+
+/// Returns whether a finding says that a node is broken. Such a finding says nothing about the order of calls.
+pub(crate) fn is_about_a_node(finding: &Finding) -> bool {
+    checkers::health::CODES.contains(&finding.code.as_str())
 }
 
 fn anomaly(finding: &Finding) -> Option<Anomaly> {

@@ -19,6 +19,8 @@ pub(crate) fn violated(property: &str) -> String {
         "monotonic" => "not in real-time order",
         "mutual-exclusion" => "not mutually exclusive",
         "producer-order" => "not in the order in which it was sent",
+        "running" => "did not keep running",
+        "self-consistent" => "the system doubts itself",
         "set-full" => "not what was added",
         "total-queue" => "not what was enqueued",
         "unique-ids" => "not unique",

@@ -1,7 +1,7 @@
 //! The [`Report`]: everything that a report can show about a run, as plain data. The renderers work on this data and never see
 //! the typed operations of the history.
 
-use checkers::{Cause, Check, Evidence, Verdict, cap::Card};
+use checkers::{Cause, Caveat, Check, Evidence, Verdict, cap::Card};
 use history::{Codec, History, Nanos, fault::FaultSpan};
 use serde::{Deserialize, Serialize};
 
@@ -84,6 +84,8 @@ pub struct Report {
     pub conclusion: Conclusion,
     /// The reasons why the verdict is `unknown`; empty otherwise.
     pub causes: Vec<Cause>,
+    /// What a reader should know although it does not change the verdict, such as a panic in the log of a living process.
+    pub warnings: Vec<Cause>,
     /// A paragraph about what happened in the run.
     pub story: String,
     /// The findings: first those that overlap a fault, then the others. Within each group, they are in the order of the checkers.
@@ -257,6 +259,7 @@ impl Report {
             } else {
                 Vec::new()
             },
+            warnings: Vec::new(),
             story: String::new(),
             findings,
             checks,
@@ -282,6 +285,31 @@ impl Report {
     pub fn with_messages(mut self, messages: Vec<Passage>, all: usize) -> Self {
         self.messages = messages;
         self.all_messages = all;
+        self
+    }
+
+    /// Adds warnings to the report.
+    pub fn with_warnings(mut self, warnings: &[Cause]) -> Self {
+        self.warnings.extend(warnings.iter().map(clean_cause));
+        self
+    }
+
+    /// Takes each caveat away from the findings that it cannot explain. Until then, every finding shows all caveats of the run.
+    pub fn with_caveats(mut self, caveats: &[Caveat]) -> Self {
+        let faults: Vec<FaultSpan> = self.faults.iter().map(|f| f.span.clone()).collect();
+        let version = self.meta.target_version.as_deref();
+        for view in &mut self.findings {
+            let fits = |text: &str| {
+                let mut same = caveats
+                    .iter()
+                    .filter(|c| inert(&c.text, PROSE) == text)
+                    .peekable();
+                same.peek().is_none() || same.any(|c| c.applies(&view.finding, &faults, version))
+            };
+            let mut shown = std::collections::BTreeSet::new();
+            view.doubts
+                .retain(|doubt| fits(&doubt.text) && shown.insert(doubt.text.clone()));
+        }
         self
     }
 
@@ -385,14 +413,18 @@ fn view<O: Codec>(
         }
         Verdict::Unknown(cause) => {
             view.conclusion = Conclusion::Unknown;
-            view.cause = Some(Cause {
-                code: inert(&cause.code, VALUE),
-                text: inert(&cause.text, PROSE),
-                remedy: inert(&cause.remedy, PROSE),
-            });
+            view.cause = Some(clean_cause(&cause));
         }
     }
     view
+}
+
+fn clean_cause(cause: &Cause) -> Cause {
+    Cause {
+        code: inert(&cause.code, VALUE),
+        text: inert(&cause.text, PROSE),
+        remedy: inert(&cause.remedy, PROSE),
+    }
 }
 
 fn causes(checks: &[CheckView], meta: &RunMeta) -> Vec<Cause> {

@@ -119,6 +119,14 @@ fn head(page: &mut Page, report: &Report) {
             markdown(&cause.remedy)
         ));
     }
+    for warning in &report.warnings {
+        page.push(&format!(
+            "**Warning, {}**: {} → {}\n\n",
+            markdown(&warning.code),
+            markdown(&warning.text),
+            markdown(&warning.remedy)
+        ));
+    }
     let rows: Vec<String> = report.checks.iter().map(check_row).collect();
     page.table(
         "| checker | verdict | findings | evidence |\n|---|---|---:|---|\n",
@@ -265,10 +273,12 @@ fn proof(report: &Report, view: &FindingView) -> String {
     for during in view.during.iter().take(10) {
         out.push_str(&format!("**During.** {}\n\n", markdown(&during.sentence)));
     }
-    out.push_str(&format!(
-        "**Smallest proof.** {}.\n\n| index | process | node | call | outcome | time |\n|---:|---|---|---|---|---|\n",
-        view.size(report.stats.counts)
-    ));
+    if !view.finding.witness.is_empty() {
+        out.push_str(&format!(
+            "**Smallest proof.** {}.\n\n| index | process | node | call | outcome | time |\n|---:|---|---|---|---|---|\n",
+            view.size(report.stats.counts)
+        ));
+    }
     for row in view.rows.iter().take(MAX_PROOF) {
         let outcome = match row.reason.as_str() {
             "" => row.outcome.word().to_owned(),

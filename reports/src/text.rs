@@ -27,10 +27,12 @@ pub fn summary(report: &Report, style: Style, places: &[(&str, String)]) -> Stri
     if more > 0 {
         out.push_str(&format!("\n  + {more} more: {}\n", all(&report.meta)));
     }
-    for cause in &report.causes {
+    let causes = report.causes.iter().map(|cause| ("", cause));
+    let warnings = report.warnings.iter().map(|cause| ("warning: ", cause));
+    for (sort, cause) in causes.chain(warnings) {
         out.push('\n');
         let word = style.ink(Ink::Verdict(Conclusion::Unknown), &cause.code);
-        out.push_str(&format!("  {word}\n"));
+        out.push_str(&format!("  {sort}{word}\n"));
         wrap(&mut out, &cause.text, INDENT, style);
         wrap(&mut out, &format!("→ {}", cause.remedy), INDENT, style);
     }
@@ -90,15 +92,13 @@ pub fn card(report: &Report, number: usize, style: Style) -> Option<String> {
         );
     }
 
-    out.push('\n');
-    section(&mut out, style, "Smallest proof");
-    wrap(
-        &mut out,
-        &format!("{}.", view.size(report.stats.counts)),
-        INDENT,
-        style,
-    );
-    proof(&mut out, view, style);
+    if !view.finding.witness.is_empty() {
+        out.push('\n');
+        section(&mut out, style, "Smallest proof");
+        let size = format!("{}.", view.size(report.stats.counts));
+        wrap(&mut out, &size, INDENT, style);
+        proof(&mut out, view, style);
+    }
     if view.rows.iter().any(|r| r.outcome.word() == "info") {
         wrap(&mut out, GLOSS, INDENT, style);
     }

@@ -37,6 +37,9 @@ pub struct VerdictFile {
     pub story: String,
     /// The reasons why the verdict is `unknown`; empty otherwise.
     pub causes: Vec<Cause>,
+    /// What a reader should know although it does not change the verdict.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub warnings: Vec<Cause>,
     /// The violations that were found.
     pub findings: Vec<FindingEntry>,
     /// The verdicts of the checkers.
@@ -146,6 +149,7 @@ impl VerdictFile {
             interrupted: report.meta.interrupted,
             story: report.story.clone(),
             causes: report.causes.clone(),
+            warnings: report.warnings.clone(),
             findings,
             checks: report
                 .checks

@@ -82,8 +82,11 @@ fn as_text(looked: Option<&Looked>) -> String {
         }
         if refusals.is_empty() {
             page.push_str(&format!(
-                "    needs: {}\n    verified by: {}\n    healed by: {}\n",
-                about.needs, about.verified, about.healed
+                "    needs: {}\n    verified by: {}\n    healed by: {}\n    excuses: {}\n",
+                about.needs,
+                about.verified,
+                about.healed,
+                nemesis::FaultSpec::of(*kind).excuses()
             ));
         }
     }

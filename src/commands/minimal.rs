@@ -32,6 +32,12 @@ pub(super) fn minimal(
     } = judged;
     let found = report.findings.iter().find(|view| view.number == number);
     let found = found.ok_or_else(|| no_finding(what, number, report))?;
+    if found.finding.witness.is_empty() {
+        return Err(Failure::usage(format!(
+            "finding {number} ({}) has no calls to write, because its evidence comes from the nodes",
+            found.finding.code
+        )));
+    }
     if export::is_same(to, Path::new(what)) {
         return Err(Failure::usage(format!(
             "{} is the input file; choose another name with --minimal=FILE",

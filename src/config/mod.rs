@@ -12,6 +12,7 @@ mod keyed;
 mod layers;
 mod listed;
 mod names;
+mod oracles;
 mod overlays;
 mod sources;
 mod store;
@@ -260,6 +261,14 @@ pub(crate) struct RunConfig {
     pub(crate) seed: SeedChoice,
     /// True if the first violation seen during the run ends the workload.
     pub(crate) fail_fast: bool,
+    /// The findings about nodes that are only warnings.
+    #[serde(deserialize_with = "oracles::warn_only")]
+    pub(crate) warn_only: Vec<String>,
+    /// True if a lead in a log fails the run.
+    pub(crate) fail_on_leads: bool,
+    /// Further regular expressions for leads in the logs.
+    #[serde(deserialize_with = "oracles::log_patterns")]
+    pub(crate) log_patterns: Vec<String>,
 }
 
 /// The configuration file that is used if none is named.
@@ -455,7 +464,7 @@ mod tests {
         assert_eq!(
             complaint("version: 1\nrun:\n  tyme: 5s\n"),
             "DIR/x.yaml:3:3: run: unknown key `tyme`; did you mean `time`?\n\n  3 |   tyme: 5s\n    |   ^\n\n\
-             keys here: time, concurrency, rate, op_timeout, settle, seed, fail_fast"
+             keys here: time, concurrency, rate, op_timeout, settle, seed, fail_fast, warn_only, fail_on_leads, log_patterns"
         );
     }
 

@@ -1,7 +1,7 @@
 //! Step 4 of a run: clients run the workload while faults are injected. Then everything is healed, and the final state is read.
 //!
 //! ```text
-//! workload and faults, at the same time ─► heal everything ─► settle ─► final reads ─► logs ─► judge
+//! workload and faults, at the same time ─► heal everything ─► settle ─► final reads ─► digests ─► logs ─► judge
 //! ```
 
 use std::{
@@ -10,7 +10,7 @@ use std::{
     time::{Duration, Instant},
 };
 
-use control::{Cluster, System};
+use control::Cluster;
 use generator::Seed;
 use history::{
     Nodes,
@@ -25,16 +25,18 @@ use runner::{
 };
 
 use super::{
-    heal::{heal, recover, revive},
+    heal::{heal, recover},
     judge::judge,
     nemesis::FaultTarget,
     silence::{self, FirstFault},
+    watch::Watch,
 };
 use crate::{
     bug_report,
     clients::Setup,
     config::Config,
     exit::{Exit, Failure},
+    health::{Entry, Health, Terms},
     judge::Circumstances,
     logs,
     record::{FAULTS, LEDGER, Record},
@@ -139,6 +141,7 @@ pub(crate) fn run(ready: Ready, ui: &Arc<Ui>) -> Result<Concluded, Failure> {
         meta,
         faults: record.faults,
         logs: logs::read(dir.path()),
+        health: Health::read(dir.path())?,
         judged: None,
     };
     let (report, unwritten) = judge(&dir, circumstances, &signals)?;
@@ -220,18 +223,30 @@ async fn drive(
         fail_fast: config.run.fail_fast.then(|| enough.clone()),
     })?;
 
+    let watch = Watch {
+        dir: dir.clone(),
+        cluster: cluster.clone(),
+        system: Arc::clone(&system),
+        clock,
+        ui: Arc::clone(ui),
+    };
+    watch.record(&Entry::Terms(Terms {
+        warn_only: config.run.warn_only.clone(),
+        fail_on_leads: config.run.fail_on_leads,
+        log_patterns: [config.run.log_patterns.clone(), system.leads()].concat(),
+        excuses: system.excuses(),
+        caveats: service.explanations().to_vec(),
+        recovers_within: history::Nanos(settle.as_nanos() as u64),
+        watched: system.processes().is_some(),
+    }));
     let first_fault = FirstFault::default();
     // The injector carries out the faults. Its orders come from `nemesis`, which is created below. `nemesis` is a `Driver`, like
     // the one that runs the clients. It has as many workers as the fault schedule can use.
     let injector = injector(
-        &dir,
-        &cluster,
-        &system,
+        &watch,
         capabilities,
         deadman,
-        clock,
         &counters,
-        ui,
         Sides {
             cut_off: clients.cut_off(),
             names: names.clone(),
@@ -239,6 +254,8 @@ async fn drive(
             first: Arc::clone(&first_fault),
         },
     )?;
+    let fail_fast = config.run.fail_fast.then(|| enough.clone());
+    let injector = Arc::new(injector.watching(watch.listener(fail_fast)));
     injector
         .note_uploads()
         .map_err(|e| Failure::infrastructure(format!("cannot update the fault ledger: {e}")))?;
@@ -302,7 +319,10 @@ async fn drive(
         Arc::clone(ui),
     ));
     let worked = bug_report::caught_async(clients.work(&enough, time + limits.op_deadline + SLACK));
-    let worked = worked.await.and_then(|worked| Ok(worked?));
+    let worked = watch
+        .during(&injector, worked)
+        .await
+        .and_then(|worked| Ok(worked?));
     if worked.is_err() {
         calm.stop();
     }
@@ -321,17 +341,10 @@ async fn drive(
     let still_active = heal(&injector).await;
     let unhealed = !still_active.is_empty();
     broken.extend(still_active);
-    let (nodes, dead) = (cluster.clone(), Arc::clone(&system));
-    let ended = blocking(move || revive(&nodes, &*dead)).await;
-    for node in &ended {
-        ui.warn(&node.sentence(system.name()));
-    }
-    let recovered = recover(&cluster, &system, settle).await;
-    if let Err(why) = &recovered {
-        ui.warn(&format!(
-            "the cluster did not recover within {settle:?}: {why}"
-        ));
-    }
+    // Servers that other people run may be out of reach for reasons that schism cannot see.
+    let blame = !unhealed && !config.is_attached();
+    let (watcher, tender, token) = (watch.clone(), Arc::clone(&injector), stop.clone());
+    let recovered = blocking(move || recover(&watcher, &tender, (settle, blame), &token)).await;
     let healed = clock.now();
 
     let mut phases = Phases {
@@ -342,11 +355,21 @@ async fn drive(
         }),
         final_reads: None,
     };
-    failure = worked.err().or(failure);
-    if !stop.is_stopped() && !silent && failure.is_none() {
+    failure = worked.err().or(failure).or(recovered.failure);
+    if !stop.is_stopped() && !silent && !recovered.lost && failure.is_none() {
         ui.phase("final reads", Duration::ZERO);
         let read = bug_report::caught_async(clients.look(&stop, limits.op_deadline * 4 + SLACK));
-        match read.await.and_then(|read| Ok(read?)) {
+        let read_and_compare = async {
+            let read = read.await;
+            let (watch, stop) = (watch.clone(), stop.clone());
+            blocking(move || watch.compare(settle, &stop)).await;
+            read
+        };
+        match watch
+            .during(&injector, read_and_compare)
+            .await
+            .and_then(|read| Ok(read?))
+        {
             Ok(read) => phases.final_reads = Some(window(&read)),
             Err(e) => failure = Some(e),
         }
@@ -363,7 +386,7 @@ async fn drive(
     ui.progress(&counters.snapshot());
     Ok(Driven {
         phases,
-        ended: ended.into_iter().map(|ended| ended.node).collect(),
+        ended: recovered.ended,
         broken,
         unhealed,
         failure,
@@ -408,18 +431,20 @@ impl Sides {
     }
 }
 
-#[expect(clippy::too_many_arguments, reason = "all of a run's parts meet here")]
 fn injector(
-    dir: &RunDir,
-    cluster: &Cluster,
-    system: &Arc<dyn System>,
+    watch: &Watch,
     capabilities: Capabilities,
     deadman: DeadMan,
-    clock: RunClock,
     counters: &Counters,
-    ui: &Arc<Ui>,
     sides: Sides,
-) -> Result<Arc<Injector>, Failure> {
+) -> Result<Injector, Failure> {
+    let Watch {
+        dir,
+        cluster,
+        system,
+        clock,
+        ui,
+    } = watch.clone();
     let ledger = Ledger::open(&dir.path().join(LEDGER))
         .map_err(|e| Failure::infrastructure(format!("cannot update the fault ledger: {e}")))?;
     let counters = counters.clone();
@@ -427,7 +452,6 @@ fn injector(
         let outcomes = counters.snapshot().outcomes;
         (outcomes.total(), outcomes.ok)
     };
-    let (dir, ui) = (dir.clone(), Arc::clone(ui));
     let on_step = move |event: &FaultEvent| {
         if let Err(e) = dir.append_json(FAULTS, event) {
             ui.warn(&e.to_string());
@@ -436,13 +460,13 @@ fn injector(
         sides.tell(event);
     };
     let injector = Injector::new(
-        cluster.clone(),
-        Arc::clone(system),
+        cluster,
+        system,
         capabilities,
         ledger,
         deadman,
         Arc::new(move || clock.now()),
         Arc::new(on_step),
     );
-    Ok(Arc::new(injector.counting(Arc::new(calls))))
+    Ok(injector.counting(Arc::new(calls)))
 }

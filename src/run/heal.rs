@@ -1,88 +1,32 @@
 //! Step 5 of a run: every fault is undone, and the system gets time to recover.
 //!
-//! A process may also have exited on its own, without being killed by a fault. For example, a database can exit because its disk
-//! is full, or because it has reached its limit of open files. Such processes are restarted for the final reads, and the run
-//! reports that they had exited.
+//! Processes that have ended by themselves are started again. The run then waits until the system serves, or until it is certain
+//! that it will not: a process ends at every start, or three times the system's recovery time has passed.
 
-use std::{sync::Arc, time::Duration};
+use std::{
+    collections::BTreeMap,
+    sync::Arc,
+    time::{Duration, Instant},
+};
 
-use control::{Cluster, Node, Processes, Remote, RemoteExt, System};
-use nemesis::Injector;
-use runner::blocking;
+use control::{Command, Node, RemoteExt as _};
+use nemesis::{Injector, Life};
+use runner::{StopToken, blocking};
 
-/// A node whose process had ended.
-pub(super) struct Ended {
-    /// The name of the node.
-    pub(super) node: String,
-    /// The result of the attempt to start the process again.
-    pub(super) then: Then,
-}
+use super::watch::Watch;
+use crate::{
+    exit::Failure,
+    health::{Entry, Recovery, Unwell},
+};
 
-/// The result of the attempt to start a process that had ended.
-pub(super) enum Then {
-    /// The process was started for the final reads.
-    Started,
-    /// The process could not be started, for this reason.
-    Stays(String),
-    /// Something else had already started the process, such as the restart policy of a container.
-    WasBack,
-}
-
-impl Ended {
-    /// Describes what happened, with the name of the system.
-    pub(super) fn sentence(&self, system: &str) -> String {
-        let ended = format!(
-            "{system} on {} had exited on its own, not because of a fault; its log may say why",
-            self.node
-        );
-        match &self.then {
-            Then::Started => format!("{ended}. It was restarted for the final reads"),
-            Then::Stays(error) => format!("{ended}. It could not be restarted: {error}"),
-            Then::WasBack => format!("{ended}. Its restart policy started it again"),
-        }
-    }
-}
-
-/// Restarts all processes that have ended. Call this function only after all faults are undone.
-pub(super) fn revive(cluster: &Cluster, system: &dyn System) -> Vec<Ended> {
-    let Some(processes) = system.processes() else {
-        return Vec::new();
-    };
-    let ended = cluster.on_each(cluster.nodes(), |node, remote| {
-        if is_gone(processes, node, remote) {
-            return Ok(Some(start(processes, node, remote)));
-        }
-        Ok(was_back(processes, node, remote).then(|| Ended {
-            node: node.name.clone(),
-            then: Then::WasBack,
-        }))
-    });
-    ended.into_iter().flatten().flatten().collect()
-}
-
-/// Returns true if the process has ended. Returns false if the node does not answer: that problem is reported later, when the
-/// run waits for the cluster to become healthy.
-fn is_gone(processes: &dyn Processes, node: &Node, remote: &dyn Remote) -> bool {
-    let state = remote.run(&processes.state(node));
-    state.is_ok_and(|state| state.text().trim() == "gone")
-}
-
-/// Returns true if the process ended during the run, and something other than schism started it again.
-fn was_back(processes: &dyn Processes, node: &Node, remote: &dyn Remote) -> bool {
-    let said = processes.restarted(node).map(|ask| remote.run(&ask));
-    said.is_some_and(|said| said.is_ok_and(|said| said.text() == "restarted"))
-}
-
-fn start(processes: &dyn Processes, node: &Node, remote: &dyn Remote) -> Ended {
-    let started = remote.run(&processes.start(node));
-    Ended {
-        node: node.name.clone(),
-        then: match started {
-            Ok(_) => Then::Started,
-            Err(error) => Then::Stays(error.to_string()),
-        },
-    }
-}
+/// How many times its recovery time a system gets before the run says that it does not recover.
+const PATIENCE: u32 = 3;
+/// How often a process may end after it was started here. After that, the node does not start.
+const STARTS: u32 = 3;
+/// The pause after a health check that failed early.
+const AGAIN: Duration = Duration::from_millis(200);
+/// The load average for each processor at which a machine may be too busy for the system to recover.
+const OVERLOAD: f64 = 8.0;
 
 /// Undoes all active faults. Returns a message for each one that could not be undone.
 pub(super) async fn heal(injector: &Arc<Injector>) -> Vec<String> {
@@ -99,17 +43,138 @@ pub(super) async fn heal(injector: &Arc<Injector>) -> Vec<String> {
     unhealed.iter().map(tell).collect()
 }
 
-/// Waits until the cluster serves requests again.
-pub(super) async fn recover(
-    cluster: &Cluster,
-    system: &Arc<dyn System>,
-    within: Duration,
-) -> Result<(), String> {
-    let (cluster, system) = (cluster.clone(), Arc::clone(system));
-    blocking(move || {
-        system
-            .await_healthy(&cluster, within)
-            .map_err(|e| e.to_string())
+/// The result of waiting for the system.
+#[derive(Default)]
+pub(super) struct Recovered {
+    /// The nodes whose process had ended by itself, and had to be started.
+    pub(super) ended: Vec<String>,
+    /// True if the run fails because the system did not come back.
+    pub(super) lost: bool,
+    /// The error, if a process could not be started for a reason that is not the system's.
+    pub(super) failure: Option<Failure>,
+}
+
+/// Waits until the system serves again, and records the result. `settle` is its recovery time. Nothing is recorded, and the wait
+/// is short, if `blame` is false: a fault is still in force, or schism cannot tell the system's trouble from that of the network.
+pub(super) fn recover(
+    watch: &Watch,
+    injector: &Injector,
+    (settle, blame): (Duration, bool),
+    stop: &StopToken,
+) -> Recovered {
+    let (cluster, from) = (&watch.cluster, watch.clock.now());
+    let mut since = Instant::now();
+    let mut starts: BTreeMap<String, u32> = BTreeMap::new();
+    let mut recovered = Recovered::default();
+    let mut health = None;
+    let (mut down, mut unseen) = (Vec::new(), false);
+    loop {
+        let tend = |node: &Node| match injector.look_at(node) {
+            Life::Gone if starts.get(&node.name) >= Some(&STARTS) => (Life::Gone, Ok(false)),
+            Life::Gone => (Life::Gone, injector.revive(node)),
+            life => (life, Ok(true)),
+        };
+        let tended = cluster.on_each(cluster.nodes(), |node, _| Ok(tend(node)));
+        for (node, (life, stays)) in cluster.nodes().iter().zip(tended.into_iter().flatten()) {
+            unseen |= life == Life::Unseen && watch.system.processes().is_some();
+            if life == Life::Gone {
+                *starts.entry(node.name.clone()).or_default() += 1;
+                // The system gets its whole time after the start, and must be asked again.
+                (since, health) = (Instant::now(), None);
+            }
+            match stays {
+                Ok(true) => {}
+                Ok(false) => down.push(node.name.clone()),
+                Err(why) => {
+                    let what = format!("cannot start {} again: {why}", watch.system.name());
+                    recovered.failure = Some(Failure::infrastructure(what));
+                }
+            }
+        }
+        let patience = if blame && !unseen {
+            settle * PATIENCE
+        } else {
+            settle
+        };
+        let over = match &health {
+            Some(Ok(())) => true,
+            Some(Err(_)) => since.elapsed() >= patience || stop.is_stopped(),
+            None => false,
+        };
+        if over || !down.is_empty() || recovered.failure.is_some() {
+            break;
+        }
+        if health.is_some() {
+            std::thread::sleep(AGAIN);
+        }
+        unseen = false;
+        let left = patience.saturating_sub(since.elapsed());
+        health = Some(
+            watch
+                .system
+                .await_healthy(cluster, settle.min(left.max(AGAIN))),
+        );
+    }
+    recovered.ended = starts.into_keys().collect();
+    let trouble = health.and_then(Result::err);
+    if let Some(why) = &trouble {
+        let waited = Duration::from_secs(since.elapsed().as_secs());
+        watch.ui.warn(&format!(
+            "the cluster did not recover within {waited:?}: {why}"
+        ));
+    }
+    if !blame || unseen || stop.is_stopped() || recovered.failure.is_some() {
+        return recovered;
+    }
+    let unwell = match trouble.map(|error| unwell(watch, error)) {
+        Some(None) => return recovered,
+        unwell => unwell.flatten(),
+    };
+    let is_down = !down.is_empty();
+    let until = watch.clock.now();
+    watch.record(&Entry::Recovery(Recovery {
+        from,
+        until,
+        down,
+        unwell,
+    }));
+    recovered.lost = watch.so_far(|excuses| excuses.is_lost()) == Some(true);
+    if is_down && !recovered.lost {
+        // The run goes on without that node. The others still need their time, and only the health check can wait for them.
+        let _ = watch.system.await_healthy(cluster, settle);
+    }
+    recovered
+}
+
+/// Describes the node that a failed health check names. Returns `None` if the check failed because schism could not reach or use
+/// the node.
+fn unwell(watch: &Watch, error: control::Error) -> Option<Unwell> {
+    let (named, answer) = match error {
+        control::Error::Io { node, reason, .. } => (node, reason),
+        control::Error::Status { node, stderr, .. } => (node, stderr),
+        control::Error::Deadline { node, after, .. } => {
+            (node, format!("no answer within {after:?}"))
+        }
+        _ => return None,
+    };
+    let nodes = watch.cluster.nodes();
+    let node = nodes
+        .iter()
+        .find(|node| node.name == named)
+        .or(nodes.first())?;
+    Some(Unwell {
+        node: node.name.clone(),
+        answer,
+        said: watch.last_words(&node.name),
+        overload: overload(watch, node),
     })
-    .await
+}
+
+/// Returns the load of a node's machine in words, if it is too high.
+fn overload(watch: &Watch, node: &Node) -> Option<String> {
+    let ask = Command::script::<&str>("nproc && cat /proc/loadavg", []).idempotent();
+    let said = watch.cluster.remote(&node.name).run(&ask).ok()?.text();
+    let mut numbers = said.split_whitespace().map(|word| word.parse::<f64>().ok());
+    let (processors, load) = (numbers.next()??, numbers.next()??);
+    (load >= processors * OVERLOAD).then(|| format!("a load of {load} on {processors} processors"))
 }

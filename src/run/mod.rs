@@ -6,7 +6,7 @@
 //! ```
 //! `order` describes the requested run. `reach` creates or finds the nodes, and `refuse` rejects workloads and faults that cannot
 //! work with the target. `start` starts the system, `drive` runs the workload and the faults, and `heal` undoes the faults.
-//! `judge` checks the recorded calls, and `seal` writes the verdict of a run that ended early.
+//! `watch` records what happens to the nodes meanwhile. `judge` checks the records, and `seal` writes the verdict of a run that ended early.
 //!
 //! The recorded calls are always checked, even if an earlier step failed. Errors are reported separately from findings. The
 //! verdict is written last, and a failure to write a report such as `report.html` does not change it.
@@ -21,6 +21,7 @@ pub(crate) mod refuse;
 mod seal;
 mod silence;
 mod start;
+mod watch;
 
 use std::{
     path::Path,

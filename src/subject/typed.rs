@@ -21,6 +21,7 @@ use workloads::{
 
 use super::Ask;
 use crate::{
+    clients::FinalReads,
     exit::Failure,
     judge::{self, About, Looks},
 };
@@ -83,6 +84,9 @@ pub(super) fn typed<W: Workload>(from: From<'_>, how: &Reading) -> Opening {
         at_work: W::AT_WORK,
         shows: W::shows,
         back: W::READS_BACK,
+        holds: W::HOLDS,
+        needs_final_reads: W::needs_final_reads,
+        final_reads: None,
         each: true,
     };
     opened(from, how, W::import, by, looks)
@@ -106,6 +110,9 @@ pub(super) fn linearizable<O: Codec>(
         at_work: None,
         shows: |_| true,
         back: true,
+        holds: None,
+        needs_final_reads: |_| &[],
+        final_reads: None,
         each: false,
     };
     opened(from, how, import, by, looks)
@@ -116,10 +123,13 @@ fn opened<O: Codec>(
     how: &Reading,
     import: Import<O>,
     by: By<O>,
-    looks: Looks<O>,
+    mut looks: Looks<O>,
 ) -> Opening {
     let mut read = match from {
-        From::File(path) => reading::read(path, how, import)?,
+        From::File(path) => {
+            looks.final_reads = FinalReads::beside(path);
+            reading::read(path, how, import)?
+        }
         From::Nothing => Read::nothing(),
     };
     // These notes may quote text from the file, so remove control characters.

@@ -300,9 +300,9 @@ fn a_crashed_node_is_reported_and_restarted_for_the_final_reads() {
         .status()
         .expect("kill runs");
     assert!(kill.success());
-    let said = ended(child.wait_with_output().expect("it ends")).code(0);
-    said.says("on n2 had exited on its own, not because of a fault")
-        .says("restarted for the final reads");
+    let said = ended(child.wait_with_output().expect("it ends")).code(1);
+    said.says("on n2 has ended by itself").says("n2 crashed");
+    assert_eq!(verdict(&shell)["findings"][0]["code"], "crashed");
     let story = verdict(&shell)["story"].to_string();
     assert!(story.contains("was not running on n2"), "{story}");
     let history = std::fs::read_to_string(&history).expect("readable");

@@ -191,8 +191,9 @@ pub trait Processes: Send + Sync {
     fn restarted(&self, _node: &Node) -> Option<Command> {
         None
     }
-    /// Returns a command that prints how the process last ended: its exit status as a shell reports it (`134` for SIGABRT), or
-    /// `out of memory` if the kernel killed it for lack of memory. The command prints nothing if it does not know.
+    /// Returns a command that prints how the process last ended: its exit status as a shell reports it (`134` for SIGABRT),
+    /// `out of memory` if the kernel killed it for lack of memory, or `stopped` if a command of this trait ended it. The command
+    /// prints nothing if it does not know.
     fn ending(&self, _node: &Node) -> Option<Command> {
         None
     }

@@ -59,7 +59,7 @@ impl Daemon {
     /// Returns a command that sends SIGKILL to the daemon and to all processes that it started, and waits until they are
     /// gone.
     pub fn kill(&self) -> Command {
-        self.script("family STOP\nend\nrm -f \"$pid_file\"\n", [])
+        self.script("stopping\nfamily STOP\nend\nrm -f \"$pid_file\"\n", [])
     }
 
     /// Returns a command that asks the daemon to end, with SIGTERM, and waits until the daemon and all processes that it

@@ -32,6 +32,10 @@ pub enum FaultStep {
     HealVerify,
 }
 
+/// The beginning of the detail of a failed [`FaultStep::Plan`], after which nothing is applied. It is part of the format of
+/// `faults.jsonl`.
+pub const NOT_INJECTED: &str = "not injected: ";
+
 /// One line of `faults.jsonl`.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct FaultEvent {
@@ -164,9 +168,10 @@ impl FaultSpan {
         self.injected.is_some() && self.verified.as_ref().is_some_and(|(ok, _)| *ok)
     }
 
-    /// Returns whether the fault may have been in force at some moment of `from..=to`.
+    /// Returns whether the fault may have been in force at some moment of `from..=to`. A fault that was skipped never was.
     pub fn overlaps(&self, from: Nanos, to: Nanos) -> bool {
-        (self.injected.is_some() || !self.errors.is_empty())
+        let was_tried = |error: &String| !error.starts_with(NOT_INJECTED);
+        (self.injected.is_some() || self.errors.iter().any(was_tried))
             && self.began <= to
             && self.healed.is_none_or(|healed| healed >= from)
     }
@@ -232,6 +237,16 @@ mod tests {
         let span = FaultSpan::collect(&[event(1, 0, FaultStep::Plan, true, "")])
             .pop()
             .expect("a span");
+        assert!(!span.overlaps(Nanos(0), Nanos(100)));
+    }
+
+    #[test]
+    fn a_skipped_fault_was_never_in_force() {
+        let life = [
+            event(1, 0, FaultStep::Plan, false, "not injected: no spare node"),
+            event(1, 5, FaultStep::Heal, true, "nothing was applied"),
+        ];
+        let span = FaultSpan::collect(&life).pop().expect("a span");
         assert!(!span.overlaps(Nanos(0), Nanos(100)));
     }
 

@@ -4,6 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use control::Node;
+use history::fault::FaultId;
 use rand::seq::{IndexedRandom, SliceRandom};
 use rand_pcg::Pcg64;
 
@@ -145,23 +146,19 @@ pub(super) fn nodes<'a>(
     rng: &mut Pcg64,
     notes: &mut Vec<String>,
 ) -> Result<Vec<&'a Node>, Skip> {
-    let (nobody, nowhere) = (BTreeMap::new(), BTreeSet::new());
-    let quiet = View {
-        nodes: view.nodes,
-        busy: &nobody,
-        apart: &nowhere,
+    processes(&unhindered(view), aim, rng, notes)
+}
+
+/// Returns the view as it would be without other faults in force.
+pub(super) fn unhindered<'a>(view: &View<'a>) -> View<'a> {
+    static NOBODY: BTreeMap<String, FaultId> = BTreeMap::new();
+    static NOWHERE: BTreeSet<String> = BTreeSet::new();
+    View {
+        busy: &NOBODY,
+        apart: &NOWHERE,
         tight: false,
         ..*view
-    };
-    let names: Vec<String> = processes(&quiet, aim, rng, notes)?
-        .into_iter()
-        .map(|node| node.name.clone())
-        .collect();
-    Ok(view
-        .nodes
-        .iter()
-        .filter(|node| names.contains(&node.name))
-        .collect())
+    }
 }
 
 /// Checks that impairing `node` would still leave a working majority. The check always passes if `node` is already impaired. It also

@@ -4,7 +4,8 @@
 //! (Rebello et al., "Can Applications Recover from fsync Failures?", ATC 2020).
 //!
 //! To verify the fault, a probe tries one of the affected operations on a test file next to the data. Undoing the fault also
-//! restarts the node's process if the fault has made it crash.
+//! restarts the node's process if errors have made it crash. A slow disk leaves the process alone, so other faults can kill or pause
+//! the process meanwhile.
 
 use control::{Command, Node};
 use rand::{RngExt, SeedableRng, seq::IndexedRandom};
@@ -151,19 +152,20 @@ impl Fault for Disk {
     }
     choice::aims!();
     fn plan(&self, view: &View<'_>, seed: u64) -> Result<Plan, Skip> {
-        let mut rng = Pcg64::seed_from_u64(seed ^ 0xd15c);
-        let how: &[Trouble] = match self.how.as_slice() {
-            [] => &Trouble::DEFAULTS,
-            asked => asked,
-        };
-        let how = *how.choose(&mut rng).expect("the list is not empty");
+        let (how, mut rng) = self.drawn(seed);
         let mut probes = Vec::new();
         let act = |node: &Node| {
             let (action, probe) = self.trouble(view, node, how, seed, rng.random())?;
             probes.extend(probe);
             Ok(action)
         };
-        let plan = process::each(Kind::Disk, how.words(), &self.at, view, seed, act)?;
+        let unhindered = choice::unhindered(view);
+        let among = if how == Trouble::Slow {
+            &unhindered
+        } else {
+            view
+        };
+        let plan = process::each(Kind::Disk, how.words(), &self.at, among, seed, act)?;
         Ok(Plan { probes, ..plan })
     }
     fn wants_leader(&self, _nodes: usize, has_leader: bool, seed: u64) -> bool {
@@ -172,6 +174,22 @@ impl Fault for Disk {
 }
 
 impl Disk {
+    /// Returns the failure of the injection with this seed, and the source of the injection's further choices.
+    pub(crate) fn drawn(&self, seed: u64) -> (Trouble, Pcg64) {
+        let mut rng = Pcg64::seed_from_u64(seed ^ 0xd15c);
+        let how: &[Trouble] = match self.how.as_slice() {
+            [] => &Trouble::DEFAULTS,
+            asked => asked,
+        };
+        (*how.choose(&mut rng).expect("the list is not empty"), rng)
+    }
+
+    /// Returns whether a failed sync drops the unsynced writes. That can break a system permanently. So they are dropped only if the
+    /// user has set `how` and has not set `keep_unsynced`.
+    pub(crate) fn drops_unsynced(&self) -> bool {
+        !self.keep_unsynced && !self.how.is_empty()
+    }
+
     fn trouble(
         &self,
         view: &View<'_>,
@@ -206,9 +224,7 @@ impl Disk {
             Some(error) => rule.push(option("error", error)),
             None => rule.push(option("delay", &delay.to_string())),
         }
-        // Dropping unsynced writes after a failed sync can break a system permanently. So they are dropped only if the user has set
-        // `how` and has not set `keep_unsynced`.
-        if self.keep_unsynced || self.how.is_empty() {
+        if !self.drops_unsynced() {
             rule.push(option("failed-sync", "keep"));
         }
         if !self.path.is_empty() {
@@ -233,7 +249,6 @@ impl Disk {
             ),
         };
         let directories = data.directories(node);
-        let start = processes.start(node);
         let applies: Vec<Command> = directories
             .iter()
             .map(|dir| fuse("fail", dir, rule.clone()))
@@ -242,20 +257,27 @@ impl Disk {
             .iter()
             .map(|dir| fuse("clear", dir, vec![option("name", &mark)]))
             .collect();
-        undos.push(start);
-        let action = Action {
-            node: node.name.clone(),
-            apply: chain(&applies.iter().collect::<Vec<_>>())?,
-            undo: chain(&undos.iter().collect::<Vec<_>>())?,
-            probe: process::state(processes, node, Expect::Anything),
-        };
-        let probes = directories
+        let mut probes: Vec<Probe> = directories
             .iter()
             .map(|dir| {
                 let probe = fuse("probe", dir, tries(how.error().is_none()));
                 effect(node, probe, during.clone(), after.clone())
             })
             .collect();
+        // A fault that may restart the process needs the process for itself, which it claims by probing its state.
+        let probe = match how {
+            Trouble::Slow if !probes.is_empty() => probes.remove(0),
+            _ => {
+                undos.push(processes.start(node));
+                process::state(processes, node, Expect::Anything)
+            }
+        };
+        let action = Action {
+            node: node.name.clone(),
+            apply: chain(&applies.iter().collect::<Vec<_>>())?,
+            undo: chain(&undos.iter().collect::<Vec<_>>())?,
+            probe,
+        };
         Ok((action, probes))
     }
 }

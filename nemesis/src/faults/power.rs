@@ -48,13 +48,16 @@ elif [ "$state" = gone ]; then echo "booted again"
 else echo "$state, booted again"
 fi
 "#;
-/// Starts the process if it is down, and removes the boot ID that `APPLY` wrote. Arguments: `MARK START`.
+/// Starts the process if it is down, and removes the boot ID that `APPLY` wrote. Arguments: `MARK START ENDED`. `ENDED` is the
+/// status of `START` for a process that ends at once; the script passes it on.
 const UNDO: &str = r#"
 dir=/var/lib/schism-power
-sh -c "$2" || exit 1
+sh -c "$2"
+status=$?
+[ $status = 0 ] || [ $status = "$3" ] || exit 1
 rm -f "$dir/$1"
 rmdir "$dir" 2>/dev/null
-exit 0
+exit $status
 "#;
 /// The file with an ID that changes at every boot of a kernel.
 const BOOT_ID: &str = "/proc/sys/kernel/random/boot_id";
@@ -133,7 +136,17 @@ impl Fault for Power {
             Ok(Action {
                 node: node.name.clone(),
                 apply: script(APPLY, off),
-                undo: script(UNDO, line(&start)?).idempotent().deadline(BOOT),
+                undo: Command::script(
+                    UNDO,
+                    [
+                        mark.clone(),
+                        line(&start)?,
+                        control::ENDED_AT_ONCE.to_string(),
+                    ],
+                )
+                .root()
+                .idempotent()
+                .deadline(BOOT),
                 probe: Probe {
                     ask: Ask::On {
                         node: node.name.clone(),

@@ -3,7 +3,7 @@
 
 use std::time::Duration;
 
-use control::{Command, Node, Processes};
+use control::{Command, ENDED_AT_ONCE, Node, Processes};
 use serde::{Deserialize, Serialize};
 
 use super::{
@@ -39,13 +39,16 @@ state=$(sh -c "$3") || exit 1
 now=$(cat "$2" 2>/dev/null)
 if [ "$state" = running ] && [ "$now" != "$(cat "$dir/$1")" ]; then echo restarted; else echo "$state, not restarted"; fi
 "#;
-/// Starts the process if it is down, and removes the recorded process ID. Arguments: `MARK START`.
+/// Starts the process if it is down, and removes the recorded process ID. Arguments: `MARK START ENDED`. `ENDED` is the
+/// status of `START` for a process that ends at once; the script passes it on.
 const UNDO: &str = r#"
 dir=/run/schism/restarts
-sh -c "$2" || exit 1
+sh -c "$2"
+status=$?
+[ $status = 0 ] || [ $status = "$3" ] || exit 1
 rm -f "$dir/$1"
 rmdir "$dir" /run/schism 2>/dev/null
-exit 0
+exit $status
 "#;
 
 /// A fault that restarts nodes one after the other.
@@ -150,7 +153,7 @@ fn restart(
     Ok(Action {
         node: node.name.clone(),
         apply: script(RESTART, words).deadline(wait + down + stop.deadline + start.deadline),
-        undo: script(UNDO, vec![start_line]).idempotent(),
+        undo: script(UNDO, vec![start_line, ENDED_AT_ONCE.to_string()]).idempotent(),
         probe,
     })
 }

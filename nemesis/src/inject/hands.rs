@@ -6,12 +6,14 @@ use std::{
     time::{Duration, Instant},
 };
 
-use control::{Cluster, Command, Output, RemoteExt};
+use control::{Cluster, Command, ENDED_AT_ONCE, Error, Output, RemoteExt};
 
 use crate::plan::{Action, Ask, Probe};
 
 /// The pause before an undo is tried again.
 const AGAIN: Duration = Duration::from_millis(250);
+/// How often a process is started if it ends at once. A single failure may come from a port or a lock that is not yet free.
+const STARTS: u32 = 4;
 /// The minimum timeout of an undo. An undo gets this much time even if it starts just before the deadline for healing.
 const LEAST: Duration = Duration::from_millis(500);
 
@@ -39,19 +41,43 @@ pub(super) fn apply(cluster: &Cluster, actions: &[Action]) -> Vec<String> {
     .collect()
 }
 
-/// Undoes one action, and retries until it succeeds or the deadline passes. Always tries at least once.
-pub(super) fn undo(cluster: &Cluster, action: &Action, until: Instant) -> Result<(), String> {
-    let remote = cluster.remote(&action.node);
+/// Undoes one action. See [`insist`].
+pub(super) fn undo(cluster: &Cluster, action: &Action, until: Instant) -> Result<bool, String> {
+    insist(cluster, &action.node, &action.undo, until)
+}
+
+/// Runs a command on a node, and retries until it succeeds or the deadline passes. Always tries at least once. Returns false if the
+/// command ends by starting a process, and this process keeps ending at once. That is a failure of the system under test, and the
+/// rest of the command is done.
+pub(super) fn insist(
+    cluster: &Cluster,
+    node: &str,
+    command: &Command,
+    until: Instant,
+) -> Result<bool, String> {
+    let remote = cluster.remote(node);
+    let mut starts = 0;
     loop {
         let left = until.saturating_duration_since(Instant::now()).max(LEAST);
-        let error = match remote.run(&bounded(&action.undo, left)) {
-            Ok(_) => return Ok(()),
-            Err(error) => error.to_string(),
+        let Err(error) = remote.run(&bounded(command, left)) else {
+            return Ok(true);
         };
-        if Instant::now() + AGAIN >= until {
-            return Err(error);
+        let ended = matches!(
+            error,
+            Error::Status {
+                status: ENDED_AT_ONCE,
+                ..
+            }
+        );
+        starts += u32::from(ended);
+        let late = Instant::now() + AGAIN >= until;
+        if ended && (late || starts == STARTS) {
+            return Ok(false);
         }
-        std::thread::sleep(AGAIN);
+        if late {
+            return Err(error.to_string());
+        }
+        std::thread::sleep(AGAIN * starts.max(1));
     }
 }
 
@@ -75,7 +101,7 @@ pub(super) fn ask(cluster: &Cluster, probe: &Probe, within: Duration) -> Answer 
 }
 
 /// Returns a copy of the command, with its time limit capped at `within`.
-fn bounded(command: &Command, within: Duration) -> Command {
+pub(super) fn bounded(command: &Command, within: Duration) -> Command {
     let deadline = command.deadline.min(within);
     command.clone().deadline(deadline)
 }

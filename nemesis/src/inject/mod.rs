@@ -17,6 +17,7 @@ mod hands;
 mod registry;
 mod settle;
 mod verify;
+mod vigil;
 mod watch;
 
 use std::{
@@ -28,15 +29,18 @@ use std::{
 use control::{Cluster, Net, RemoteExt, System};
 use history::{
     Nanos, Outcome, Reason,
-    fault::{FaultEvent, FaultId, FaultStep},
+    fault::{FaultEvent, FaultId, FaultStep, NOT_INJECTED},
 };
 use registry::Registry;
 pub use settle::{HealReport, Left, Settled, heal_ledger};
 use verify::{Phase, Seen};
+use vigil::Vigil;
+pub use vigil::{Circumstance, Life, OnSighting, ProcessExit, Sighting};
 pub use watch::CallsSoFar;
 
 use crate::{
     Among, Capabilities, Carried, DeadMan, FaultSpec, Ledger, Order, Owed,
+    excuses::Ends,
     plan::{Action, Ask, Plan, Skip},
 };
 
@@ -81,6 +85,7 @@ pub struct Injector {
     limits: Limits,
     calls: CallsSoFar,
     registry: Registry,
+    vigil: Vigil,
 }
 
 /// A fault that was not undone in time.
@@ -118,6 +123,7 @@ impl Injector {
             limits: Limits::default(),
             calls: Arc::new(|| (0, 0)),
             registry: Registry::default(),
+            vigil: Vigil::default(),
         }
     }
 
@@ -267,9 +273,25 @@ impl Injector {
             plan.notes.join("; "),
         );
 
+        let ends = spec.ends();
+        let dead = match ends != Ends::Never || plan.processes().next().is_some() {
+            true => self.dead_among(&plan.nodes),
+            false => Vec::new(),
+        };
+        let allowances = spec.allowances(Some(seed));
+        if !allowances.is_empty() {
+            let excused = Sighting::Excused(fault, plan.nodes.clone(), allowances);
+            self.vigil.tell(excused);
+        }
+        if ends != Ends::Never {
+            self.vigil.hold(fault, &plan.nodes);
+        }
         let began = (self.clock)();
         let errors = hands::apply(&self.cluster, &plan.actions);
         let applied = errors.is_empty();
+        if applied && ends == Ends::WhileApplied {
+            self.vigil.release(fault, (self.clock)(), &[]);
+        }
         self.tell(
             fault,
             &plan,
@@ -283,11 +305,21 @@ impl Injector {
             return Outcome::Info(Reason::with_detail("not-applied", &errors.join("; ")));
         }
 
-        let seen = self.look(fault, &plan, Phase::During, self.limits.verify);
+        let verified = match dead.is_empty() {
+            true => {
+                self.look(fault, &plan, Phase::During, self.limits.verify)
+                    .ok
+            }
+            false => {
+                let why = format!("the process on {} had already ended", dead.join(" "));
+                self.tell(fault, &plan, FaultStep::Verify, (self.clock)(), false, why);
+                false
+            }
+        };
         self.registry.give_back(fault);
         Outcome::Ok(Carried::Injected {
             what: plan.what.clone(),
-            verified: seen.ok,
+            verified,
         })
     }
 
@@ -353,6 +385,8 @@ impl Injector {
         until: Instant,
         mut said: Vec<String>,
     ) -> Outcome<Carried> {
+        // The undo may start the processes. If one of them has ended by itself, this is the last chance to notice.
+        self.dead_among(&plan.processes().map(str::to_owned).collect::<Vec<_>>());
         let began = (self.clock)();
         // Some undos need longer than usual, for example if a member must join the cluster again. Let them finish, because half
         // an undo does not help.
@@ -361,31 +395,54 @@ impl Injector {
             longer if longer > usual => until.max(Instant::now() + longer),
             _ => until,
         };
-        let errors: Vec<String> = hands::at_once(&plan.actions, |action| {
-            match hands::undo(&self.cluster, action, patience(action)) {
-                Ok(()) => {
-                    self.settled(fault, action);
-                    None
-                }
-                Err(why) => Some(format!(
+        let undone = hands::at_once(&plan.actions, |action| {
+            let undone = hands::undo(&self.cluster, action, patience(action));
+            undone.inspect(|_| self.settled(fault, action))
+        });
+        let (mut errors, mut down) = (Vec::new(), Vec::new());
+        for (action, undone) in plan.actions.iter().zip(undone) {
+            match undone {
+                Ok(true) => {}
+                Ok(false) => down.push(action.node.as_str()),
+                Err(why) => errors.push(format!(
                     "{why}; its undo stays in {}",
                     self.ledger.path().display()
                 )),
             }
-        })
-        .into_iter()
-        .flatten()
-        .collect();
+        }
         let healed = errors.is_empty();
+        if healed {
+            for node in &down {
+                self.failed_to_start(node, began);
+            }
+            self.vigil.release(fault, (self.clock)(), &down);
+        }
         said.extend(errors.iter().cloned());
         self.tell(fault, plan, FaultStep::Heal, began, healed, said.join("; "));
         if !healed {
             self.registry.give_back(fault);
             return Outcome::Info(Reason::with_detail("not-healed", &errors.join("; ")));
         }
-        let seen = self.look(fault, plan, Phase::After, self.limits.heal_verify);
+        let verified = match down.is_empty() {
+            true => {
+                self.look(fault, plan, Phase::After, self.limits.heal_verify)
+                    .ok
+            }
+            false => {
+                let why = format!("the process on {} ends at every start", down.join(" "));
+                self.tell(
+                    fault,
+                    plan,
+                    FaultStep::HealVerify,
+                    (self.clock)(),
+                    false,
+                    why,
+                );
+                false
+            }
+        };
         self.registry.leave(fault);
-        Outcome::Ok(Carried::Healed { verified: seen.ok })
+        Outcome::Ok(Carried::Healed { verified })
     }
 
     fn look(&self, fault: FaultId, plan: &Plan, phase: Phase, within: Duration) -> Seen {
@@ -418,7 +475,7 @@ impl Injector {
         class: &str,
         why: &str,
     ) -> Outcome<Carried> {
-        let detail = format!("not injected: {why}");
+        let detail = format!("{NOT_INJECTED}{why}");
         self.tell(fault, plan, FaultStep::Plan, began, false, detail);
         let now = (self.clock)();
         let detail = "nothing was applied".to_owned();

@@ -151,6 +151,7 @@ fn settle(cluster: &Cluster, owed: &Owed, until: Instant) -> Result<(bool, bool)
     let mended =
         |within| verify::verify(cluster, &plan, Phase::After, within, &|_| false, &|| false).ok;
     let already = mended(Duration::ZERO);
+    // If the process does not stay up, the fault is undone all the same. The probes then show that the node is not as it was.
     hands::undo(cluster, &owed.action, until)?;
     Ok((already, mended(Duration::from_secs(5))))
 }

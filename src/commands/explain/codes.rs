@@ -101,6 +101,30 @@ pub(super) const CODES: &[Code] = &[
         "see `schism show RUN`",
     ),
     of(
+        RUN,
+        "machine/out-of-memory",
+        "the kernel killed a process of the system because the machine had no memory left, so the run says nothing about the system",
+        "give the nodes more memory, or use fewer nodes",
+    ),
+    of(
+        RUN,
+        "machine/overloaded",
+        "a node did not serve after the faults, but its machine was so busy that this may be the reason",
+        "run it again on a quieter machine",
+    ),
+    of(
+        RUN,
+        "excused",
+        "a warning: a node ended, stayed down or holds other data, and a fault or the system's design allows that",
+        "nothing to do; `schism list faults` says what each fault excuses",
+    ),
+    of(
+        RUN,
+        "not-compared",
+        "a warning: the nodes' copies of the data could not be compared, so a diverged node would have gone unnoticed",
+        "if the nodes need longer to catch up, raise run.settle",
+    ),
+    of(
         CALL,
         "timeout",
         "no answer came before the call's deadline, so the call may have taken effect",

@@ -155,8 +155,12 @@ fn plain(word: &str) -> String {
 fn fault(kind: &Kind) -> String {
     let about = kind.about();
     format!(
-        "{kind}: a fault\nit {}.\n  needs        {}\n  seen by      {}\n  undone by    {}\n",
-        about.does, about.needs, about.verified, about.healed
+        "{kind}: a fault\nit {}.\n  needs        {}\n  seen by      {}\n  undone by    {}\n  excuses      {}\n",
+        about.does,
+        about.needs,
+        about.verified,
+        about.healed,
+        nemesis::FaultSpec::of(*kind).excuses()
     )
 }
 

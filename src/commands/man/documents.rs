@@ -77,6 +77,7 @@ fn commands_in_the_documents_are_accepted() {
         ("README.md", 15),
         ("docs/first-hour.md", 11),
         ("docs/reports.md", 3),
+        ("docs/nodes.md", 1),
         ("docs/from-jepsen.md", 4),
         ("docs/workloads.md", 3),
         ("docs/faults.md", 3),

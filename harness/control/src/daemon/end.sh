@@ -9,3 +9,7 @@ end() {
     [ $n = 1 ] || sleep 0.05
   done
 }
+# Notes in the pid file that schism itself is about to end the daemon, so that nobody takes the end for a crash (see ending.sh).
+stopping() {
+  ! find || echo stopped >>"$pid_file"
+}

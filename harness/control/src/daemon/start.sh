@@ -29,7 +29,7 @@ setsid sh -c '
   shift 2
   setsid nohup "$@" >>"$log" 2>&1 8>>"$log" &
   pid=$!
-  exec >"$file.new"
+  exec >>"$file.new"
   cd /
   echo "$pid $(sed "s/.*) //" "/proc/$pid/stat" | cut -d" " -f20)" && mv "$file.new" "$file"
   wait "$pid"

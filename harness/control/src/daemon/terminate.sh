@@ -1,6 +1,7 @@
 # Sends the signal $1 to the daemon, and waits until all its processes have ended. The functions come from family.sh. `family 0`
 # finds the daemon's processes without disturbing them, and sets `$leader` to the ID of the main process. `left` sets `$left` to
 # the IDs of the processes that are still alive, and fails if there are none.
+stopping
 family 0
 [ -z "$leader" ] || kill -"$1" "$leader" 2>/dev/null
 leader=${leader:-none}

@@ -1,0 +1,66 @@
+//! Describes the findings that say that a node is broken. The descriptions are part of the catalogue of anomalies, which
+//! `schism explain CODE` prints.
+
+use super::Row;
+
+pub(super) fn rows() -> Vec<Row> {
+    let row = |code, name, words, example, property, causes| Row {
+        code,
+        name,
+        words,
+        example,
+        excluded_by: vec![property],
+        causes,
+        source: "docs/nodes.md",
+    };
+    vec![
+        row(
+            "crashed",
+            "crash",
+            "a process of the system ended, and no fault ended it or excuses it",
+            "partition {n1} | {n2 n3} · heal · n1 panics and ends",
+            "running",
+            "a failed assertion; an error that the code does not expect; somebody else killed the process",
+        ),
+        row(
+            "no-restart",
+            "failure to restart",
+            "after all faults had ended, a node did not start on its own data",
+            "power loss of n2 · heal · n2 ends at every start",
+            "recoverable",
+            "recovery does not expect an empty or half-written file; two files are changed one after the other; a setting turns off syncs",
+        ),
+        row(
+            "no-recovery",
+            "failure to recover",
+            "after all faults had ended, a node ran but did not serve within three times the system's recovery time",
+            "partition {n1} | {n2 n3} · heal · n1 never joins again",
+            "recoverable",
+            "a deadlock; a retry that was given up; the system needs longer than `run.settle`",
+        ),
+        row(
+            "corrupt-value",
+            "corrupt value",
+            "a call received a stored value that no client could have written",
+            "write 42 · read → \"4x2\"",
+            "intact",
+            "damaged files without checksums; a torn write; another program writes to the same keys",
+        ),
+        row(
+            "diverged",
+            "diverged replicas",
+            "nodes hold different data for good: at the same position of their log, or after they had time to catch up",
+            "write 1 · n1 and n2 have applied entry 7 · n1 holds 1, and n2 holds nothing",
+            "convergent",
+            "a node skips or repeats an entry when it recovers; applying an entry is not deterministic",
+        ),
+        row(
+            "suspicious-log",
+            "lead in a log",
+            "the log of a process that kept running has a panic, a failed assertion or a digest mismatch; this fails a run only with `run.fail_on_leads`",
+            "n3 logs \"digest mismatch\" · n3 goes on serving",
+            "self-consistent",
+            "a bug that the system noticed itself; a harmless message that matches a pattern",
+        ),
+    ]
+}

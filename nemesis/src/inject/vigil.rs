@@ -1,0 +1,237 @@
+//! Notices processes that end although no fault ended them. The injector looks at a process before a fault takes it over, because
+//! healing the fault would start the process and hide that it had ended. The caller adds looks at regular intervals.
+
+use std::{
+    collections::BTreeMap,
+    sync::{Arc, Mutex, MutexGuard, PoisonError},
+    time::Duration,
+};
+
+use control::{Command, Node, RemoteExt as _};
+use history::{Nanos, fault::FaultId};
+use serde::{Deserialize, Serialize};
+
+use super::{Injector, hands};
+use crate::Allowance;
+
+/// The time limit for one question to a node. A node that does not answer may have no power; it is asked again later.
+const ANSWER: Duration = Duration::from_secs(10);
+/// What [`control::Processes::ending`] prints if a command of schism ended the process.
+const STOPPED: &str = "stopped";
+
+/// What the injector reports about the processes.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum Sighting {
+    /// A process ended by itself.
+    Exit(ProcessExit),
+    /// A fault is about to be injected on these nodes, and excuses these failures there.
+    Excused(FaultId, Vec<String>, Vec<Allowance>),
+}
+
+/// The end of a process that no command of schism caused.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ProcessExit {
+    /// The name of the node.
+    pub node: String,
+    /// The last time at which the process was known to run.
+    pub alive: Nanos,
+    /// The time at which the process was found to have ended.
+    pub seen: Nanos,
+    /// How the process ended, as [`control::Processes::ending`] prints it. Empty if that is not known.
+    pub ending: String,
+    /// The circumstances of the end.
+    pub when: Circumstance,
+}
+
+/// The circumstances in which a process ended.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Circumstance {
+    /// The process had been running.
+    Running,
+    /// The process ended right after each of several starts.
+    Starting,
+    /// The process had been running, and a supervisor has started it again.
+    Replaced,
+}
+
+/// The state of a process.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Life {
+    /// The process exists.
+    Alive,
+    /// The process has ended.
+    Gone,
+    /// The node did not answer, or a fault has taken over the process.
+    Unseen,
+}
+
+/// A function that is called for every sighting.
+pub type OnSighting = Arc<dyn Fn(Sighting) + Send + Sync>;
+
+/// What is known about the process of each node.
+#[derive(Default)]
+pub(super) struct Vigil {
+    /// Without a listener, no process is looked at.
+    listener: Option<OnSighting>,
+    nodes: Mutex<BTreeMap<String, Known>>,
+}
+
+#[derive(Default)]
+struct Known {
+    /// The faults that may have ended the process.
+    held_by: Vec<FaultId>,
+    /// Counts how often a fault has taken or released the process. An answer from before such a change means nothing.
+    changes: u64,
+    /// Whether the current end of the process has been reported.
+    reported: bool,
+    alive: Nanos,
+    /// The last answer to [`control::Processes::restarted`].
+    restarts: String,
+}
+
+impl Vigil {
+    fn lock(&self) -> MutexGuard<'_, BTreeMap<String, Known>> {
+        self.nodes.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    fn with<T>(&self, node: &str, work: impl FnOnce(&mut Known) -> T) -> T {
+        work(self.lock().entry(node.to_owned()).or_default())
+    }
+
+    pub(super) fn tell(&self, sighting: Sighting) {
+        if let Some(listener) = &self.listener {
+            listener(sighting);
+        }
+    }
+
+    /// Stops looking at the processes of these nodes, because the fault ends them.
+    pub(super) fn hold(&self, fault: FaultId, nodes: &[String]) {
+        for node in nodes {
+            self.with(node, |known| {
+                known.held_by.push(fault);
+                known.changes += 1;
+            });
+        }
+    }
+
+    /// Looks at the processes again that the fault had taken over. The fault has started them, except on the nodes `down`.
+    pub(super) fn release(&self, fault: FaultId, now: Nanos, down: &[&str]) {
+        let mut nodes = self.lock();
+        for (node, known) in nodes.iter_mut().filter(|(_, k)| k.held_by.contains(&fault)) {
+            known.held_by.retain(|other| *other != fault);
+            known.changes += 1;
+            (known.reported, known.alive) = (down.contains(&node.as_str()), now);
+        }
+    }
+}
+
+impl Injector {
+    /// Makes the injector watch the processes, and report to `listener`.
+    pub fn watching(mut self, listener: OnSighting) -> Self {
+        self.vigil.listener = Some(listener);
+        self
+    }
+
+    /// Looks at the process of a node, and reports it if it has ended by itself. Each end is reported once.
+    pub fn look_at(&self, node: &Node) -> Life {
+        let watched = self.vigil.listener.as_ref();
+        let Some(processes) = watched.and(self.system.processes()) else {
+            return Life::Unseen;
+        };
+        let free = |known: &mut Known| known.held_by.is_empty().then_some(known.changes);
+        let Some(changes) = self.vigil.with(&node.name, free) else {
+            return Life::Unseen;
+        };
+        let asked = (self.clock)();
+        let Some(state) = self.ask(node, Some(processes.state(node))) else {
+            return Life::Unseen;
+        };
+        let (gone, seen) = (state == "gone", (self.clock)());
+        let restarts = self.ask(node, processes.restarted(node));
+        let restarts = restarts.filter(|said| said.starts_with("restarted"));
+        let is_news = gone && !self.vigil.with(&node.name, |known| known.reported);
+        let ending = self.ask(node, processes.ending(node).filter(|_| is_news));
+        let ending = ending.unwrap_or_default();
+        let (life, exit) = self.vigil.with(&node.name, |known| {
+            if known.changes != changes {
+                return (Life::Unseen, None);
+            }
+            let replaced = restarts.filter(|said| *said != known.restarts);
+            let when = match (gone, &replaced) {
+                // A target may stop a process for its own purposes, such as a failover.
+                (true, _) if is_news && !known.reported && ending != STOPPED => {
+                    Some(Circumstance::Running)
+                }
+                // If the end was seen before the supervisor acted, it has been reported already.
+                (false, Some(_)) if !known.reported => Some(Circumstance::Replaced),
+                _ => None,
+            };
+            let exit = when.map(|when| ProcessExit {
+                node: node.name.clone(),
+                alive: known.alive.min(asked),
+                seen,
+                ending,
+                when,
+            });
+            known.restarts = replaced.unwrap_or_else(|| known.restarts.clone());
+            known.reported = gone && (known.reported || exit.is_some());
+            if !gone {
+                known.alive = asked;
+            }
+            (if gone { Life::Gone } else { Life::Alive }, exit)
+        });
+        if let Some(exit) = exit {
+            self.vigil.tell(Sighting::Exit(exit));
+        }
+        life
+    }
+
+    /// Starts the process of a node outside of any fault. Returns false, and reports the exit, if the process ends right after
+    /// each of several starts.
+    pub fn revive(&self, node: &Node) -> Result<bool, String> {
+        let Some(processes) = self.system.processes() else {
+            return Ok(true);
+        };
+        let (start, began) = (processes.start(node), (self.clock)());
+        let until = std::time::Instant::now() + start.deadline;
+        let stays = hands::insist(&self.cluster, &node.name, &start, until)?;
+        self.vigil.with(&node.name, |known| {
+            known.changes += 1;
+            (known.reported, known.alive) = (false, began);
+        });
+        if !stays {
+            self.failed_to_start(&node.name, began);
+        }
+        Ok(stays)
+    }
+
+    /// Looks at the processes of these nodes at the same time. Returns the nodes whose process has ended.
+    pub(super) fn dead_among(&self, nodes: &[String]) -> Vec<String> {
+        let all = self.cluster.nodes().iter();
+        let meant: Vec<&Node> = all.filter(|node| nodes.contains(&node.name)).collect();
+        let dead = |node: &&Node| (self.look_at(node) == Life::Gone).then(|| node.name.clone());
+        hands::at_once(&meant, dead).into_iter().flatten().collect()
+    }
+
+    /// Reports that the process of a node ended right after it was started.
+    pub(super) fn failed_to_start(&self, name: &str, began: Nanos) {
+        let node = self.cluster.remote(name).node();
+        let ending = self.system.processes().and_then(|p| p.ending(node));
+        self.vigil.with(name, |known| known.reported = true);
+        self.vigil.tell(Sighting::Exit(ProcessExit {
+            node: name.to_owned(),
+            alive: began,
+            seen: (self.clock)(),
+            ending: self.ask(node, ending).unwrap_or_default(),
+            when: Circumstance::Starting,
+        }));
+    }
+
+    /// Returns what a command prints on a node. Returns `None` if there is no command, or no answer.
+    fn ask(&self, node: &Node, command: Option<Command>) -> Option<String> {
+        let command = hands::bounded(&command?, ANSWER);
+        let said = self.cluster.remote(&node.name).run(&command).ok()?;
+        Some(said.text().trim().to_owned())
+    }
+}

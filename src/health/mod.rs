@@ -1,0 +1,249 @@
+//! Judges the nodes themselves: whether their processes kept running, came back after the faults, and hold the same data. The
+//! history does not show these things, so a run records what it sees of them in `health.jsonl`. The verdict depends only on that
+//! file, the faults and the logs, so a run can be judged again.
+
+mod leads;
+mod nodes;
+mod replicas;
+#[cfg(test)]
+mod tests;
+mod words;
+
+use std::path::Path;
+
+use checkers::{Cause, Caveat, Check, Evidence, Finding, Verdict, health::SUSPICIOUS_LOG};
+use control::{Digest, Excuse};
+use history::{Nanos, fault::FaultId};
+use nemesis::{Allowance, ProcessExit};
+use serde::{Deserialize, Serialize};
+
+pub(crate) use self::{
+    nodes::Excuses,
+    replicas::{differing, is_settled},
+    words::LastWords,
+};
+use crate::{exit::Failure, judge::Circumstances, record};
+
+/// The file in a run directory with one [`Entry`] on each line.
+pub(crate) const HEALTH: &str = "health.jsonl";
+
+/// The code of the warning about failures that are excused.
+pub(crate) const EXCUSED: &str = "excused";
+
+/// A line of `health.jsonl`.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[serde(tag = "type", rename_all = "kebab-case")]
+pub(crate) enum Entry {
+    /// The terms on which the run is judged. This is the first line.
+    Terms(Terms),
+    /// What a fault excuses.
+    Excused(FaultExcuses),
+    /// A process ended by itself.
+    Exit(Ended),
+    /// What happened after all faults had ended.
+    Recovery(Recovery),
+    /// The last digests of the nodes' copies.
+    Digests(Digests),
+    /// A line that a later release wrote.
+    #[serde(other)]
+    Other,
+}
+
+/// What the user and the target have said about judging the nodes.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
+pub(crate) struct Terms {
+    /// The codes of the findings that are only warnings.
+    pub(crate) warn_only: Vec<String>,
+    /// Whether a lead in a log fails the run.
+    pub(crate) fail_on_leads: bool,
+    /// The regular expressions for leads, from the user and the target.
+    pub(crate) log_patterns: Vec<String>,
+    /// The failures that are part of the system's design.
+    pub(crate) excuses: Vec<Excuse>,
+    /// The documented behaviour that can explain findings.
+    pub(crate) caveats: Vec<Caveat>,
+    /// The time that the system may take to recover.
+    pub(crate) recovers_within: Nanos,
+    /// Whether schism can see the system's processes.
+    pub(crate) watched: bool,
+}
+
+impl Terms {
+    /// Returns whether a finding with this code fails the run.
+    pub(crate) fn fails_on(&self, code: &str) -> bool {
+        (code != SUSPICIOUS_LOG || self.fail_on_leads) && !self.warn_only.iter().any(|c| c == code)
+    }
+}
+
+/// The failures that a fault excuses on its nodes.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub(crate) struct FaultExcuses {
+    pub(crate) fault: FaultId,
+    pub(crate) nodes: Vec<String>,
+    pub(crate) allowances: Vec<Allowance>,
+}
+
+/// A process that ended by itself, with the end of its log at that moment.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub(crate) struct Ended {
+    pub(crate) exit: ProcessExit,
+    pub(crate) said: LastWords,
+}
+
+/// The state of the system after all faults had ended.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub(crate) struct Recovery {
+    /// The time at which the last fault had ended.
+    pub(crate) from: Nanos,
+    /// The time at which the run stopped waiting.
+    pub(crate) until: Nanos,
+    /// The nodes whose process ended at every start.
+    pub(crate) down: Vec<String>,
+    /// The node that ran but did not serve in the end, if any.
+    pub(crate) unwell: Option<Unwell>,
+}
+
+/// A node that does not serve.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub(crate) struct Unwell {
+    pub(crate) node: String,
+    /// The last answer of the health check.
+    pub(crate) answer: String,
+    pub(crate) said: LastWords,
+    /// The load of the node's machine in words, if it is so high that it may be the cause.
+    pub(crate) overload: Option<String>,
+}
+
+/// The result of asking the nodes for digests.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub(crate) struct Digests {
+    pub(crate) at: Nanos,
+    pub(crate) digests: Vec<Digest>,
+    /// Why there are no digests, if asking for them failed.
+    pub(crate) error: Option<String>,
+}
+
+/// Everything in `health.jsonl`.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct Health {
+    /// The terms. They are missing if the nodes were not judged, as in runs of earlier releases and in imported histories.
+    pub(crate) terms: Option<Terms>,
+    excused: Vec<FaultExcuses>,
+    exits: Vec<Ended>,
+    recovery: Option<Recovery>,
+    digests: Option<Digests>,
+}
+
+impl Health {
+    /// Reads the file of a run.
+    pub(crate) fn read(dir: &Path) -> Result<Self, Failure> {
+        Ok(record::lines(&dir.join(HEALTH))?.into_iter().collect())
+    }
+
+    /// Returns the caveats of the target, with their conditions.
+    pub(crate) fn caveats(&self) -> &[Caveat] {
+        self.terms.as_ref().map_or(&[], |terms| &terms.caveats)
+    }
+}
+
+impl FromIterator<Entry> for Health {
+    fn from_iter<I: IntoIterator<Item = Entry>>(entries: I) -> Self {
+        let mut health = Self::default();
+        for entry in entries {
+            match entry {
+                Entry::Terms(terms) => health.terms = Some(terms),
+                Entry::Excused(excused) => health.excused.push(excused),
+                Entry::Exit(ended) => health.exits.push(ended),
+                Entry::Recovery(recovery) => health.recovery = Some(recovery),
+                Entry::Digests(digests) => health.digests = Some(digests),
+                Entry::Other => {}
+            }
+        }
+        health
+    }
+}
+
+/// The checks of the nodes, and what the reader should know besides.
+#[derive(Debug, Default)]
+pub(crate) struct Judged {
+    pub(crate) checks: Vec<Check>,
+    pub(crate) warnings: Vec<Cause>,
+}
+
+impl Judged {
+    fn add(&mut self, name: &str, decides: &str, verdict: Verdict) {
+        self.checks.push(Check {
+            name: name.to_owned(),
+            decides: decides.to_owned(),
+            verdict,
+            took: std::time::Duration::ZERO,
+        });
+    }
+
+    fn warn(&mut self, code: &str, text: String, remedy: &str) {
+        let (code, remedy) = (code.to_owned(), remedy.to_owned());
+        self.warnings.push(Cause { code, text, remedy });
+    }
+}
+
+/// Judges the nodes of a run.
+pub(crate) fn judge(run: &Circumstances) -> Judged {
+    let mut judged = Judged::default();
+    if let Some(excuses) = Excuses::of(&run.health, &run.faults) {
+        nodes::judge(&excuses, &run.meta.target, &mut judged);
+        replicas::judge(&excuses, &mut judged);
+        leads::judge(&excuses, &run.logs, &mut judged);
+    }
+    judged
+}
+
+/// Takes the findings that the user wants only as warnings out of a check, and returns the warnings. Each finding leaves a note in
+/// a check that passes as a result.
+pub(crate) fn soften(check: &mut Check, terms: &Terms) -> Vec<Cause> {
+    let Verdict::Fail(findings) = &mut check.verdict else {
+        return Vec::new();
+    };
+    let soft = findings.extract_if(.., |finding| !terms.fails_on(&finding.code));
+    let warnings: Vec<Cause> = soft
+        .map(|finding| Cause {
+            remedy: format!(
+                "to fail on this, take {} out of run.warn_only",
+                finding.code
+            ),
+            code: finding.code,
+            text: finding.explanation,
+        })
+        .collect();
+    if findings.is_empty() {
+        let note = |warning: &Cause| format!("{} is only a warning in this run", warning.code);
+        check.verdict = Verdict::Pass(Evidence {
+            counts: Vec::new(),
+            notes: warnings.iter().map(note).collect(),
+        });
+    }
+    warnings
+}
+
+/// Returns a finding whose evidence comes from the nodes.
+fn finding(
+    (code, property): (&str, &str),
+    title: String,
+    explanation: String,
+    (from, until): (Nanos, Nanos),
+) -> Finding {
+    Finding {
+        code: code.to_owned(),
+        title,
+        property: property.to_owned(),
+        explanation,
+        key: None,
+        witness: Vec::new(),
+        from,
+        until,
+        minimal: true,
+        confidence: "certain".to_owned(),
+        more: 0,
+        order: Vec::new(),
+    }
+}

@@ -1,0 +1,247 @@
+//! Tests the judging of nodes in both directions: what is broken fails, and what is correct does not.
+
+use control::Excused;
+use history::fault::FaultSpan;
+use nemesis::{Circumstance, Lasts};
+use reports::NodeLog;
+
+use super::*;
+
+fn at(seconds: u64) -> Nanos {
+    Nanos::from_secs(seconds)
+}
+
+fn terms() -> Terms {
+    Terms {
+        recovers_within: at(15),
+        watched: true,
+        ..Terms::default()
+    }
+}
+
+/// Returns a fault on n1 from second 10 to second 12.
+fn fault(kind: &str) -> FaultSpan {
+    FaultSpan {
+        id: FaultId(1),
+        kind: kind.to_owned(),
+        what: "n1".to_owned(),
+        nodes: vec!["n1".to_owned()],
+        sides: Vec::new(),
+        injected: Some(at(10)),
+        began: at(10),
+        verified: Some((true, String::new())),
+        healed: Some(at(12)),
+        heal_verified: None,
+        errors: Vec::new(),
+        clocks: Vec::new(),
+    }
+}
+
+/// Returns an excuse of [`fault`].
+fn allows(covers: Excused, lasts: Lasts) -> Entry {
+    let why = "it may".to_owned();
+    Entry::Excused(FaultExcuses {
+        fault: FaultId(1),
+        nodes: vec!["n1".to_owned()],
+        allowances: vec![Allowance { covers, lasts, why }],
+    })
+}
+
+fn exit(node: &str, second: u64, when: Circumstance, ending: &str, log: &str) -> Entry {
+    Entry::Exit(Ended {
+        exit: ProcessExit {
+            node: node.to_owned(),
+            alive: at(second),
+            seen: at(second + 1),
+            ending: ending.to_owned(),
+            when,
+        },
+        said: LastWords::of(&[log.to_owned()]),
+    })
+}
+
+fn abort(node: &str, second: u64) -> Entry {
+    exit(node, second, Circumstance::Running, "134", "panic: index 7")
+}
+
+fn recovery(down: &[&str], unwell: Option<Unwell>) -> Entry {
+    Entry::Recovery(Recovery {
+        from: at(60),
+        until: at(105),
+        down: down.iter().map(|&node| node.to_owned()).collect(),
+        unwell,
+    })
+}
+
+fn unwell(overload: Option<&str>) -> Option<Unwell> {
+    Some(Unwell {
+        node: "n2".to_owned(),
+        answer: "no leader".to_owned(),
+        said: LastWords::default(),
+        overload: overload.map(str::to_owned),
+    })
+}
+
+fn digests(each: &[(&str, &str, &str)]) -> Entry {
+    let digest = |&(node, position, digest): &(&str, &str, &str)| Digest {
+        node: node.to_owned(),
+        of: "the keys".to_owned(),
+        position: position.to_owned(),
+        digest: digest.to_owned(),
+    };
+    Entry::Digests(Digests {
+        at: at(110),
+        digests: each.iter().map(digest).collect(),
+        error: None,
+    })
+}
+
+fn judged(terms: Terms, kind: &str, entries: Vec<Entry>, log: &str) -> Judged {
+    // Each entry takes the way through its line in the file.
+    let reread =
+        |entry: Entry| serde_json::from_str(&serde_json::to_string(&entry).unwrap()).unwrap();
+    let entries = [Entry::Terms(terms)].into_iter().chain(entries);
+    judge(&Circumstances {
+        health: entries.map(reread).collect(),
+        faults: vec![fault(kind)],
+        logs: vec![NodeLog {
+            node: "n3".to_owned(),
+            file: "nodes/n3/db.log".to_owned(),
+            text: log.to_owned(),
+            left_out: 0,
+            clock: None,
+        }],
+        ..Circumstances::default()
+    })
+}
+
+/// Returns the codes of the findings, the doubts and the warnings. A warning begins with `!`.
+fn codes(judged: &Judged) -> Vec<String> {
+    let of_checks = judged.checks.iter().flat_map(|check| match &check.verdict {
+        Verdict::Pass(_) => Vec::new(),
+        Verdict::Fail(found) => found.iter().map(|f| f.code.clone()).collect(),
+        Verdict::Unknown(cause) => vec![cause.code.clone()],
+    });
+    let warnings = judged.warnings.iter().map(|w| format!("!{}", w.code));
+    of_checks.chain(warnings).collect()
+}
+
+fn plain(entries: Vec<Entry>) -> Vec<String> {
+    codes(&judged(terms(), "fill", entries, ""))
+}
+
+#[test]
+fn a_crash_fails_and_quotes_the_signal_and_the_last_words() {
+    assert_eq!(plain(vec![recovery(&[], None)]), [""; 0]);
+    let judged = judged(terms(), "kill", vec![abort("n2", 11), abort("n3", 40)], "");
+    let Verdict::Fail(found) = &judged.checks[0].verdict else {
+        panic!("{judged:?}");
+    };
+    assert_eq!((found[0].title.as_str(), found[0].more), ("n2 crashed", 1));
+    for part in ["by SIGABRT", "“panic: index 7”", "also ended on n3"] {
+        assert!(found[0].explanation.contains(part), "{found:?}");
+    }
+}
+
+#[test]
+fn a_fault_excuses_an_exit_only_on_its_node_and_only_for_a_while() {
+    let under_fill = |exit| plain(vec![allows(Excused::Exit, Lasts::Fault), exit]);
+    assert_eq!(under_fill(abort("n1", 11)), ["!excused"]);
+    assert_eq!(under_fill(abort("n1", 21)), ["!excused"]);
+    for (node, second) in [("n2", 11), ("n1", 5), ("n1", 23)] {
+        assert_eq!(
+            under_fill(abort(node, second)),
+            ["crashed"],
+            "{node} {second}"
+        );
+    }
+    let damaged = allows(Excused::Exit, Lasts::Run);
+    assert_eq!(plain(vec![damaged, abort("n1", 50)]), ["!excused"]);
+}
+
+#[test]
+fn an_exit_by_design_needs_its_fault_and_its_words() {
+    let excuse = Excuse::new(Excused::Exit, "it fences itself").after(&["partition"]);
+    let terms = Terms {
+        excuses: vec![excuse.saying("session .* expired")],
+        ..terms()
+    };
+    let ends = |kind, second, log| {
+        let exit = exit("n2", second, Circumstance::Replaced, "", log);
+        codes(&judged(terms.clone(), kind, vec![exit], ""))
+    };
+    assert_eq!(ends("partition", 20, "session 4 expired"), ["!excused"]);
+    assert_eq!(ends("partition", 40, "session 4 expired"), ["crashed"]);
+    assert_eq!(ends("partition", 20, "panic: nil"), ["crashed"]);
+    assert_eq!(ends("pause", 20, "session 4 expired"), ["crashed"]);
+}
+
+#[test]
+fn the_machine_is_not_the_system() {
+    let starved = exit("n1", 30, Circumstance::Running, "out of memory", "");
+    assert_eq!(plain(vec![starved]), ["machine/out-of-memory"]);
+    assert_eq!(
+        plain(vec![recovery(&[], unwell(Some("a load of 40")))]),
+        ["machine/overloaded"]
+    );
+    assert_eq!(plain(vec![recovery(&[], unwell(None))]), ["no-recovery"]);
+}
+
+#[test]
+fn failed_starts_are_one_finding_and_only_damage_excuses_them() {
+    let refuses = |second| exit("n1", second, Circumstance::Starting, "1", "bad log");
+    let series = || vec![refuses(11), refuses(60), recovery(&["n1"], None)];
+    let after = |first| plain([vec![first], series()].concat());
+    assert_eq!(plain(series()), ["no-restart"]);
+    assert_eq!(after(abort("n1", 3)), ["no-restart", "crashed"]);
+    assert_eq!(after(allows(Excused::Exit, Lasts::Fault)), ["no-restart"]);
+    assert_eq!(after(allows(Excused::Outage, Lasts::Run)), ["!excused"]);
+}
+
+#[test]
+fn only_nodes_at_the_same_position_are_compared() {
+    let three = |third| digests(&[("n2", "7", "a"), ("n3", "7", "a"), third]);
+    assert_eq!(plain(vec![three(("n1", "7", "a"))]), [""; 0]);
+    assert_eq!(plain(vec![three(("n1", "6", "b"))]), [""; 0]);
+    assert_eq!(plain(vec![three(("n1", "7", "b"))]), ["diverged"]);
+    let damaged = allows(Excused::Divergence, Lasts::Run);
+    assert_eq!(plain(vec![damaged, three(("n1", "7", "b"))]), ["!excused"]);
+    let apart = digests(&[("n1", "6", "a"), ("n2", "7", "b")]);
+    assert_eq!(plain(vec![apart]), ["!not-compared"]);
+}
+
+#[test]
+fn a_lead_is_a_warning_unless_the_user_asks_for_more() {
+    let of = |terms, entries, log| codes(&judged(terms, "kill", entries, log));
+    let (calm, odd) = (
+        "elected leader\nall is well\n",
+        "ok\nAssertion `i < n' failed.\n",
+    );
+    assert_eq!(of(terms(), vec![], calm), [""; 0]);
+    assert_eq!(of(terms(), vec![], odd), ["!suspicious-log"]);
+    let strict = || Terms {
+        fail_on_leads: true,
+        log_patterns: vec!["^lost \\d+ rows".to_owned()],
+        ..terms()
+    };
+    assert_eq!(of(strict(), vec![], calm), [""; 0]);
+    assert_eq!(of(strict(), vec![], "ok\nlost 3 rows"), ["suspicious-log"]);
+    // The last words of a process that ended are told with its exit.
+    assert_eq!(
+        of(terms(), vec![abort("n3", 30)], "panic: index 9\n"),
+        ["crashed"]
+    );
+}
+
+#[test]
+fn warn_only_turns_a_finding_into_a_warning() {
+    let mut judged = judged(terms(), "kill", vec![abort("n2", 11)], "");
+    let lenient = |code: &str| Terms {
+        warn_only: vec![code.to_owned()],
+        ..terms()
+    };
+    assert_eq!(soften(&mut judged.checks[0], &lenient("diverged")), []);
+    assert_eq!(codes(&judged), ["crashed"]);
+    judged.warnings = soften(&mut judged.checks[0], &lenient("crashed"));
+    assert_eq!(codes(&judged), ["!crashed"]);
+}

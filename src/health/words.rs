@@ -1,0 +1,114 @@
+//! Picks a node's last words from its log: the lines that most likely say why its process ended.
+
+use std::sync::LazyLock;
+
+use regex::Regex;
+use serde::{Deserialize, Serialize};
+
+/// The line with which schism marks each start of a daemon in its log.
+const START: &str = "=== schism starts";
+/// The number of lines that are kept for matching excuses.
+const TAIL: usize = 40;
+/// The number of lines that a finding quotes.
+const QUOTED: usize = 3;
+/// The greatest number of characters that are kept of a line.
+const WIDTH: usize = 400;
+
+/// Lines with which a runtime or a server begins the report of its own death. Hundreds of lines may follow.
+static DEATH: LazyLock<Regex> = LazyLock::new(|| {
+    let pattern = r#"^panic: |^fatal error: |^SIG[A-Z]+: |panicked at |PANIC: |[Aa]ssertion .*failed|ASSERTION FAILED|(crashed|terminated) by signal|[Gg]ot signal|A fatal error has been detected|"level":"(panic|fatal)""#;
+    Regex::new(pattern).expect("the pattern is valid")
+});
+/// Lines of a stack trace or a dump of registers, which say little without the source code.
+static TRACE: LazyLock<Regex> = LazyLock::new(|| {
+    let pattern = r"^\s+(at |/|\.\.\. \d+ )|^goroutine \d+|^created by |^[\w./*()\[\]-]+\(.*\)$|^\w{2,6}\s+0x[0-9a-f]+$";
+    Regex::new(pattern).expect("the pattern is valid")
+});
+
+/// The end of a node's log.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct LastWords {
+    /// The lines to show.
+    pub(crate) quoted: Vec<String>,
+    /// The last lines, without stack traces.
+    pub(crate) tail: Vec<String>,
+}
+
+impl LastWords {
+    /// Picks the last words from the ends of a node's logs. Only the lines since the last start count.
+    pub(crate) fn of(logs: &[String]) -> Self {
+        let (mut death, mut last, mut tail) = (None, None, Vec::new());
+        for log in logs {
+            let life = log.rsplit_once(START).map_or(log.as_str(), |(_, life)| {
+                life.split_once('\n').map_or("", |(_, rest)| rest)
+            });
+            let telling = |line: &&str| !line.trim().is_empty() && !TRACE.is_match(line);
+            let lines: Vec<&str> = life.lines().filter(telling).collect();
+            let end = |n: usize| kept(&lines[lines.len().saturating_sub(n)..]);
+            let dying = lines.iter().rposition(|line| DEATH.is_match(line));
+            death = death.or(dying.map(|at| kept(&lines[at..lines.len().min(at + 2)])));
+            last = last.or((!lines.is_empty()).then(|| end(QUOTED)));
+            tail.extend(end(TAIL));
+        }
+        let quoted = death.or(last).unwrap_or_default();
+        Self { quoted, tail }
+    }
+
+    /// Returns all lines that were kept.
+    pub(super) fn lines(&self) -> impl Iterator<Item = &str> {
+        self.quoted.iter().chain(&self.tail).map(String::as_str)
+    }
+
+    /// Returns a sentence that quotes the last words.
+    pub(crate) fn sentence(&self) -> String {
+        let quoted: Vec<String> = self.quoted.iter().map(|l| format!("“{l}”")).collect();
+        match quoted.is_empty() {
+            true => "Its log has nothing since its last start.".to_owned(),
+            false => format!("Its last words: {}", quoted.join(" ")),
+        }
+    }
+}
+
+/// Returns the part of a line that is kept.
+pub(super) fn shortened(line: &str) -> String {
+    line.trim().chars().take(WIDTH).collect()
+}
+
+/// Returns a line without its numbers, so that repeats of one message are equal.
+pub(super) fn shape(line: &str) -> String {
+    let words = line.split(|c: char| !c.is_alphanumeric());
+    let plain = |word: &&str| !word.contains(|c: char| c.is_ascii_digit());
+    words.filter(plain).collect()
+}
+
+fn kept(lines: &[&str]) -> Vec<String> {
+    lines.iter().map(|line| shortened(line)).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn quoted(log: &str) -> Vec<String> {
+        LastWords::of(&[log.to_owned()]).quoted
+    }
+
+    #[test]
+    fn a_panic_is_quoted_instead_of_the_stack_trace_after_it() {
+        let frames =
+            "goroutine 7 [select]:\nraft.(*node).run(0xc0001, 0x2)\n\t/src/node.go:12 +0x1f\n";
+        let log = format!(
+            "serving\npanic: tocommit(9) is out of range\n\n{}rip    0x46d4a1\n",
+            frames.repeat(500)
+        );
+        assert_eq!(quoted(&log), ["panic: tocommit(9) is out of range"]);
+    }
+
+    #[test]
+    fn a_panic_before_the_last_start_is_not_quoted() {
+        let log =
+            "panic: old\n=== schism starts db\none\ntwo\nthree\nfour\n\tat Db.run(Db.java:3)\n";
+        assert_eq!(quoted(log), ["two", "three", "four"]);
+        assert!(quoted("panic: old\n=== schism starts db\n").is_empty());
+    }
+}

@@ -1,0 +1,175 @@
+//! Watches the nodes during a run, and writes what it sees to `health.jsonl`. The module [`crate::health`] judges that file.
+
+use std::{
+    sync::Arc,
+    time::{Duration, Instant},
+};
+
+use control::{Cluster, Node, System};
+use nemesis::{Injector, OnSighting, Sighting};
+use runner::{RunClock, StopToken, blocking, store::RunDir};
+
+use crate::{
+    health::{self, Digests, Ended, Entry, Excuses, FaultExcuses, HEALTH, Health, LastWords},
+    record::Record,
+    ui::Ui,
+};
+
+/// The shortest and the longest time between two looks at a process.
+const LOOKS: (Duration, Duration) = (Duration::from_secs(1), Duration::from_secs(5));
+/// The number of bytes to fetch from the end of a log for its last words. Go prints the stacks of all goroutines after them.
+const LAST_BYTES: u64 = 1 << 20;
+/// The time between two requests for digests.
+const AGAIN: Duration = Duration::from_millis(250);
+/// How often in a row digests must differ to count as different, or cover only some nodes to count as complete.
+const ROUNDS: u32 = 3;
+
+/// The recorder of a run's `health.jsonl`.
+#[derive(Clone)]
+pub(super) struct Watch {
+    pub(super) dir: RunDir,
+    pub(super) cluster: Cluster,
+    pub(super) system: Arc<dyn System>,
+    pub(super) clock: RunClock,
+    pub(super) ui: Arc<Ui>,
+}
+
+impl Watch {
+    /// Adds a line to the file.
+    pub(super) fn record(&self, entry: &Entry) {
+        if let Err(e) = self.dir.append_json(HEALTH, entry) {
+            self.ui.warn(&e.to_string());
+        }
+    }
+
+    /// Answers a question about the record so far. Returns `None` if the record cannot be read.
+    pub(super) fn so_far<T>(&self, ask: impl FnOnce(&Excuses<'_>) -> T) -> Option<T> {
+        let health = Health::read(self.dir.path()).ok()?;
+        let faults = Record::read(self.dir.path()).ok()?.faults;
+        Excuses::of(&health, &faults).map(|excuses| ask(&excuses))
+    }
+
+    /// Returns the listener for the injector. With `--fail-fast`, `fail_fast` is stopped at the first crash.
+    pub(super) fn listener(&self, fail_fast: Option<StopToken>) -> OnSighting {
+        let watch = self.clone();
+        Arc::new(move |sighting| match sighting {
+            Sighting::Excused(fault, nodes, allowances) => {
+                watch.record(&Entry::Excused(FaultExcuses {
+                    fault,
+                    nodes,
+                    allowances,
+                }));
+            }
+            Sighting::Exit(exit) => {
+                let said = watch.last_words(&exit.node);
+                let ended = Ended { exit, said };
+                watch.record(&Entry::Exit(ended.clone()));
+                let what = format!(
+                    "{} on {} has ended by itself",
+                    watch.system.name(),
+                    ended.exit.node
+                );
+                match watch.so_far(|excuses| (excuses.of_exit(&ended), excuses.fails(&ended))) {
+                    Some((Some(why), _)) => {
+                        watch.ui.note(&format!("{what}, which is allowed: {why}"))
+                    }
+                    judged => {
+                        watch.ui.warn(&format!("{what}. {}", ended.said.sentence()));
+                        if let (Some((_, true)), Some(token)) = (judged, &fail_fast) {
+                            token.stop();
+                        }
+                    }
+                }
+            }
+        })
+    }
+
+    /// Returns the last words of a node. A log that cannot be fetched counts as empty.
+    pub(super) fn last_words(&self, name: &str) -> LastWords {
+        let remote = self.cluster.remote(name);
+        let fetch = |log: &String| {
+            let copy = tempfile::NamedTempFile::new().ok()?;
+            remote.download(log, copy.path(), LAST_BYTES).ok()?;
+            let bytes = std::fs::read(copy.path()).ok()?;
+            Some(String::from_utf8_lossy(&bytes).into_owned())
+        };
+        let logs = self.system.log_files(remote.node());
+        let logs = logs.iter().filter(|log| crate::logs::is_log(log));
+        LastWords::of(&logs.filter_map(fetch).collect::<Vec<_>>())
+    }
+
+    /// Looks at every process from time to time while `work` runs, and once more at its end.
+    pub(super) async fn during<T>(
+        &self,
+        injector: &Arc<Injector>,
+        work: impl Future<Output = T>,
+    ) -> T {
+        let over = StopToken::new();
+        let keep_looking = |node: &Node| {
+            let (injector, node, over) = (Arc::clone(injector), node.clone(), over.clone());
+            tokio::spawn(async move {
+                let mut pause = LOOKS.0;
+                while !over.is_stopped() {
+                    let _ = tokio::time::timeout(pause, over.stopped()).await;
+                    let (injector, node, began) =
+                        (Arc::clone(&injector), node.clone(), Instant::now());
+                    blocking(move || injector.look_at(&node)).await;
+                    // Looking must not load the machine. It is expensive if each look starts a client such as kubectl.
+                    pause = (began.elapsed() * 20).clamp(LOOKS.0, LOOKS.1);
+                }
+            })
+        };
+        let lookers: Vec<_> = self.cluster.nodes().iter().map(keep_looking).collect();
+        let done = work.await;
+        over.stop();
+        for looker in lookers {
+            if let Err(panic) = looker.await {
+                std::panic::resume_unwind(panic.into_panic());
+            }
+        }
+        done
+    }
+
+    /// Asks the nodes for digests until they are at the same position or `within` has passed, and records the last answer. A
+    /// difference counts only if it stays.
+    pub(super) fn compare(&self, within: Duration, stop: &StopToken) {
+        let nodes = self.cluster.nodes();
+        let Some(replicas) = self.system.replicas().filter(|_| nodes.len() > 1) else {
+            return;
+        };
+        let until = Instant::now() + within;
+        let (mut differed, mut rounds) = (None, 0);
+        let (digests, error) = loop {
+            if stop.is_stopped() {
+                return;
+            }
+            let (digests, error) = match replicas.digests(&self.cluster) {
+                Ok(digests) => (digests, None),
+                Err(error) => (Vec::new(), Some(error.to_string())),
+            };
+            let differing = health::differing(&digests);
+            let still = differed.replace(differing.clone()) == Some(differing.clone());
+            let settled = health::is_settled(&digests) || error.is_none() && digests.len() < 2;
+            let stable = settled || !differing.is_empty();
+            rounds = if stable && still {
+                rounds + 1
+            } else {
+                u32::from(stable)
+            };
+            let whole = nodes
+                .iter()
+                .all(|n| digests.iter().any(|d| d.node == n.name));
+            // After the time limit, a difference still gets its rounds, so that one glimpse is never a finding.
+            let late = Instant::now() >= until;
+            if rounds >= ROUNDS || differing.is_empty() && (late || settled && whole) {
+                break (digests, error);
+            }
+            if Instant::now() >= until + within {
+                break (Vec::new(), Some("the digests kept changing".to_owned()));
+            }
+            std::thread::sleep(AGAIN);
+        };
+        let at = self.clock.now();
+        self.record(&Entry::Digests(Digests { at, digests, error }));
+    }
+}
