@@ -16,6 +16,9 @@ const APART: Duration = Duration::from_secs(5);
 /// again and must be restarted.
 const COPYING: Duration = Duration::from_secs(60);
 
+/// The beginning of the description of a pair in which both brokers refuse clients.
+pub(crate) const NEITHER: &str = "neither broker of the pair is active";
+
 /// The answer of an active broker. A passive broker refuses connections.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Active {
@@ -32,6 +35,8 @@ pub(crate) enum Health {
     Whole,
     /// The brokers are not healthy, but may still recover.
     Ill {
+        /// The position of the broker at fault.
+        broker: usize,
         /// A description of the problem.
         why: String,
         /// The restart that is needed if this state lasts.
@@ -73,7 +78,14 @@ pub(crate) fn judge(answers: &[(Node, Result<Active, String>)]) -> Health {
                 let why = format!("{second} is active instead of {first}");
                 (why, PRIMARY, COPYING)
             }
-            (Ok(_), Err(_)) | (Err(_), Err(_)) => return judge_each(answers),
+            (Err(why), Err(_)) => {
+                return Health::Ill {
+                    broker: PRIMARY,
+                    why: format!("{NEITHER}; {first}: {why}"),
+                    cure: None,
+                };
+            }
+            (Ok(_), Err(_)) => return judge_each(answers),
         };
         let cure = Cure {
             broker,
@@ -81,6 +93,7 @@ pub(crate) fn judge(answers: &[(Node, Result<Active, String>)]) -> Health {
             after,
         };
         return Health::Ill {
+            broker,
             why,
             cure: Some(cure),
         };
@@ -92,11 +105,15 @@ pub(crate) fn judge(answers: &[(Node, Result<Active, String>)]) -> Health {
 fn judge_each(answers: &[(Node, Result<Active, String>)]) -> Health {
     let all = answers.iter().enumerate();
     let mut silent = all.filter_map(|(at, (node, answer))| match answer {
-        Err(why) if at != BACKUP => Some(format!("{node}: {why}")),
+        Err(why) if at != BACKUP => Some((at, format!("{node}: {why}"))),
         _ => None,
     });
     match silent.next() {
-        Some(why) => Health::Ill { why, cure: None },
+        Some((broker, why)) => Health::Ill {
+            broker,
+            why,
+            cure: None,
+        },
         None => Health::Whole,
     }
 }
@@ -160,7 +177,11 @@ mod tests {
         }
         for (answers, expected, broker) in [
             (&[None][..], "n1: refused", None),
-            (&[None, None], "n1: refused", None),
+            (
+                &[None, None],
+                "neither broker of the pair is active; n1: refused",
+                None,
+            ),
             (&[whole, None, voter, None], "n4: refused", None),
             (&[alone, None], "n2 does not have all messages yet", Some(1)),
             (&[None, alone], "n2 is active instead of n1", Some(0)),
@@ -171,7 +192,7 @@ mod tests {
                 Some(0),
             ),
         ] {
-            let Health::Ill { why, cure } = health(answers) else {
+            let Health::Ill { why, cure, .. } = health(answers) else {
                 panic!("{answers:?}");
             };
             assert_eq!(why, expected);
@@ -179,6 +200,15 @@ mod tests {
             let forgot = cure.is_some_and(|cure| cure.forgot);
             assert_eq!(forgot, expected.contains("no longer knows"), "{expected}");
         }
+    }
+
+    #[test]
+    fn a_silent_voter_is_blamed_and_not_the_primary() {
+        let health = health(&[Some(("a", true)), None, Some(("c", false)), None]);
+        assert!(
+            matches!(health, Health::Ill { broker: 3, .. }),
+            "{health:?}"
+        );
     }
 
     #[test]

@@ -9,6 +9,7 @@ mod client;
 mod configuration;
 mod connection;
 pub mod errors;
+mod excuses;
 mod health;
 mod jars;
 mod management;
@@ -16,6 +17,7 @@ mod options;
 mod others;
 mod product;
 mod queue;
+mod settings;
 mod system;
 
 pub use client::ArtemisClient;

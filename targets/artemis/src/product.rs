@@ -3,10 +3,20 @@
 use std::{sync::Arc, time::Duration};
 
 use control::{Node, System};
-use kit::{Attached, Servers, Service, Via};
+use kit::{
+    Attached, Caveat, Servers, Service, Via,
+    caveat::{CRASHES, LOSS, POWER_FAILURES},
+};
 use workloads::Queues;
 
-use crate::{Artemis, Options, client::Clients, connection::Access, others::Others};
+use crate::{
+    Artemis, Options,
+    client::Clients,
+    connection::Access,
+    excuses::{SILENCES, STOPS},
+    others::Others,
+    settings,
+};
 
 /// The time within which a client must connect. A client may have to try both brokers of a pair.
 const CONNECTS: Duration = Duration::from_secs(4);
@@ -50,7 +60,7 @@ impl kit::Product for Product {
         let clients = clients(access, &options, "schism");
         let service = serving(artemis, clients);
         let caveats = caveats(&options, brokers).into_iter();
-        Ok(caveats.fold(service, Service::with_caveat))
+        Ok(caveats.fold(service, Service::explaining))
     }
 
     fn attached(options: Options, servers: Servers) -> Result<Service, String> {
@@ -69,11 +79,16 @@ impl kit::Product for Product {
             login: servers.login,
         });
         let clients = clients(Arc::clone(&access), &options, &servers.space);
+        let mut caveats = settings::caveats(&access, &servers.space);
+        if !options.durable {
+            caveats.push(Caveat::new(NOT_DURABLE).explains(LOSS));
+        }
         let others = Others {
             access,
             space: servers.space,
         };
-        Ok(serving(Attached::new(servers.at, others), clients))
+        let service = serving(Attached::new(servers.at, others), clients);
+        Ok(caveats.into_iter().fold(service, Service::explaining))
     }
 
     fn variant(options: &Options) -> Option<String> {
@@ -88,35 +103,45 @@ impl kit::Product for Product {
     }
 }
 
+/// The caveat for messages that are not durable.
+const NOT_DURABLE: &str =
+    "messages are not durable: they are lost with the broker that has them, as Artemis documents";
+
 /// Returns what a reader of a report must know before blaming Artemis for lost messages.
-fn caveats(options: &Options, brokers: usize) -> Vec<&'static str> {
+fn caveats(options: &Options, brokers: usize) -> Vec<Caveat> {
+    let loss = |text: &str| Caveat::new(text).explains(LOSS);
     let mut caveats = Vec::new();
     if !options.durable {
-        caveats.push("messages are not durable: they are lost with the broker that has them, as Artemis documents");
-    }
-    if !options.datasync {
-        caveats.push("with datasync=false, messages reach the disk after they are acknowledged: the most recent ones may be lost \
-            in a power failure");
-    }
-    if brokers > 1 {
+        let failovers = if brokers > 1 { SILENCES } else { &[] };
         caveats.push(
-            "if both brokers of the pair fail within a short time, the first one to restart may lack messages, which are then lost",
+            loss(NOT_DURABLE)
+                .after(CRASHES)
+                .after(STOPS)
+                .after(failovers),
         );
     }
-    match brokers {
-        ..2 => {}
-        2 => caveats.push(
-            "a pair alone cannot vote: if it is partitioned, both brokers become active, and the messages of one of them are lost, \
-             as Artemis documents (Network Isolation)",
-        ),
-        _ if !options.vote => caveats.push(
-            "with vote=false, a primary that is cut off continues after its backup has taken over, and its messages are lost, as Artemis \
-             documents (Network Isolation)",
-        ),
-        _ => caveats.push(
-            "a primary that is cut off from all other brokers keeps acknowledging messages until it loses the vote; those messages are lost",
-        ),
+    if !options.datasync {
+        let text = "with datasync=false, messages reach the disk after they are acknowledged: the most recent ones may be lost \
+            in a power failure";
+        caveats.push(loss(text).after(POWER_FAILURES));
     }
+    let cut_off = match brokers {
+        ..2 => return caveats,
+        2 => {
+            "a pair alone cannot vote: if it is partitioned, both brokers become active, and the messages of one of them are lost, \
+             as Artemis documents (Network Isolation)"
+        }
+        _ if !options.vote => {
+            "with vote=false, a primary that is cut off continues after its backup has taken over, and its messages are lost, as Artemis \
+             documents (Network Isolation)"
+        }
+        _ => {
+            "a primary that is cut off from all other brokers keeps acknowledging messages until it loses the vote; those messages are lost"
+        }
+    };
+    let both = "if both brokers of the pair fail within a short time, the first one to restart may lack messages, which are then lost";
+    caveats.push(loss(both).after(CRASHES).after(STOPS));
+    caveats.push(loss(cut_off).after(SILENCES));
     caveats
 }
 

@@ -5,7 +5,11 @@ use std::time::{Duration, Instant};
 
 use fe2o3_amqp::{
     Delivery, Receiver,
-    types::messaging::{AmqpValue, Header, Message},
+    link::RecvError,
+    types::{
+        messaging::{AmqpValue, Body, Header, Message},
+        primitives::Value,
+    },
 };
 use kit::{CallError, Key, NO_CONNECTION, Queue};
 
@@ -55,11 +59,24 @@ impl Queue for ArtemisClient {
         if matches!(accepted, Ok(Ok(()))) {
             self.keep(queue, receiver);
         }
-        Ok(Some(delivery.into_body().0))
+        number(&self.name(queue), delivery.body()).map(Some)
     }
 }
 
-type Taken = (Receiver, Delivery<AmqpValue<i64>>);
+type Taken = (Receiver, Delivery<Body<Value>>);
+
+/// Returns the number in the body of a message from this queue.
+fn number(queue: &str, body: &Body<Value>) -> Result<i64, CallError> {
+    match body {
+        Body::Value(AmqpValue(Value::Long(number))) => Ok(*number),
+        Body::Value(AmqpValue(other)) => Err(corrupt(queue, &format!("{other:?}"))),
+        other => Err(corrupt(queue, &format!("{other:?}"))),
+    }
+}
+
+fn corrupt(queue: &str, message: &str) -> CallError {
+    CallError::corrupt(format!("the queue {queue} delivered {message:.150}"))
+}
 
 impl ArtemisClient {
     /// Receives a message, or returns `None` if the queue is empty. If other consumers hold messages that they have not accepted
@@ -71,7 +88,15 @@ impl ArtemisClient {
             let mut receiver = self.receiver(queue).await?;
             receiver.set_credit(1).await.map_err(|e| lost(&e))?;
             if let Ok(received) = tokio::time::timeout(SILENCE, receiver.recv()).await {
-                return Ok(Some((receiver, received.map_err(|e| lost(&e))?)));
+                return match received {
+                    Ok(delivery) => Ok(Some((receiver, delivery))),
+                    // The whole message has arrived, and a broker passes on the bytes that it has stored.
+                    Err(RecvError::MessageDecode(error)) => {
+                        let message = format!("bytes that are no AMQP message: {}", error.source);
+                        Err(corrupt(&self.name(queue), &message))
+                    }
+                    Err(error) => Err(lost(&error)),
+                };
             }
             // Close the consumer, so that any message on its way here returns to the queue.
             receiver.close().await.map_err(|e| lost(&e))?;
@@ -100,5 +125,25 @@ impl ArtemisClient {
         asked
             .await
             .map_err(|why: String| CallError::unsent(NO_CONNECTION, why))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_body_that_is_no_number_is_corrupt() {
+        let of = |value| number("schism_0", &Body::Value(AmqpValue(value)));
+        assert_eq!(of(Value::Long(42)), Ok(42));
+        let error = of(Value::String("4x2".to_owned())).unwrap_err();
+        assert!(
+            error.class == kit::CORRUPT_VALUE && error.text.contains("4x2"),
+            "{error}"
+        );
+        assert_eq!(
+            number("schism_0", &Body::Empty).unwrap_err().class,
+            kit::CORRUPT_VALUE
+        );
     }
 }

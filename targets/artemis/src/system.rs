@@ -7,7 +7,7 @@ use std::{
 };
 
 use control::{
-    Cluster, Command, Daemon, Daemons, DataFiles, Error, Node, Primaries, Processes,
+    Cluster, Command, Daemon, Daemons, DataFiles, Error, Excuse, Node, Primaries, Processes,
     RemoteExt as _, System,
 };
 use kit::{JavaServer, Login, Server};
@@ -15,6 +15,7 @@ use kit::{JavaServer, Login, Server};
 use crate::{
     Options, configuration,
     connection::Access,
+    excuses,
     health::{Active, Cure, Health, PRIMARY, Patient, judge},
     jars::JARS,
     management::{BROKER, Management},
@@ -32,14 +33,14 @@ const STARTED: Duration = Duration::from_secs(180);
 const TOLD: Duration = Duration::from_secs(3);
 
 /// Creates the directory of a node. The script reads the configuration from its standard input.
-const PREPARE: &str = r#"mkdir -p "$1/etc" && cat >"$1/etc/broker.xml""#;
+const PREPARE: &str = r#"mkdir -p "$1/etc" && cat >"$1/etc/broker.xml" && : >"$1/last-exit.log""#;
 
 /// Runs a broker, which keeps its data in the subdirectory `data`. The audit log is off, because it would log every message.
 /// The JVM options make the broker start quickly. They would slow down a long-running broker, but runs are too short for that to
 /// matter.
 ///
 /// After a failover, the backup serves until the primary returns and takes over. The backup's process then exits, so the script
-/// restarts the backup in a loop. The primary's process exits when the other brokers do not let it continue. The script does not
+/// restarts the backup in a loop, and notes each restart in the file `replaced`. The primary's process exits when the other brokers do not let it continue. The script does not
 /// restart a primary, because a primary that restarts while it is cut off would serve old messages.
 const RUN: &str = r#"
 cd "$2" || exit 1
@@ -48,8 +49,19 @@ set -- java -Xms256m -Xmx256m -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:+Exit
   -Dorg.slf4j.simpleLogger.log.org.apache.activemq.audit=off \
   -cp "$jars" org.apache.activemq.artemis.core.server.embedded.Main "$2"
 grep -q '<backup>' etc/broker.xml || exec "$@"
-while "$@"; do sleep 0.5; done
+while :; do
+  "$@" || { status=$?; : >last-exit.log; exit $status; }
+  echo "the backup exited with status 0" | tee last-exit.log >>replaced
+  echo "=== schism starts the backup again"
+  sleep 0.5
+done
 "#;
+
+/// Prints how often the broker in the directory `$1` was started again after it had ended by itself, and how it last ended.
+const REPLACED: &str = r#"[ ! -s "$1/replaced" ] || printf 'restarted (%s) %s\n' "$(wc -l <"$1/replaced")" "$(tail -n 1 "$1/replaced")""#;
+
+/// Notes that the broker in the directory `$1` has ended, and saves the end of its log `$2`.
+const ENDED: &str = r#"grep -v '^[[:space:]]*at ' "$2" | tail -n 10 >"$1/last-exit.log"; echo "the broker had ended" >>"$1/replaced""#;
 
 /// Saves a copy of the primary's ID after the first start. The backup has the same ID as the primary.
 const KEEP_ID: &str = r#"cp "$1/data/server.lock" "$1/id""#;
@@ -107,10 +119,14 @@ impl Artemis {
     }
 
     /// Starts the brokers whose processes have ended. A primary ends its process if the other brokers do not let it continue.
+    /// Each such end is noted for [`Daemons::replaced`], so that the restart does not hide a crash.
     fn revive(&self, cluster: &Cluster) -> Result<(), Error> {
         cluster.on_all(&self.nodes, |node, remote| {
             match remote.run(&self.state(node))?.text().trim() {
-                "gone" => remote.run(&Processes::start(self, node)).map(drop),
+                "gone" => {
+                    remote.run(&Command::script(ENDED, [HOME, LOG]).root())?;
+                    remote.run(&Processes::start(self, node)).map(drop)
+                }
                 _ => Ok(()),
             }
         })
@@ -136,7 +152,7 @@ impl Artemis {
         within: Duration,
         runs: impl Fn() -> Result<(), Error>,
     ) -> Result<(), Error> {
-        let mut patient = Patient::default();
+        let (mut patient, mut last) = (Patient::default(), None);
         let healthy = || {
             let health = judge(&self.ask(&self.nodes));
             if let Some(cure) = patient.cure(&health, Instant::now()) {
@@ -145,10 +161,16 @@ impl Artemis {
             }
             match health {
                 Health::Whole => Ok(()),
-                Health::Ill { why, .. } => Err(why),
+                Health::Ill { broker, why, .. } => Err(last.insert((broker, why)).1.clone()),
             }
         };
-        kit::await_healthy("Artemis", &self.nodes[0], LOG, within, healthy, runs)
+        let mut awaited = kit::await_healthy("Artemis", &self.nodes[0], LOG, within, healthy, runs);
+        if let (Err(Error::Io { node, reason, .. }), Some((broker, why))) = (&mut awaited, last)
+            && *reason == why
+        {
+            node.clone_from(&self.nodes[broker].name);
+        }
+        awaited
     }
 }
 
@@ -160,7 +182,30 @@ fn server(node: &Node) -> Server {
 }
 
 impl System for Artemis {
-    kit::one_server_each!(PORT, LOG, Primaries);
+    fn stop(&self, cluster: &Cluster) -> Result<(), Error> {
+        kit::clear(cluster, self, &self.nodes)
+    }
+
+    fn client_port(&self, _: &Node) -> u16 {
+        PORT
+    }
+
+    fn processes(&self) -> Option<&dyn Processes> {
+        Some(self)
+    }
+
+    fn primaries(&self) -> Option<&dyn Primaries> {
+        Some(self)
+    }
+
+    fn data_files(&self) -> Option<&dyn DataFiles> {
+        Some(self)
+    }
+
+    /// Returns the log, and a file that says how the broker last ended. A restart buries the broker's last words in the log.
+    fn log_files(&self, _: &Node) -> Vec<String> {
+        vec![LOG.to_owned(), format!("{HOME}/last-exit.log")]
+    }
 
     fn name(&self) -> &str {
         "artemis"
@@ -201,9 +246,22 @@ impl System for Artemis {
     fn await_healthy(&self, cluster: &Cluster, within: Duration) -> Result<(), Error> {
         self.wait(cluster, within, || self.revive(cluster))
     }
+
+    fn excuses(&self) -> Vec<Excuse> {
+        excuses::all(&self.options, self.nodes.len())
+    }
+
+    fn leads(&self) -> Vec<String> {
+        // A backup could not apply what its primary sent, or the broker has lost track of a replicated change.
+        ["AMQ222086", "AMQ222228"].map(str::to_owned).into()
+    }
 }
 
 impl Daemons for Artemis {
+    fn replaced(&self, _: &Node) -> Option<Command> {
+        Some(Command::script(REPLACED, [HOME]).root().idempotent())
+    }
+
     fn daemon(&self, _: &Node) -> Daemon {
         Daemon {
             argv: self.java.script(RUN, &[HOME]).argv,

@@ -4,9 +4,7 @@ use std::sync::Arc;
 
 use kit::{Broadcast, CallError, Certainty, Key, Node, Session, Set, Via};
 
-use crate::{
-    connection::Link, contents::right, errors::of_addition, publishing::publish, swarm::Swarm,
-};
+use crate::{connection::Link, contents, errors::of_addition, publishing::publish, swarm::Swarm};
 
 /// A client of one daemon.
 pub struct TransmissionClient {
@@ -41,10 +39,7 @@ impl Set for TransmissionClient {
     async fn elements(&mut self, _: &Key) -> Result<Vec<i64>, CallError> {
         let whole = self.swarm.whole(&mut self.link).await;
         let whole = whole.map_err(|e| of_addition(&e))?;
-        let right = right(&self.swarm, &self.node, self.link.daemon(), whole).await;
-        let right = right.map_err(|why| CallError::unsent("not-sent", why))?;
-        let messages = right.iter().flat_map(|file| file.messages.iter().copied());
-        Ok(messages.collect())
+        contents::messages(&self.swarm, &self.node, &whole).await
     }
 }
 

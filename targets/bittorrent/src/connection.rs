@@ -99,11 +99,6 @@ impl Access {
 }
 
 impl Link {
-    /// Returns the session ID of the daemon that answered last. The ID changes when the daemon restarts.
-    pub(crate) fn daemon(&self) -> &HeaderValue {
-        &self.daemon
-    }
-
     /// Sends a request, and returns the arguments of the answer.
     pub(crate) async fn ask(&mut self, method: &str, arguments: Value) -> Result<Value, RpcError> {
         let body = json!({ "method": method, "arguments": arguments }).to_string();

@@ -1,60 +1,64 @@
 //! Compares the content of downloaded files with what was published. This check does not rely on the hash check of
 //! Transmission, the BitTorrent client under test.
 
-use std::{collections::BTreeSet, sync::Arc};
+use std::{collections::BTreeMap, sync::Arc};
 
-use kit::Node;
-use reqwest::header::HeaderValue;
+use kit::{CallError, Node};
 
-use crate::{
-    file::File,
-    swarm::{Swarm, lock},
-};
+use crate::{file::File, swarm::Swarm};
 
-/// The files on a node that have been verified to have the right content.
-#[derive(Debug, Default)]
-pub(crate) struct Right {
-    /// The session ID of the Transmission daemon when the files were verified. After the daemon restarts, the files may differ.
-    daemon: Option<HeaderValue>,
-    names: BTreeSet<String>,
-}
-
-impl Right {
-    /// Returns the names of the files that were verified since this daemon started.
-    fn of(&mut self, daemon: &HeaderValue) -> &mut BTreeSet<String> {
-        if self.daemon.as_ref() != Some(daemon) {
-            self.daemon = Some(daemon.clone());
-            self.names.clear();
-        }
-        &mut self.names
-    }
-}
-
-/// Returns those of `files` that have the right content on the node. A file is not read again if it was already verified since the
-/// daemon last started.
-pub(crate) async fn right(
+/// Reads `files` from the disk of a node, whose daemon reports them as complete. Returns the messages of those that are there.
+pub(crate) async fn messages(
     swarm: &Swarm,
     node: &Node,
-    daemon: &HeaderValue,
-    files: Vec<Arc<File>>,
-) -> Result<Vec<Arc<File>>, String> {
-    let known = &swarm.member(node).right;
-    let names = files.iter().map(|file| file.name.clone());
-    let mut names: Vec<String> = names.collect();
-    names.retain(|name| !lock(known).of(daemon).contains(name));
-    if !names.is_empty() {
-        let sums = swarm.disks.sums(node, names.clone()).await?;
-        let is_right = |file: &&Arc<File>| sums.get(&file.name) == Some(&file.sum);
-        let (new, mut known) = (files.iter().filter(is_right), lock(known));
-        known.of(daemon).extend(new.map(|file| file.name.clone()));
-        for name in names.iter().filter(|name| !known.names.contains(*name)) {
-            swarm.remark(format!(
-                "{node}: the file {name} is not the one that was published, but Transmission reports it as complete"
-            ));
+    files: &[Arc<File>],
+) -> Result<Vec<i64>, CallError> {
+    if files.is_empty() {
+        return Ok(Vec::new());
+    }
+    let names = files.iter().map(|file| file.name.clone()).collect();
+    let sums = swarm.disks.sums(node, names).await;
+    let sums = sums.map_err(|why| CallError::unsent("not-sent", why))?;
+    for file in files.iter().filter(|file| !sums.contains_key(&file.name)) {
+        swarm.remark(format!(
+            "{node}: the file {} cannot be read, but Transmission reports it as complete",
+            file.name
+        ));
+    }
+    verified(files, &sums)
+}
+
+/// Returns the messages of those files that have a hash in `sums`. A wrong hash is an error.
+fn verified(files: &[Arc<File>], sums: &BTreeMap<String, String>) -> Result<Vec<i64>, CallError> {
+    let mut messages = Vec::new();
+    for file in files {
+        match sums.get(&file.name) {
+            Some(sum) if *sum == file.sum => messages.extend(&file.messages),
+            Some(sum) => {
+                return Err(CallError::corrupt(format!(
+                    "the file {} is reported as complete, but has the SHA-1 hash {sum} instead of {}",
+                    file.name, file.sum
+                )));
+            }
+            None => {}
         }
     }
-    let mut known = lock(known);
-    let known = known.of(daemon);
-    let right = files.into_iter().filter(|file| known.contains(&file.name));
-    Ok(right.collect())
+    Ok(messages)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_file_with_other_content_is_corrupt_and_a_missing_file_has_no_messages() {
+        let files = [Arc::new(
+            File::new("n1", vec![7, 9], "http://127.0.0.1/peers").0,
+        )];
+        let with =
+            |sum: &str| verified(&files, &BTreeMap::from([("7".to_owned(), sum.to_owned())]));
+        assert_eq!(with(&files[0].sum), Ok(vec![7, 9]));
+        assert_eq!(with("4x2").unwrap_err().class, kit::CORRUPT_VALUE);
+        assert_eq!(verified(&files, &BTreeMap::new()), Ok(Vec::new()));
+    }
 }

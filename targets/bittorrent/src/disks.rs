@@ -12,7 +12,7 @@ use kit::Node;
 pub(crate) const FILES: &str = "/var/lib/schism-bittorrent/data/files";
 
 /// Prints the SHA-1 hash of each file that can be read.
-const SUMS: &str = r#"cd "$1" && shift && for name; do sha1sum -- "$name" 2>/dev/null; done; true"#;
+const SUMS: &str = r#"cd "$1" && shift && { sha1sum -- "$@" 2>/dev/null; true; }"#;
 
 /// The disks of all nodes.
 #[derive(Default)]

@@ -3,7 +3,10 @@
 use std::sync::Arc;
 
 use control::Node;
-use kit::Service;
+use kit::{
+    CORRUPT_VALUE, Caveat, Service,
+    caveat::{CRASHES, LOSS, POWER_FAILURES},
+};
 use workloads::Broadcasts;
 
 use crate::{Options, Save, Transmission, client};
@@ -28,18 +31,35 @@ impl kit::Product for Product {
     fn service(options: Options, nodes: Vec<Node>) -> Result<Service, String> {
         let transmission = Transmission::new(nodes, &options)?;
         let swarm = Arc::clone(&transmission.swarm);
+        let unsynced = Caveat::new(
+            "a file counts as complete without a sync to disk: a power failure can damage it, and it is lost if no other node \
+             has it yet",
+        );
+        let unchecked = Caveat::new(
+            "a file is acknowledged once one node has it, and Transmission may not check a complete file again: damage can go \
+             unnoticed, and can destroy the only copy",
+        );
         let service = Service::new(transmission)
             .serves::<Broadcasts, _, _>(move |node| client::open(Arc::clone(&swarm), node))
-            .with_caveat(
-                "a file is acknowledged once one node has it, without a sync to disk: if that node loses its data before another \
-                 one has the file, the file is lost",
+            .explaining(
+                unsynced
+                    .explains(LOSS)
+                    .explains(&[CORRUPT_VALUE])
+                    .after(POWER_FAILURES),
+            )
+            .explaining(
+                unchecked
+                    .explains(LOSS)
+                    .explains(&[CORRUPT_VALUE])
+                    .after(&["corrupt"]),
             );
+        let later = Caveat::new(
+            "save is `later`, the default of Transmission 3: a killed daemon forgets the files added in the last few minutes, although \
+             they are on its disk",
+        );
         Ok(match options.save {
             Save::AtOnce => service,
-            Save::Later => service.with_caveat(
-                "save is `later`, the default of Transmission 3: a killed daemon forgets the files added in the last few minutes, although \
-                 they are on its disk",
-            ),
+            Save::Later => service.explaining(later.explains(LOSS).after(CRASHES)),
         })
     }
 

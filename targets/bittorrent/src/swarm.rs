@@ -12,7 +12,6 @@ use tokio::task::AbortHandle;
 
 use crate::{
     connection::{Access, Link, Torrent},
-    contents::Right,
     disks::Disks,
     downloads::{Source, tend},
     errors::RpcError,
@@ -41,7 +40,6 @@ pub(crate) struct Swarm {
 #[derive(Default)]
 pub(crate) struct Member {
     pub(crate) desk: Mutex<Desk>,
-    pub(crate) right: Mutex<Right>,
     /// The hashes of the torrents whose files are complete on the node, according to the node's latest answer.
     whole: Mutex<BTreeSet<String>>,
     /// The task that makes the node download all files.
@@ -88,10 +86,9 @@ impl Swarm {
         lock(&self.remarks).iter().cloned().collect()
     }
 
-    /// Returns whether any node is publishing a file at this moment.
-    pub(crate) fn publishes(&self) -> bool {
-        let mut members = self.members.values();
-        members.any(|member| lock(&member.desk).is_busy())
+    /// Returns whether a node is publishing a file at this moment.
+    pub(crate) fn publishes(&self, node: &Node) -> bool {
+        lock(&self.member(node).desk).is_busy()
     }
 
     /// Returns all published files.

@@ -3,9 +3,10 @@
 use std::{collections::BTreeSet, io::Read as _, sync::Arc, time::Duration};
 
 use control::{
-    Cluster, Command, Daemon, Daemons, DataFiles, Error, Node, Password, Processes, RemoteExt as _,
-    System,
+    Cluster, Command, Daemon, Daemons, DataFiles, Error, Excuse, Excused, Node, Password,
+    Processes, RemoteExt as _, System,
 };
+use kit::caveat::POWER_FAILURES;
 
 use crate::{
     Options,
@@ -91,8 +92,9 @@ impl Transmission {
         })
     }
 
-    /// Checks that all daemons answer and have the same files. Also fails while a file is still being published.
-    fn healthy(&self) -> Result<(), String> {
+    /// Checks that all daemons answer and have the same files. Also fails while a file is still being published. An error
+    /// has the node at fault, and the reason.
+    fn healthy(&self) -> Result<(), (Node, String)> {
         let look = async |node: &Node| {
             let mut link = self.swarm.access.open(node).await?;
             link.lists_peers().await?;
@@ -103,17 +105,20 @@ impl Transmission {
         };
         let mut found = Vec::new();
         for (node, names) in kit::ask_all(&self.nodes, ANSWER, look) {
-            found.push((names.map_err(|why| format!("{node}: {why}"))?, node));
+            found.push((names.map_err(|why| (node.clone(), why))?, node));
         }
         let all: BTreeSet<String> = found.iter().flat_map(|(names, _)| names.clone()).collect();
         for (names, node) in &found {
             if let Some(name) = all.difference(names).next() {
-                return Err(format!("{node} has not downloaded the file {name} yet"));
+                return Err((
+                    node.clone(),
+                    format!("it has not downloaded the file {name} yet"),
+                ));
             }
         }
-        match self.swarm.publishes() {
-            true => Err("a file is being published".to_owned()),
-            false => Ok(()),
+        match self.nodes.iter().find(|node| self.swarm.publishes(node)) {
+            Some(node) => Err((node.clone(), "a file is being published".to_owned())),
+            None => Ok(()),
         }
     }
 }
@@ -164,9 +169,29 @@ impl System for Transmission {
     }
 
     fn await_healthy(&self, cluster: &Cluster, within: Duration) -> Result<(), Error> {
-        let healthy = || self.healthy();
+        let mut last = None;
+        let healthy = || self.healthy().map_err(|ill| last.insert(ill).1.clone());
         let runs = || kit::all_run(cluster, self, &self.nodes);
-        kit::await_healthy("Transmission", &self.nodes[0], LOG, within, healthy, runs)
+        let mut awaited =
+            kit::await_healthy("Transmission", &self.nodes[0], LOG, within, healthy, runs);
+        if let (Err(Error::Io { node, reason, .. }), Some((ill, why))) = (&mut awaited, last)
+            && *reason == why
+        {
+            *node = ill.name;
+        }
+        awaited
+    }
+
+    fn excuses(&self) -> Vec<Excuse> {
+        // The final reads still report the damaged file, and the messages that a node lacks.
+        let why =
+            "a node cannot download a file whose only copy was damaged before it reached the disk";
+        let damaged = Excuse::new(Excused::Outage, why).after(POWER_FAILURES);
+        vec![damaged.saying("has not downloaded the file")]
+    }
+
+    fn leads(&self) -> Vec<String> {
+        vec!["failed its checksum test".to_owned()]
     }
 
     fn remarks(&self) -> Vec<String> {

@@ -10,9 +10,12 @@ use std::{
 };
 
 use serde::{Deserialize, Deserializer, de};
-use serde_json::json;
+use serde_json::{Value, json};
 
 use crate::rpc::{Rpc, RpcError, quantity};
+
+/// The number of blocks that are asked for in one request. By default, geth accepts up to 1000.
+const BATCH: usize = 100;
 
 /// A block.
 #[derive(Debug, Deserialize)]
@@ -30,7 +33,7 @@ pub(crate) struct Block {
 /// A payment in a block.
 #[derive(Debug, Deserialize)]
 pub(crate) struct Payment {
-    hash: String,
+    pub(crate) hash: String,
     /// The data that the payer added, as hexadecimal digits after `0x`.
     pub(crate) input: String,
 }
@@ -126,9 +129,29 @@ impl Chain {
     }
 
     /// Returns the payments in all blocks that are followed by at least `confirmations` blocks.
-    pub(crate) fn payments(&self, confirmations: usize) -> impl Iterator<Item = &Payment> {
+    fn payments(&self, confirmations: usize) -> impl Iterator<Item = &Payment> {
         let blocks = self.confirmed(confirmations).iter().rev();
         blocks.flat_map(|block| &block.payments)
+    }
+
+    /// Returns the confirmed payments as the node stores them now. The client's copy only says which blocks to ask for, so a
+    /// node that has lost or changed an old block cannot hide behind that copy.
+    pub(crate) async fn stored(
+        &self,
+        node: &Rpc,
+        confirmations: usize,
+    ) -> Result<Vec<Payment>, RpcError> {
+        let blocks = self.confirmed(confirmations).iter();
+        let paid = blocks.filter(|block| !block.payments.is_empty());
+        let asked: Vec<Value> = paid.map(|block| json!([block.hash, true])).collect();
+        let mut payments = Vec::new();
+        for asked in asked.chunks(BATCH) {
+            for told in node.ask_each("eth_getBlockByHash", asked).await? {
+                let block = Block::deserialize(&told).map_err(|_| RpcError::strange(told))?;
+                payments.extend(block.payments);
+            }
+        }
+        Ok(payments)
     }
 
     /// Returns whether the payment with this hash is in a block that is followed by at least `confirmations` blocks.

@@ -1,7 +1,10 @@
 //! A client of one Ethereum node. It sends payments from one of the node's accounts, and the node signs them. The calls of each
 //! workload are in a separate file.
 
-use std::{sync::Arc, time::Duration};
+use std::{
+    sync::{Arc, atomic::AtomicU64},
+    time::Duration,
+};
 
 use kit::{CallError, Certainty, Node, Session, Via};
 use serde_json::{Value, json};
@@ -29,6 +32,8 @@ pub(crate) struct Clients {
     /// How many blocks must follow a payment before it counts as confirmed.
     pub(crate) confirmations: usize,
     pub(crate) known: Blocks,
+    /// The next serial number for a payment that has no other data.
+    pub(crate) serials: Arc<AtomicU64>,
 }
 
 /// A client of one node.
@@ -39,6 +44,7 @@ pub struct EthereumClient {
     payer: String,
     pub(crate) confirmations: usize,
     pub(crate) chain: Chain,
+    pub(crate) serials: Arc<AtomicU64>,
 }
 
 impl Clients {
@@ -53,6 +59,7 @@ impl Clients {
             payer,
             confirmations: self.confirmations,
             chain,
+            serials: self.serials,
         }))
     }
 }

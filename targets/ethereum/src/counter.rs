@@ -1,10 +1,12 @@
 //! The counter workload on Ethereum. Each counter is an account, and its value is the account's balance at the newest block
 //! that has enough confirmations.
 
+use std::sync::atomic::Ordering;
+
 use kit::{CallError, Counter, Key};
 use serde_json::json;
 
-use crate::{EthereumClient, errors::of_read, rpc::RpcError};
+use crate::{EthereumClient, errors::of_read};
 
 impl Counter for EthereumClient {
     async fn add(&mut self, counter: &Key, amount: i64) -> Result<Option<i64>, CallError> {
@@ -14,7 +16,10 @@ impl Counter for EthereumClient {
                 "a payment cannot be negative",
             ));
         }
-        self.pay(&account(counter), amount, "0x")
+        // Two payments with the same account, nonce and amount would be one and the same transaction, and both callers would
+        // see it confirmed. A serial number in the data keeps them apart.
+        let serial = self.serials.fetch_add(1, Ordering::Relaxed);
+        self.pay(&account(counter), amount, &format!("{serial:#018x}"))
             .await
             .map(|()| None)
     }
@@ -27,7 +32,11 @@ impl Counter for EthereumClient {
         let asked = json!([account(counter), { "blockHash": block.hash }]);
         let balance = self.node.number("eth_getBalance", asked).await;
         let balance = balance.map_err(|e| of_read(&e))?;
-        i64::try_from(balance).map_err(|_| of_read(&RpcError::strange(balance)))
+        i64::try_from(balance).map_err(|_| {
+            CallError::corrupt(format!(
+                "the account of the counter {counter} has the balance {balance}"
+            ))
+        })
     }
 }
 

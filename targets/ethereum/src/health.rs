@@ -56,23 +56,35 @@ impl Growth {
         }
     }
 
-    /// Checks the views of all nodes. If the nodes do not agree yet, returns an error that says why.
-    pub(crate) fn check(&mut self, views: &[(Node, View)]) -> Result<(), String> {
+    /// Checks the views of all nodes. If the nodes do not agree yet, returns the node at fault and the reason.
+    pub(crate) fn check(&mut self, views: &[(Node, View)]) -> Result<(), (Node, String)> {
+        let Some((first, _)) = views.first() else {
+            return Ok(());
+        };
         let others = views.len().saturating_sub(1);
-        if let Some((node, view)) = views.iter().find(|(_, view)| view.peers < others) {
+        // A node that is alone also takes one peer from each other node, so blame the node with the fewest peers.
+        let loneliest = views.iter().min_by_key(|(_, view)| view.peers);
+        if let Some((node, view)) = loneliest.filter(|(_, view)| view.peers < others) {
             let there = view.peers;
-            return Err(format!("{node} is connected to {there} of {others} nodes"));
+            return Err((
+                node.clone(),
+                format!("it is connected to {there} of {others} nodes"),
+            ));
         }
         let longest = views.iter().map(|(_, view)| view.head).max().unwrap_or(0);
         let Some(mark) = self.mark else {
             self.mark = Some(longest);
-            return Err("it is not yet known whether the chains are growing".to_owned());
+            return Err((
+                first.clone(),
+                "it is not yet known whether the chains are growing".to_owned(),
+            ));
         };
         let wanted = mark + self.more;
         if let Some((node, view)) = views.iter().find(|(_, view)| view.head < wanted) {
             let head = view.head;
-            return Err(format!(
-                "{node} has {head} blocks, but should have {wanted}"
+            return Err((
+                node.clone(),
+                format!("it has {head} blocks, but should have {wanted}"),
             ));
         }
         let differs = |pair: &&[(Node, View)]| pair[0].1.marked != pair[1].1.marked;
@@ -80,8 +92,9 @@ impl Growth {
             Some(pair) => {
                 self.mark = Some(longest);
                 let (one, other) = (&pair[0].0, &pair[1].0);
-                Err(format!(
-                    "{one} and {other} have different blocks at height {mark}"
+                Err((
+                    other.clone(),
+                    format!("{one} and {other} have different blocks at height {mark}"),
                 ))
             }
             None => Ok(()),
@@ -124,7 +137,7 @@ mod tests {
         let mut growth = Growth::new(0);
         let _ = growth.check(&views(&[(1, 7, ""), (1, 7, "")]));
         let fork = growth.check(&views(&[(1, 9, "a"), (1, 12, "b")]));
-        assert!(fork.unwrap_err().contains("different") && growth.mark == Some(12));
+        assert!(fork.unwrap_err().1.contains("different") && growth.mark == Some(12));
     }
 
     #[test]
@@ -132,6 +145,7 @@ mod tests {
         let mut growth = Growth::new(0);
         let _ = growth.check(&views(&[(0, 1, "a")]));
         assert_eq!(growth.check(&views(&[(0, 3, "a")])), Ok(()));
-        assert!(growth.check(&views(&[(1, 3, "a"), (0, 3, "a")])).is_err());
+        let alone = growth.check(&views(&[(1, 3, "a"), (0, 3, "a"), (1, 3, "a")]));
+        assert_eq!(alone.unwrap_err().0.name, "n1");
     }
 }

@@ -9,6 +9,7 @@
 
 mod access;
 mod accounts;
+mod balances;
 mod chain;
 mod client;
 mod configuration;

@@ -3,7 +3,10 @@
 use std::sync::Arc;
 
 use control::Node;
-use kit::Service;
+use kit::{
+    Caveat, Service,
+    caveat::{CRASHES, LOSS},
+};
 use workloads::{Counters, Sets};
 
 use crate::{Accounts, Ethereum, Gcmode, Options, chain::Blocks, client::Clients};
@@ -41,29 +44,21 @@ impl kit::Product for Product {
 
     fn service(options: Options, nodes: Vec<Node>) -> Result<Service, String> {
         let confirmations = usize::from(options.confirmations);
+        let caveats = caveats(&options, nodes.len());
         let ethereum = Ethereum::new(nodes, &options)?;
         let clients = Clients {
             access: Arc::clone(&ethereum.access),
             confirmations,
             known: Blocks::default(),
+            serials: Arc::default(),
         };
         let set = clients.clone();
         let service = Service::new(ethereum)
             .serves::<Sets, _, _>(move |node| set.clone().open(node))
             .serves::<Counters, _, _>(move |node| clients.clone().open(node))
             // Counters are only eventually consistent, because a new block needs a moment to reach the other nodes.
-            .promising::<Counters>("eventual")
-            .with_caveat(format!(
-                "payments count after {confirmations} confirmations, but clique has no finality: after a partition, nodes can \
-                 replace the last blocks of their chains"
-            ));
-        Ok(match options.gcmode {
-            Gcmode::Archive => service,
-            Gcmode::Full => service.with_caveat(
-                "gcmode is `full`, geth's default: killed nodes go back to an old block, and if all are killed at once, \
-                 payments can be lost",
-            ),
-        })
+            .promising::<Counters>("eventual");
+        Ok(caveats.into_iter().fold(service, Service::explaining))
     }
 
     fn variant(options: &Options) -> Option<String> {
@@ -78,11 +73,53 @@ impl kit::Product for Product {
     }
 }
 
+/// Returns the behaviour of geth that can explain findings on a chain of this many nodes.
+fn caveats(options: &Options, nodes: usize) -> Vec<Caveat> {
+    let mut caveats = Vec::new();
+    if nodes != 1 {
+        let replaced = Caveat::new(format!(
+            "payments count after {} confirmations, but clique has no finality: nodes that were out of touch can replace the \
+             last blocks of their chains",
+            options.confirmations
+        ));
+        // Nodes that seal at the same moment replace a block or two without any fault.
+        let faults: &[&str] = if options.confirmations < 2 {
+            &[]
+        } else {
+            &["*"]
+        };
+        caveats.push(replaced.explains(LOSS).after(faults));
+        let stuck = Caveat::new(
+            "nodes that have sealed different blocks of the same weight can wait for each other forever (go-ethereum, issue 18402)",
+        );
+        caveats.push(stuck.explains(&["no-recovery"]).after(&["*"]));
+    }
+    if options.gcmode == Gcmode::Full {
+        let forgotten = Caveat::new(
+            "gcmode is `full`, geth's default: killed nodes go back to an old block, and if all are killed at once, \
+             payments can be lost",
+        );
+        caveats.push(forgotten.explains(LOSS).after(CRASHES));
+    }
+    caveats
+}
+
 #[cfg(test)]
 mod tests {
     use kit::Product as _;
 
     use super::*;
+
+    #[test]
+    fn replaced_blocks_explain_nothing_on_a_single_node_and_need_a_fault_after_two_confirmations() {
+        assert_eq!(caveats(&Options::default(), 1), []);
+        assert_eq!(caveats(&Options::default(), 3)[0].after, ["*"]);
+        let hasty = Options {
+            confirmations: 0,
+            ..Options::default()
+        };
+        assert!(caveats(&hasty, 3)[0].after.is_empty());
+    }
 
     #[test]
     fn the_variant_names_the_options_that_affect_guarantees() {

@@ -75,14 +75,30 @@ impl Rpc {
 
     /// Calls a method, and returns its result.
     pub(crate) async fn ask(&self, method: &str, asked: Value) -> Result<Value, RpcError> {
-        let request = json!({ "jsonrpc": "2.0", "id": 1, "method": method, "params": asked });
+        read(&self.post(&request(0, method, &asked)).await?)
+    }
+
+    /// Calls a method several times in one request, and returns the results in the order of `asked`.
+    pub(crate) async fn ask_each(
+        &self,
+        method: &str,
+        asked: &[Value],
+    ) -> Result<Vec<Value>, RpcError> {
+        let requests = asked
+            .iter()
+            .enumerate()
+            .map(|(id, asked)| request(id, method, asked));
+        read_each(&self.post(&requests.collect()).await?, asked.len())
+    }
+
+    async fn post(&self, request: &Value) -> Result<String, RpcError> {
         let request = self
             .http
             .post(&self.url)
             .header("content-type", "application/json")
             .body(request.to_string());
         let answer = request.send().await.map_err(|e| RpcError::of(&e))?;
-        read(&answer.text().await.map_err(|e| RpcError::of(&e))?)
+        answer.text().await.map_err(|e| RpcError::of(&e))
     }
 
     /// Calls a method whose result is a number.
@@ -93,14 +109,32 @@ impl Rpc {
     }
 }
 
+fn request(id: usize, method: &str, asked: &Value) -> Value {
+    json!({ "jsonrpc": "2.0", "id": id, "method": method, "params": asked })
+}
+
 /// Parses the body of an answer, and returns the result or the error that it contains.
 fn read(body: &str) -> Result<Value, RpcError> {
-    let mut answer: Value = serde_json::from_str(body).map_err(|_| RpcError::strange(body))?;
+    result(serde_json::from_str(body).map_err(|_| RpcError::strange(body))?)
+}
+
+/// Parses the answer to a batch of `count` requests. A server may answer the requests of a batch in any order.
+fn read_each(body: &str, count: usize) -> Result<Vec<Value>, RpcError> {
+    let mut answers: Vec<Value> =
+        serde_json::from_str(body).map_err(|_| RpcError::strange(body))?;
+    if answers.len() != count {
+        return Err(RpcError::strange(body));
+    }
+    answers.sort_by_key(|answer| answer["id"].as_u64());
+    answers.into_iter().map(result).collect()
+}
+
+fn result(mut answer: Value) -> Result<Value, RpcError> {
     if let Some(message) = answer["error"]["message"].as_str() {
         return Err(RpcError::Refused(message.to_owned()));
     }
     let result = answer.get_mut("result").map(Value::take);
-    result.ok_or_else(|| RpcError::strange(body))
+    result.ok_or_else(|| RpcError::strange(answer))
 }
 
 /// Reads a number such as `0x1f`.
@@ -131,6 +165,13 @@ mod tests {
                 "{strange}"
             );
         }
+    }
+
+    #[test]
+    fn the_results_of_a_batch_are_in_order_and_complete() {
+        let body = r#"[{"id":1,"result":"b"},{"id":0,"result":"a"}]"#;
+        assert_eq!(read_each(body, 2).unwrap(), ["a", "b"]);
+        assert!(read_each(body, 3).is_err());
     }
 
     #[test]

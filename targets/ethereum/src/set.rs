@@ -3,7 +3,7 @@
 
 use kit::{CallError, Key, Set};
 
-use crate::EthereumClient;
+use crate::{EthereumClient, errors::of_read};
 
 /// The account that gets the payments.
 const SHOP: &str = "0x5c4150000000000000000000000000000000c0de";
@@ -17,10 +17,16 @@ impl Set for EthereumClient {
 
     async fn elements(&mut self, _: &Key) -> Result<Vec<i64>, CallError> {
         self.follow().await?;
-        let payments = self.chain.payments(self.confirmations);
-        let elements = payments.map(|payment| {
-            let foreign = || format!("a payment has unexpected data: {}", payment.input);
-            element(&payment.input).ok_or_else(|| CallError::unsent("bad-payment", foreign()))
+        let payments = self.chain.stored(&self.node, self.confirmations).await;
+        let payments = payments.map_err(|e| of_read(&e))?;
+        let elements = payments.iter().map(|payment| {
+            let garbage = || {
+                format!(
+                    "the payment {} has the data {:.100}",
+                    payment.hash, payment.input
+                )
+            };
+            element(&payment.input).ok_or_else(|| CallError::corrupt(garbage()))
         });
         elements.collect()
     }

@@ -7,7 +7,8 @@ use std::{
 };
 
 use control::{
-    Cluster, Command, Daemon, Daemons, DataFiles, Error, Node, Processes, RemoteExt as _, System,
+    Cluster, Command, Daemon, Daemons, DataFiles, Digest, Error, Node, Processes, RemoteExt as _,
+    Replicas, System,
 };
 use kit::Server;
 
@@ -15,6 +16,7 @@ use crate::{
     Accounts, Options,
     access::Access,
     accounts::{self, Identity},
+    balances,
     configuration::{self, CHAIN},
     health::{self, Growth, View},
     program::Program,
@@ -97,18 +99,18 @@ impl Ethereum {
         created.into_iter().collect()
     }
 
-    /// Checks that the chains of all nodes grow and agree.
-    fn healthy(&self, growth: &mut Growth) -> Result<(), String> {
+    /// Checks that the chains of all nodes grow and agree. An error has the node at fault, and the reason.
+    fn healthy(&self, growth: &mut Growth) -> Result<(), (Node, String)> {
         let mark = growth.mark;
         let look = async |node: &Node| {
             let view = health::look(self.access.rpc(node)?, mark).await;
             view.map_err(|e| e.to_string())
         };
         let told = kit::ask_all(&self.nodes, TOLD, look).into_iter();
-        let views: Result<Vec<(Node, View)>, String> = told
+        let views: Result<Vec<(Node, View)>, _> = told
             .map(|(node, view)| match view {
                 Ok(view) => Ok((node, view)),
-                Err(why) => Err(format!("{node}: {why}")),
+                Err(why) => Err((node, why)),
             })
             .collect();
         growth.check(&views?)
@@ -155,18 +157,37 @@ impl System for Ethereum {
 
     /// Returns the time that a recovery may take. A node needs up to 30 seconds to notice that a connection is dead. After a failed
     /// attempt to connect to a peer, the node waits 35 seconds before it tries that peer again (geth, p2p/server.go and
-    /// p2p/dial.go).
+    /// p2p/dial.go). Then the chain must grow by the confirmations, one block a second.
     fn recovers_within(&self) -> Duration {
-        Duration::from_secs(60)
+        Duration::from_secs(60 + u64::from(self.options.confirmations))
     }
 
     fn await_healthy(&self, cluster: &Cluster, within: Duration) -> Result<(), Error> {
         let mut growth = Growth::new(self.options.confirmations.into());
-        let healthy = || self.healthy(&mut growth);
+        let mut last = None;
+        let healthy = || {
+            self.healthy(&mut growth)
+                .map_err(|ill| last.insert(ill).1.clone())
+        };
         let runs = || kit::all_run(cluster, self, &self.nodes);
-        let awaited = kit::await_healthy("geth", &self.nodes[0], LOG, within, healthy, runs);
+        let mut awaited = kit::await_healthy("geth", &self.nodes[0], LOG, within, healthy, runs);
+        if let (Err(Error::Io { node, reason, .. }), Some((ill, why))) = (&mut awaited, last)
+            && *reason == why
+        {
+            *node = ill.name;
+        }
         self.replaced.read(cluster, &self.nodes, LOG);
         awaited
+    }
+
+    fn replicas(&self) -> Option<&dyn Replicas> {
+        Some(self)
+    }
+
+    fn leads(&self) -> Vec<String> {
+        // A node has computed another result for a block than the node that sealed it, or cannot go on.
+        let leads = ["invalid (merkle root|receipt root hash|gas used)", "^CRIT "];
+        leads.map(str::to_owned).into()
     }
 
     fn remarks(&self) -> Vec<String> {
@@ -191,6 +212,12 @@ impl Daemons for Ethereum {
 
     fn bypasses_libc(&self) -> bool {
         true
+    }
+}
+
+impl Replicas for Ethereum {
+    fn digests(&self, _: &Cluster) -> Result<Vec<Digest>, Error> {
+        Ok(balances::digests(&self.access, &self.nodes))
     }
 }
 

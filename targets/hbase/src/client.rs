@@ -41,11 +41,20 @@ impl Session for HbaseClient {
     }
 }
 
-/// Creates the error for a value that no client wrote.
-pub(crate) fn foreign(value: &[u8]) -> CallError {
-    let value = String::from_utf8_lossy(&value[..value.len().min(100)]);
-    CallError::unsent(
-        "bad-value",
-        format!("read {value:?}, which no client wrote"),
-    )
+/// Creates the error for a value or a column name in `row` that no client wrote.
+pub(crate) fn foreign(row: &Row, value: &[u8]) -> CallError {
+    let value = value[..value.len().min(50)].escape_ascii();
+    CallError::corrupt(format!("the row {} has \"{value}\"", row.path()))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn garbage_is_reported_as_corrupt_with_its_row() {
+        let error = foreign(&Row::new("register", 7), b"4x\xff");
+        assert_eq!(error.class, kit::CORRUPT_VALUE);
+        assert_eq!(error.text, r#"the row /schism1/register-7 has "4x\xff""#);
+    }
 }

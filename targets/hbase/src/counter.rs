@@ -26,6 +26,8 @@ impl Counter for HbaseClient {
             return Ok(0);
         };
         let number = value.as_slice().try_into();
-        number.map(i64::from_be_bytes).map_err(|_| foreign(value))
+        number
+            .map(i64::from_be_bytes)
+            .map_err(|_| foreign(&row(counter), value))
     }
 }

@@ -1,6 +1,7 @@
 //! Checks the health of an HBase cluster through its REST servers: all region servers must be live, and all tables must work.
 
 use futures::future::join_all;
+use hdfs::Ill;
 use kit::Node;
 use serde_json::Value;
 
@@ -9,14 +10,18 @@ use crate::{
     rows::Row,
 };
 
-/// Checks that the master lists a live region server on each of these nodes. The check can miss a server that has just died,
-/// because the master keeps listing a dead server for a few seconds.
-pub(crate) async fn of_region_servers(rest: &Rest, nodes: &[Node]) -> Result<(), String> {
+/// Returns the master's status of the cluster.
+pub(crate) async fn status(rest: &Rest) -> Result<Value, String> {
     let status = rest.get("/status/cluster").await;
     let status = status.and_then(|answer| answer.json());
-    let status = status.map_err(|e| format!("the master does not answer: {e}"))?;
-    match nodes.iter().find(|node| !is_live(&status, node)) {
-        Some(node) => Err(format!("{node}: its region server is not live")),
+    status.map_err(|e| format!("the master does not answer: {e}"))
+}
+
+/// Checks that the master's status lists a live region server on each of these nodes. The check can miss a server that has just
+/// died, because the master keeps listing a dead server for a few seconds.
+pub(crate) fn of_region_servers(status: &Value, nodes: &[Node]) -> Result<(), Ill> {
+    match nodes.iter().find(|node| !is_live(status, node)) {
+        Some(node) => Err(Ill::at(node)("its region server is not live".to_owned())),
         None => Ok(()),
     }
 }

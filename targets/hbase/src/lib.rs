@@ -10,6 +10,7 @@ mod client;
 mod configuration;
 mod counter;
 pub mod errors;
+mod excuses;
 mod health;
 mod jars;
 mod options;

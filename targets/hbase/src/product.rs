@@ -1,7 +1,10 @@
 //! The entry point of `schism run hbase`.
 
 use control::Node;
-use kit::Service;
+use kit::{
+    Caveat, Service,
+    caveat::{LOSS, POWER_FAILURES},
+};
 use workloads::{Counters, Registers, Sets};
 
 use crate::{Hbase, HbaseClient, Options};
@@ -46,10 +49,10 @@ impl kit::Product for Product {
             .serves::<Counters, _, _>(open);
         Ok(match options.hsync {
             true => service,
-            false => service.with_caveat(
+            false => service.explaining(Caveat::new(
                 "hsync is false, the HBase default: a change can be acknowledged before it is on disk; it is lost if all \
                  DataNodes lose power in between",
-            ),
+            ).explains(LOSS).after(POWER_FAILURES)),
         })
     }
 

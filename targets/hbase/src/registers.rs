@@ -19,7 +19,7 @@ impl Registers for HbaseClient {
         let number = |value: &Vec<u8>| {
             let text = std::str::from_utf8(value).ok();
             text.and_then(|text| text.parse().ok())
-                .ok_or_else(|| foreign(value))
+                .ok_or_else(|| foreign(&row(key), value))
         };
         columns.get(VALUE).map(number).transpose()
     }

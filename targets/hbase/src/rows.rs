@@ -48,7 +48,8 @@ impl Row {
         tables().map(row).collect()
     }
 
-    fn path(&self) -> String {
+    /// Returns the path of the row in the REST API.
+    pub(crate) fn path(&self) -> String {
         format!("/{}/{}", self.table, self.key)
     }
 
@@ -146,7 +147,8 @@ fn read(answer: &Value) -> Option<Columns> {
     let mut columns = Columns::new();
     for cell in answer["Row"][0]["Cell"].as_array()? {
         let decode = |name: &str| STANDARD.decode(cell[name].as_str()?).ok();
-        let column = String::from_utf8(decode("column")?).ok()?;
+        // A name that is not text is stored garbage, which the workload must see.
+        let column = String::from_utf8_lossy(&decode("column")?).into_owned();
         let (_, column) = column.split_once(':')?;
         columns.insert(column.to_owned(), decode("$")?);
     }

@@ -17,7 +17,11 @@ impl Set for HbaseClient {
 
     async fn elements(&mut self, set: &Key) -> Result<Vec<i64>, CallError> {
         let columns = self.columns(&row(set)).await?;
-        let element = |column: &String| column.parse().map_err(|_| foreign(column.as_bytes()));
+        let element = |column: &String| {
+            column
+                .parse()
+                .map_err(|_| foreign(&row(set), column.as_bytes()))
+        };
         columns.keys().map(element).collect()
     }
 }

@@ -4,13 +4,13 @@
 use std::time::Duration;
 
 use control::{
-    Cluster, Command, Daemon, Daemons, DataFiles, Error, Node, Primaries, Processes, Remote,
-    RemoteExt as _, System,
+    Cluster, Command, Daemon, Daemons, DataFiles, Error, Excuse, Node, Primaries, Processes,
+    Remote, RemoteExt as _, System,
 };
-use hdfs::Hdfs;
+use hdfs::{Hdfs, Ill};
 use kit::JavaServer;
 
-use crate::{Options, configuration, configuration::REST, health, jars::JARS, rest::Rest};
+use crate::{Options, configuration, configuration::REST, excuses, health, jars::JARS, rest::Rest};
 
 const HOME: &str = "/var/lib/schism-hbase";
 const LOG: &str = "/var/log/schism-hbase.log";
@@ -74,26 +74,26 @@ impl Hbase {
         &self,
         cluster: &Cluster,
         within: Duration,
-        well: impl FnMut() -> Result<(), String>,
+        well: impl FnMut() -> Result<(), Ill>,
     ) -> Result<(), Error> {
         let runs = || kit::all_run(cluster, self, &self.nodes);
-        kit::await_healthy("HBase", &self.nodes[0], LOG, within, well, runs)
+        hdfs::await_well("HBase", &self.nodes[0], LOG, within, well, runs)
     }
 
     /// Checks that the cluster has all its DataNodes and region servers.
-    fn complete(&self) -> Result<(), String> {
-        self.hdfs.healthy()?;
+    fn complete(&self) -> Result<(), Ill> {
+        self.hdfs.well()?;
         let rest = self.rest.at(&self.nodes[0]);
-        let servers = health::of_region_servers(&rest, &self.nodes[1..]);
-        kit::block_on(kit::within(TOLD, servers))
+        let status = kit::block_on(kit::within(TOLD, health::status(&rest)));
+        health::of_region_servers(&status.map_err(Ill::at(&self.nodes[0]))?, &self.nodes[1..])
     }
 
     /// Checks that all REST servers can read and write all tables.
-    fn healthy(&self) -> Result<(), String> {
+    fn healthy(&self) -> Result<(), Ill> {
         self.complete()?;
         let ask = async |node: &Node| health::of_tables(&self.rest.at(node)).await;
         let mut answers = kit::ask_all(&self.nodes, TOLD, ask).into_iter();
-        answers.try_for_each(|(node, answer)| answer.map_err(|why| format!("{node}: {why}")))
+        answers.try_for_each(|(node, answer)| answer.map_err(Ill::at(&node)))
     }
 }
 
@@ -110,9 +110,12 @@ impl System for Hbase {
         })?;
         self.await_that(cluster, STARTED, || self.complete())?;
         let first = self.rest.at(&self.nodes[0]);
-        let create = || kit::block_on(first.create_tables()).map_err(|e| e.to_string());
+        let create = || {
+            kit::block_on(first.create_tables()).map_err(|e| Ill::at(&self.nodes[0])(e.to_string()))
+        };
         self.await_that(cluster, STARTED, create)?;
         self.await_healthy(cluster, STARTED)?;
+        hdfs::forget_replaced(cluster, HOME)?;
         self.hdfs.sync(cluster)
     }
 
@@ -130,10 +133,23 @@ impl System for Hbase {
         REST
     }
 
+    fn excuses(&self) -> Vec<Excuse> {
+        [self.hdfs.excuses(), excuses::all(&self.options)].concat()
+    }
+
+    fn leads(&self) -> Vec<String> {
+        let own = ["CorruptHFileException", "Added a key not lexically larger"];
+        [self.hdfs.leads(), own.map(str::to_owned).into()].concat()
+    }
+
     hdfs::above_hdfs!();
 }
 
 impl Daemons for Hbase {
+    fn replaced(&self, _: &Node) -> Option<Command> {
+        Some(hdfs::replaced(HOME))
+    }
+
     /// Returns a single daemon that runs all servers of a node, so that a fault affects all of them.
     fn daemon(&self, node: &Node) -> Daemon {
         // On a graceful shutdown, the servers are stopped in this order.

@@ -134,5 +134,5 @@ pub(crate) fn path(name: impl Display) -> String {
 /// Creates the error for a file whose text was not written by any client.
 pub(crate) fn foreign(path: &str, text: &str) -> CallError {
     let text: String = text.chars().take(100).collect();
-    CallError::unsent("bad-content", format!("{path} contains {text:?}"))
+    CallError::corrupt(format!("the file {path} contains {text:?}"))
 }

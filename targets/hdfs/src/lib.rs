@@ -6,6 +6,7 @@
 //! - [`errors`] says for each error whether the failed call may have taken effect.
 
 mod above;
+mod blocks;
 mod client;
 mod configuration;
 pub mod errors;
@@ -21,9 +22,10 @@ mod system;
 mod unique_ids;
 mod web;
 
-pub use above::SUPERVISE;
+pub use above::{INTERRUPTIONS, SUPERVISE, forget_replaced, replaced};
 pub use client::{Clients, HdfsClient};
 pub use configuration::xml;
+pub use health::{Ill, await_well};
 pub use options::Options;
 pub use product::Product;
 pub use system::{Hdfs, LOGGING};

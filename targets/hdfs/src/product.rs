@@ -3,7 +3,10 @@
 use std::time::Duration;
 
 use control::Node;
-use kit::Service;
+use kit::{
+    Caveat, Service,
+    caveat::{LOSS, POWER_FAILURES},
+};
 use workloads::{Logs, Registers, Sets, UniqueIds};
 
 use crate::{Hdfs, Options, registers::Plain};
@@ -64,10 +67,10 @@ impl kit::Product for Product {
             .promising::<Sets>("linearizable");
         Ok(match options.synconclose {
             true => service,
-            false => service.with_caveat(
+            false => service.explaining(Caveat::new(
                 "synconclose is false, the HDFS default: a file can be closed before its blocks are on disk; they are lost if \
                  all DataNodes lose power in between",
-            ),
+            ).explains(LOSS).after(POWER_FAILURES)),
         })
     }
 

@@ -3,12 +3,12 @@
 use std::time::Duration;
 
 use control::{
-    Cluster, Command, Daemon, Daemons, DataFiles, Error, Node, Primaries, Processes,
-    RemoteExt as _, System,
+    Cluster, Command, Daemon, Daemons, DataFiles, Digest, Error, Excuse, Excused, Node, Primaries,
+    Processes, RemoteExt as _, Replicas, System,
 };
-use kit::JavaServer;
+use kit::{JavaServer, caveat::POWER_FAILURES};
 
-use crate::{Clients, Options, configuration, health, jars::JARS, web::Web};
+use crate::{Clients, Ill, Options, blocks, configuration, health, jars::JARS, web::Web};
 
 /// The port at which the NameNode serves clients of WebHDFS.
 const NAMENODE: u16 = 9870;
@@ -124,27 +124,40 @@ impl Hdfs {
         &self,
         cluster: &Cluster,
         within: Duration,
-        well: impl FnMut() -> Result<(), String>,
+        well: impl FnMut() -> Result<(), Ill>,
     ) -> Result<(), Error> {
         let runs = || kit::all_run(cluster, self, &self.nodes);
-        kit::await_healthy("HDFS", &self.nodes[0], LOG, within, well, runs)
+        health::await_well("HDFS", &self.nodes[0], LOG, within, well, runs)
     }
 
     /// Checks that the NameNode accepts changes, and that all DataNodes have registered and reported their blocks.
     pub fn healthy(&self) -> Result<(), String> {
-        let datanodes = self.nodes.get(1..).unwrap_or_default();
-        let namenode = health::of_namenode(&self.web, datanodes.len());
-        kit::block_on(kit::within(TOLD, namenode))?;
+        self.well()
+            .map_err(|ill| format!("{}: {}", ill.node, ill.why))
+    }
+
+    /// Checks the same as [`healthy`](Self::healthy), and names the node at fault.
+    pub fn well(&self) -> Result<(), Ill> {
+        let Some((namenode, datanodes)) = self.nodes.split_first() else {
+            return Ok(());
+        };
+        // Both a NameNode that is down and a DataNode that is down make the other kind of server look ill. So first ask
+        // whether the NameNode answers, then ask the DataNodes, and only then believe what the NameNode says about them.
+        kit::block_on(kit::within(TOLD, health::leads(&self.web))).map_err(Ill::at(namenode))?;
         let ask = async |node: &Node| {
             let at = format!("{}:{DATANODE}", node.address);
             health::of_datanode(&self.web, &at).await
         };
         let mut storing = 0;
         for (node, stores) in kit::ask_all(datanodes, TOLD, ask) {
-            storing += usize::from(stores.map_err(|why| format!("{node}: {why}"))?);
+            storing += usize::from(stores.map_err(Ill::at(&node))?);
         }
-        let reports = health::of_block_reports(&self.web, storing);
-        kit::block_on(kit::within(TOLD, reports))
+        let whole = async {
+            kit::within(TOLD, health::of_safe_mode(&self.web)).await?;
+            kit::within(TOLD, health::of_namenode(&self.web, datanodes.len())).await?;
+            kit::within(TOLD, health::of_block_reports(&self.web, storing)).await
+        };
+        kit::block_on(whole).map_err(Ill::at(namenode))
     }
 }
 
@@ -168,7 +181,10 @@ impl System for Hdfs {
             remote.run(&Processes::start(self, node))
         })?;
         self.await_healthy(cluster, STARTED)?;
-        self.await_that(cluster, STARTED, self.trials())?;
+        let mut trials = self.trials();
+        self.await_that(cluster, STARTED, || {
+            trials().map_err(Ill::at(&self.nodes[0]))
+        })?;
         self.sync(cluster)
     }
 
@@ -178,7 +194,7 @@ impl System for Hdfs {
     }
 
     fn await_healthy(&self, cluster: &Cluster, within: Duration) -> Result<(), Error> {
-        self.await_that(cluster, within, || self.healthy())
+        self.await_that(cluster, within, || self.well())
     }
 
     fn stop(&self, cluster: &Cluster) -> Result<(), Error> {
@@ -204,6 +220,33 @@ impl System for Hdfs {
         Some(self)
     }
 
+    fn replicas(&self) -> Option<&dyn Replicas> {
+        Some(self)
+    }
+
+    fn excuses(&self) -> Vec<Excuse> {
+        let full = Excuse::new(
+            Excused::Outage,
+            "a NameNode whose disk was full may stay in safe mode until an operator ends it",
+        );
+        let mut excuses = vec![
+            full.after(&["fill", "disk"])
+                .saying("Resources are low on NN"),
+        ];
+        if !self.options.synconclose {
+            let why = "without synconclose, a power failure damages replicas, and HDFS repairs a replica only once somebody reads it";
+            excuses.push(Excuse::new(Excused::Divergence, why).after(POWER_FAILURES));
+        }
+        excuses
+    }
+
+    fn leads(&self) -> Vec<String> {
+        // The NameNode could not replay its own edit log, or a reader found a damaged replica.
+        ["Encountered exception on operation", "ChecksumException"]
+            .map(str::to_owned)
+            .into()
+    }
+
     fn log_files(&self, _: &Node) -> Vec<String> {
         vec![LOG.to_owned()]
     }
@@ -227,6 +270,16 @@ impl Daemons for Hdfs {
 impl DataFiles for Hdfs {
     fn directories(&self, _: &Node) -> Vec<String> {
         vec![Self::data()]
+    }
+}
+
+impl Replicas for Hdfs {
+    fn digests(&self, cluster: &Cluster) -> Result<Vec<Digest>, Error> {
+        let list = blocks::list(&Self::data());
+        let listed = cluster.on_each(self.nodes.get(1..).unwrap_or_default(), |node, remote| {
+            Ok((node.name.clone(), blocks::held(&remote.run(&list)?.text())))
+        });
+        Ok(blocks::digests(&listed.into_iter().flatten().collect()))
     }
 }
 

@@ -12,6 +12,8 @@
 //! | `done` | the job | Spark or Storm has told the job that all its work is done |
 //! | `succeeded`, `failed` | the launcher | the job has ended with this result |
 
+use std::num::NonZeroU8;
+
 use hdfs::{Clients, HdfsClient};
 use kit::{CallError, Certainty, Job, JobState, Key, Session, Via};
 
@@ -60,12 +62,16 @@ impl Job for JobClient {
         let mut records = Vec::new();
         for name in &names {
             if let Some((record, _)) = name.split_once('@') {
-                records.push(record.parse().unwrap_or(GARBLED));
+                let garbage = |_| corrupt(&format!("the folder {output} has the entry"), name);
+                records.push(record.parse().map_err(garbage)?);
             } else if committed && name.starts_with("part-") {
                 let text = self.0.text(&format!("{output}/{name}")).await?;
                 // The job is not to blame for a file that HDFS has lost.
                 let lost = || CallError::unsent("absent", format!("HDFS has lost {output}/{name}"));
-                records.extend(text.ok_or_else(lost)?.lines().flat_map(counted));
+                records.extend(counted(
+                    &format!("{output}/{name}"),
+                    &text.ok_or_else(lost)?,
+                )?);
             }
         }
         records.sort_unstable();
@@ -73,8 +79,11 @@ impl Job for JobClient {
     }
 }
 
-/// A placeholder record for unparsable output. No input contains this value, so the checker reports it as an anomaly.
-const GARBLED: i64 = -1;
+/// Creates the error for output that no job can have written.
+fn corrupt(place: &str, garbage: &str) -> CallError {
+    let garbage: String = garbage.chars().take(100).collect();
+    CallError::corrupt(format!("{place} {garbage:?}"))
+}
 
 fn folder(job: &Key) -> String {
     format!("/schism/jobs/{job}")
@@ -102,15 +111,19 @@ fn state(entries: &[String]) -> JobState {
         .map_or(JobState::Absent, |(_, state)| *state)
 }
 
-/// Parses a line of output, which has a record and a count. Returns the record, repeated that many times.
-fn counted(line: &str) -> impl Iterator<Item = i64> {
-    let parse =
-        |(record, count): (&str, &str)| Some((record.parse().ok()?, count.parse::<u8>().ok()?));
-    let (record, count) = line
-        .split_once('\t')
-        .and_then(parse)
-        .unwrap_or((GARBLED, 1));
-    std::iter::repeat_n(record, count.into())
+/// Parses a file of output, in which each line has a record and a count. Returns each record, repeated that many times.
+fn counted(path: &str, text: &str) -> Result<Vec<i64>, CallError> {
+    let parse = |line: &str| -> Option<(i64, NonZeroU8)> {
+        let (record, count) = line.split_once('\t')?;
+        Some((record.parse().ok()?, count.parse().ok()?))
+    };
+    let mut records = Vec::new();
+    for line in text.lines() {
+        let garbage = || corrupt(&format!("the file {path} has the line"), line);
+        let (record, count) = parse(line).ok_or_else(garbage)?;
+        records.extend(std::iter::repeat_n(record, count.get().into()));
+    }
+    Ok(records)
 }
 
 #[cfg(test)]
@@ -118,9 +131,12 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_line_counts_its_record_and_a_torn_line_is_not_skipped() {
-        let records: Vec<i64> = "7\t1\n8\t2\n9\t".lines().flat_map(counted).collect();
-        assert_eq!(records, [7, 8, 8, GARBLED]);
+    fn a_line_counts_its_record_and_a_torn_line_is_corrupt() {
+        assert_eq!(counted("part-0", "7\t1\n8\t2\n"), Ok(vec![7, 8, 8]));
+        for garbage in ["7\t1\n9\t", "4x2\t1", "7\t0"] {
+            let error = counted("part-0", garbage).unwrap_err();
+            assert_eq!(error.class, kit::CORRUPT_VALUE, "{garbage}");
+        }
     }
 
     #[test]

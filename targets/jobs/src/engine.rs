@@ -4,7 +4,7 @@
 use std::time::Duration;
 
 use control::Node;
-use kit::{Jars, Service};
+use kit::{Caveat, Jars, Service};
 use workloads::Jobs;
 
 use crate::{BatchOptions, Output, client::JobClient, system::JobCluster};
@@ -30,6 +30,9 @@ pub(crate) struct Engine {
     pub(crate) script: &'static str,
     /// The names of the servers on the first node, in the order in which they are stopped. Every other node runs `worker`.
     pub(crate) masters: &'static str,
+    /// The exits that belong to the system's design, after a fault has kept a server from reaching another one. Each entry is a
+    /// regular expression for the line that `supervise.sh` writes about the exit, and the reason why the exit is correct.
+    pub(crate) exits: &'static [(&'static str, &'static str)],
     /// A function that returns the names and texts of a node's configuration files.
     pub(crate) files: fn(&Place<'_>) -> Vec<(&'static str, String)>,
 }
@@ -95,7 +98,7 @@ impl Engine {
             Output::Committed => service,
             Output::Direct => service
                 .promising::<Jobs>("at-least-once")
-                .with_caveat("output is direct: a task that runs again writes its records again"),
+                .explaining(Caveat::new("output is direct: each task publishes its records at once, and again if it runs again").explains(&["doubled-record", "partial-output"])),
         })
     }
 }

@@ -41,11 +41,13 @@ static ENGINE: Engine = Engine {
     class: ("OnMapReduce", include_str!("../java/OnMapReduce.java")),
     script: SERVERS,
     masters: "launcher master",
+    exits: &[],
     files,
 };
 
 const SERVERS: &str = r#"
 export HADOOP_HOME="$home"
+farewell=' FATAL |Error starting (Node|Resource)Manager'
 server() {
   case $1 in
     launcher) class OnMapReduce "$first" "$variant" ;;

@@ -8,6 +8,8 @@ home=$2 servers=$3 address=$4 first=$5 variant=$6
 export NODE_LOG="$7"
 shift 7
 cd "$home" || exit 1
+# The launcher is a part of schism, so the system under test is not to blame if it exits.
+helper=launcher
 JAVA_HOME=$(readlink -f "$(command -v java)")
 export JAVA_HOME="${JAVA_HOME%/bin/java}"
 # These options make Java start quickly. Drivers and tasks inherit them.

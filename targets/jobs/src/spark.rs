@@ -42,11 +42,16 @@ static ENGINE: Engine = Engine {
     class: ("OnSpark", include_str!("../java/OnSpark.java")),
     script: SERVERS,
     masters: "launcher master",
+    exits: &[(
+        "the server `worker` exited with status 1: .*(All masters are unresponsive|Duplicate worker ID)",
+        "a worker of Spark ends when it cannot register with its master",
+    )],
     files,
 };
 
 const SERVERS: &str = r#"
 export SPARK_HOME="$home" SPARK_CONF_DIR="$home" SPARK_LOCAL_IP="$address" SPARK_SCALA_VERSION=2.13
+farewell='All masters are unresponsive|Worker registration failed|Uncaught exception in thread'
 server() {
   case $1 in
     launcher) class OnSpark "$first" "$variant" ;;

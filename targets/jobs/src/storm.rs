@@ -1,7 +1,7 @@
 //! The entry point of `schism run storm`, and the settings of Storm's servers.
 
 use control::Node;
-use kit::{Jars, Service};
+use kit::{Caveat, Jars, Service};
 use workloads::Jobs;
 
 use crate::{
@@ -28,11 +28,13 @@ impl kit::Product for Storm {
     ];
 
     fn service(options: StormOptions, nodes: Vec<Node>) -> Result<Service, String> {
+        let unacked = "ackers is false: Storm acknowledges a record when it is sent, and never sends it again";
+        let unacked = Caveat::new(unacked).explains(&["lost-record"]);
         let service = match options.ackers {
             true => ENGINE.service(nodes, &options.binaries, "acked")?,
-            false => ENGINE.service(nodes, &options.binaries, "unacked")?.with_caveat(
-                "ackers is false: Storm acknowledges a record when it is sent, and never sends it again",
-            ),
+            false => ENGINE
+                .service(nodes, &options.binaries, "unacked")?
+                .explaining(unacked),
         };
         // Storm's documentation makes this promise in "Guaranteeing Message Processing".
         Ok(service.promising::<Jobs>("at-least-once"))
@@ -56,6 +58,11 @@ static ENGINE: Engine = Engine {
     class: ("OnStorm", include_str!("../java/OnStorm.java")),
     script: SERVERS,
     masters: "launcher master zookeeper",
+    // The source is Storm's documentation, "Daemon Fault Tolerance".
+    exits: &[(
+        "the server `(master|worker)` exited with status [0-9]{1,2}: .*(Halting process|Exception in thread .main.)",
+        "Nimbus and the supervisors are designed to end in any unexpected situation, and to be started again",
+    )],
     files,
 };
 
@@ -66,6 +73,7 @@ static ENGINE: Engine = Engine {
 const SERVERS: &str = r#"
 ln -sfn jars lib-worker
 storm() { class "-Dstorm.home=$home" "-Dstorm.log.dir=$home/logs" "$@"; }
+farewell='Halting process|Exception in thread .main.'
 server() {
   case $1 in
     launcher) storm OnStorm "$first" "$variant" ;;

@@ -5,10 +5,10 @@
 use std::time::Duration;
 
 use control::{
-    Cluster, Command, Daemon, Daemons, DataFiles, Error, Node, Primaries, Processes, Remote,
-    RemoteExt as _, System,
+    Cluster, Command, Daemon, Daemons, DataFiles, Error, Excuse, Excused, Node, Primaries,
+    Processes, Remote, RemoteExt as _, System,
 };
-use hdfs::Hdfs;
+use hdfs::{Hdfs, INTERRUPTIONS, Ill};
 use kit::JavaServer;
 
 use crate::engine::{Engine, Place};
@@ -93,15 +93,23 @@ impl JobCluster {
         &self,
         cluster: &Cluster,
         within: Duration,
-        well: impl FnMut() -> Result<(), String>,
+        well: impl FnMut() -> Result<(), Ill>,
     ) -> Result<(), Error> {
         let (system, first) = (self.engine.jars.system, &self.nodes[0]);
         let runs = || kit::all_run(cluster, self, &self.nodes);
-        kit::await_healthy(system, first, &self.log, within, well, runs)
+        hdfs::await_well(system, first, &self.log, within, well, runs)
     }
 
-    /// Checks that HDFS is healthy, and that the master sees a live worker on each node except the first.
-    fn healthy(&self, cluster: &Cluster) -> Result<(), String> {
+    /// Checks that HDFS is healthy, and that the master sees all workers. The master only counts its workers, so the first node is
+    /// blamed if one is missing.
+    fn healthy(&self, cluster: &Cluster) -> Result<(), Ill> {
+        let workers = self.has_workers(cluster);
+        self.hdfs.well()?;
+        workers.map_err(Ill::at(&self.nodes[0]))
+    }
+
+    /// Checks that the master sees a live worker on each node except the first.
+    fn has_workers(&self, cluster: &Cluster) -> Result<(), String> {
         let ask = Command::script(WORKERS, [self.home.clone()])
             .root()
             .idempotent();
@@ -110,7 +118,7 @@ impl JobCluster {
         match (live, self.nodes.len() - 1) {
             (Err(_), _) => Err("the master does not answer".to_owned()),
             (Ok(live), all) if live < all => Err(format!("{live} of {all} workers are live")),
-            _ => self.hdfs.healthy(),
+            _ => Ok(()),
         }
     }
 }
@@ -127,7 +135,11 @@ impl System for JobCluster {
             remote.run(&Processes::start(self, node))
         })?;
         self.await_healthy(cluster, PATIENCE)?;
-        self.await_that(cluster, PATIENCE, self.hdfs.trials())?;
+        let mut trials = self.hdfs.trials();
+        self.await_that(cluster, PATIENCE, || {
+            trials().map_err(Ill::at(&self.nodes[0]))
+        })?;
+        hdfs::forget_replaced(cluster, &self.home)?;
         self.hdfs.sync(cluster)
     }
 
@@ -143,10 +155,28 @@ impl System for JobCluster {
         self.hdfs.client_port(node)
     }
 
+    fn excuses(&self) -> Vec<Excuse> {
+        let exit = |&(line, why): &(&str, &str)| {
+            Excuse::new(Excused::Exit, why)
+                .after(INTERRUPTIONS)
+                .saying(line)
+        };
+        let exits = self.engine.exits.iter().map(exit);
+        exits.chain(self.hdfs.excuses()).collect()
+    }
+
+    fn leads(&self) -> Vec<String> {
+        self.hdfs.leads()
+    }
+
     hdfs::above_hdfs!();
 }
 
 impl Daemons for JobCluster {
+    fn replaced(&self, _: &Node) -> Option<Command> {
+        Some(hdfs::replaced(&self.home))
+    }
+
     fn daemon(&self, node: &Node) -> Daemon {
         let Place {
             address,

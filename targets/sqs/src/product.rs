@@ -3,7 +3,10 @@
 use std::{sync::Arc, time::Duration};
 
 use control::{Node, System};
-use kit::{Attached, Servers, Service, Via};
+use kit::{
+    Attached, Caveat, Servers, Service, Via,
+    caveat::{CRASHES, LOSS, POWER_FAILURES},
+};
 use workloads::Queues as Workload;
 
 use crate::{
@@ -19,6 +22,9 @@ const CONNECTS: Duration = Duration::from_secs(3);
 /// to a FIFO queue.
 const RESTORED: &str = "ElasticMQ 1.7.1 does not keep the order of a FIFO queue when it restarts: a message that was in flight \
                         is delivered after later ones";
+
+/// The kinds of fault that stop the server in an orderly way.
+const STOPS: &[&str] = &["terminate", "rolling-restart"];
 
 /// The target `sqs`.
 #[derive(Debug)]
@@ -61,23 +67,10 @@ impl kit::Product for Product {
         options.check()?;
         let elasticmq = Elasticmq::new(nodes, &options)?;
         let (access, queues) = (elasticmq.access.clone(), Arc::clone(&elasticmq.queues));
-        let mut service = serving(elasticmq, access, queues, &options);
-        if options.fifo && options.storage != Storage::Memory {
-            service = service.with_caveat(RESTORED);
-        }
-        Ok(service.with_caveat(match options.storage {
-            Storage::Disk => {
-                "messages are in a file when they are acknowledged, but ElasticMQ does not sync the file: the last ones may be \
-                 lost in a power failure"
-            }
-            Storage::Later => {
-                "storage is `later`: the last half second of acknowledged messages is lost when the server is killed, as ElasticMQ \
-                 documents"
-            }
-            Storage::Memory => {
-                "storage is `memory`, the default of ElasticMQ: all messages are lost when the server stops"
-            }
-        }))
+        let service = serving(elasticmq, access, queues, &options);
+        Ok(caveats(&options)
+            .into_iter()
+            .fold(service, Service::explaining))
     }
 
     fn attached(options: Options, servers: Servers) -> Result<Service, String> {
@@ -112,6 +105,39 @@ impl kit::Product for Product {
         let said: Vec<&str> = said.map(|(_, word)| *word).collect();
         (!said.is_empty()).then(|| said.join("-"))
     }
+}
+
+/// Returns the behaviour of ElasticMQ that can explain findings with these options.
+fn caveats(options: &Options) -> Vec<Caveat> {
+    let lost = match options.storage {
+        Storage::Disk => Caveat::new(
+            "messages are in a file when they are acknowledged, but ElasticMQ does not sync the file: the last ones may be \
+             lost in a power failure",
+        )
+        .after(POWER_FAILURES),
+        Storage::Later => Caveat::new(
+            "storage is `later`: the last half second of acknowledged messages is lost when the server is killed, as ElasticMQ \
+             documents",
+        )
+        .after(CRASHES),
+        Storage::Memory => Caveat::new(
+            "storage is `memory`, the default of ElasticMQ: all messages are lost when the server stops",
+        )
+        .after(CRASHES)
+        .after(STOPS),
+    };
+    let mut caveats = vec![lost.explains(LOSS)];
+    if options.fifo && options.storage != Storage::Memory {
+        let restored = Caveat::new(RESTORED).explains(&["out-of-order"]);
+        caveats.push(
+            restored
+                .after(CRASHES)
+                .after(STOPS)
+                .since("1.7.1")
+                .before("1.7.2"),
+        );
+    }
+    caveats
 }
 
 /// Returns a service that runs the queue workload on `system`. The options determine which delivery guarantee is promised.
@@ -164,6 +190,27 @@ mod tests {
             };
             let service = Product::service(options, Vec::new()).unwrap();
             assert_eq!(service.promise("queue"), Some(expected));
+        }
+    }
+
+    #[test]
+    fn a_kill_explains_a_loss_only_if_messages_are_not_written_at_once() {
+        for (storage, fault, expected) in [
+            (Storage::Disk, "kill", false),
+            (Storage::Disk, "lose-unsynced", true),
+            (Storage::Later, "kill", true),
+            (Storage::Later, "terminate", false),
+            (Storage::Memory, "terminate", true),
+        ] {
+            let caveats = caveats(&Options {
+                storage,
+                ..Options::default()
+            });
+            assert_eq!(
+                caveats[0].after.contains(&fault.to_owned()),
+                expected,
+                "{storage:?}, {fault}"
+            );
         }
     }
 

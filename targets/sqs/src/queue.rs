@@ -56,7 +56,8 @@ impl Speaks<Workload> for Prepared {
 
 /// A message that was received.
 struct Delivery {
-    message: i64,
+    /// The text of the message.
+    body: String,
     /// The receipt handle, which is needed to delete the message.
     receipt: String,
 }
@@ -80,7 +81,7 @@ impl Queue for SqsClient {
             let why = format!("no answer within {RECEIVED:?}");
             return Err(before_change(&SqsError::Unanswered(why)));
         };
-        let Some(Delivery { message, receipt }) = taken? else {
+        let Some(Delivery { body, receipt }) = taken? else {
             return Ok(None);
         };
         let asked = json!({ "QueueUrl": url, "ReceiptHandle": receipt });
@@ -89,6 +90,8 @@ impl Queue for SqsClient {
             let why = format!("no answer within {DELETED:?}");
             Err(SqsError::Unanswered(why))
         });
+        // Garbage is deleted like any other message, so that it does not block the messages behind it.
+        let message = message(&url, &body)?;
         match self.clients.acknowledge {
             // The consumer has handled the message, whether or not the deletion succeeded. At worst, the message is delivered
             // again.
@@ -158,8 +161,10 @@ impl SqsClient {
             return Ok(None);
         };
         delivery(first).map(Some).ok_or_else(|| {
-            let why = format!("received {first}, which no client sent");
-            CallError::unsent("bad-value", why)
+            before_change(&SqsError::Strange {
+                status: 200,
+                body: first.to_string().chars().take(200).collect(),
+            })
         })
     }
 
@@ -179,7 +184,28 @@ impl SqsClient {
 
 fn delivery(message: &Value) -> Option<Delivery> {
     Some(Delivery {
-        message: message["Body"].as_str()?.parse().ok()?,
+        body: message["Body"].as_str()?.to_owned(),
         receipt: message["ReceiptHandle"].as_str()?.to_owned(),
     })
+}
+
+/// Returns the number in the body of a message from the queue at `url`.
+fn message(url: &str, body: &str) -> Result<i64, CallError> {
+    body.parse().map_err(|_| {
+        let body: String = body.chars().take(100).collect();
+        CallError::corrupt(format!("the queue {url} delivered {body:?}"))
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_body_that_is_no_number_is_corrupt_but_an_answer_without_a_body_is_no_delivery() {
+        assert_eq!(message("q", "42"), Ok(42));
+        assert_eq!(message("q", "4x2").unwrap_err().class, kit::CORRUPT_VALUE);
+        assert!(delivery(&json!({ "Body": "4x2", "ReceiptHandle": "r" })).is_some());
+        assert!(delivery(&json!({ "ReceiptHandle": "r" })).is_none());
+    }
 }
