@@ -8,6 +8,8 @@ use crate::{Options, PORT};
 const ROUTES: u16 = 6222;
 /// The user name for clients and servers.
 pub(crate) const USER: &str = "schism";
+/// The user of the system account, who can ask a server about its own state.
+pub(crate) const MONITOR: &str = "monitor";
 
 /// Returns the configuration of the server on a node. The server keeps its data in the directory `data`.
 pub(crate) fn text(
@@ -24,7 +26,9 @@ pub(crate) fn text(
         interval => interval,
     };
     let mut text = format!(
-        "server_name: \"{}\"\nlisten: \"0.0.0.0:{PORT}\"\n{login}\n\
+        "server_name: \"{}\"\nlisten: \"0.0.0.0:{PORT}\"\nsystem_account: SYS\naccounts {{\n  \
+         schism {{ jetstream: enabled, users: [{{ user: {USER}, password: \"{password}\" }}] }}\n  \
+         SYS {{ users: [{{ user: {MONITOR}, password: \"{password}\" }}] }}\n}}\n\
          jetstream {{\n  store_dir: \"{data}\"\n  max_mem: 256MB\n  max_file: 8GB\n  sync_interval: \"{interval}\"\n}}\n",
         node.name
     );

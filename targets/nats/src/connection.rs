@@ -94,6 +94,11 @@ impl Link {
         self.client.server_info().version
     }
 
+    /// Returns the ID that the server has until it ends.
+    pub(crate) fn server_id(&self) -> String {
+        self.client.server_info().server_id
+    }
+
     /// Returns a new, unique NATS subject on which to receive replies.
     pub(crate) fn inbox(&self) -> String {
         self.client.new_inbox()

@@ -11,9 +11,19 @@ use crate::{
 /// The prefix of all stream names on servers that schism started.
 pub(crate) const SPACE: &str = "schism";
 
-/// Asks the server at the other end of `link` whether each stream has a leader and whether all replicas have caught up. Creates a
+/// The health check's answer for a server that has turned JetStream off.
+pub(crate) const DISABLED: &str = "JetStream is off on this server";
+
+/// A replica that is behind its leader.
+pub(crate) struct Behind {
+    /// The name of the replica's server, which is also the name of its node.
+    pub(crate) server: String,
+    pub(crate) stream: String,
+}
+
+/// Asks the server at the other end of `link` whether each stream has a leader, and returns a replica that is behind. Creates a
 /// probe stream first, because a new cluster has no streams to check.
-pub(crate) async fn look(link: &Link, replicas: usize) -> Result<(), String> {
+pub(crate) async fn look(link: &Link, replicas: usize) -> Result<Option<Behind>, String> {
     let probe = Stream::of(PROBE, SPACE, replicas);
     let mut streams = link.streams().await.map_err(words)?;
     if !streams.contains(&probe.name) {
@@ -32,10 +42,11 @@ pub(crate) async fn look(link: &Link, replicas: usize) -> Result<(), String> {
         }
         let behind = others.iter().find(|other| other["current"] != true);
         if let Some(name) = behind.map(|other| &other["name"]) {
-            return Err(format!("{name} has not caught up with the stream {stream}"));
+            let server = name.as_str().unwrap_or_default().to_owned();
+            return Ok(Some(Behind { server, stream }));
         }
     }
-    Ok(())
+    Ok(None)
 }
 
 /// Returns the name of the server that leads the stream that the clients use. If only the probe stream exists, returns the leader

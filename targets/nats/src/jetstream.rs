@@ -2,6 +2,7 @@
 
 use async_nats::{HeaderMap, Request, StatusCode};
 use base64::{Engine as _, engine::general_purpose::STANDARD};
+use kit::CallError;
 use serde_json::{Value, json};
 
 use crate::{
@@ -12,18 +13,31 @@ use crate::{
     },
 };
 
+/// The maximum number of bytes of a value that an error quotes.
+const QUOTED: usize = 200;
+
 /// A message in a stream.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Stored {
     /// The sequence number of the message in the stream.
     pub(crate) sequence: i64,
-    pub(crate) value: i64,
+    data: Vec<u8>,
+}
+
+impl Stored {
+    /// Returns the number in the message, which was found under `subject`.
+    pub(crate) fn value(&self, subject: &str) -> Result<i64, CallError> {
+        value(
+            &format!("message {} of {subject}", self.sequence),
+            &self.data,
+        )
+    }
 }
 
 /// A message that the client must acknowledge. In JetStream, messages are delivered by a *consumer*, which is an object on the
 /// server that tracks deliveries and acknowledgements.
 pub(crate) struct Delivery {
-    pub(crate) value: i64,
+    pub(crate) data: Vec<u8>,
     /// The subject for the acknowledgement.
     to: String,
 }
@@ -31,7 +45,11 @@ pub(crate) struct Delivery {
 impl Link {
     /// Sends a request, and returns the answer.
     pub(crate) async fn ask(&self, what: &str, with: &Value) -> Result<Value, Ended> {
-        let subject = format!("$JS.API.{what}");
+        self.query(format!("$JS.API.{what}"), with).await
+    }
+
+    /// Sends JSON to any subject, and returns the answer.
+    pub(crate) async fn query(&self, subject: String, with: &Value) -> Result<Value, Ended> {
         let answer = self.request(subject, saying(with.to_string())).await?;
         read(&answer.payload)
     }
@@ -79,7 +97,8 @@ impl Link {
         let data = STANDARD.decode(message["data"].as_str().unwrap_or_default());
         Ok(Some(Stored {
             sequence: number(message, "seq")?,
-            value: value(&data.unwrap_or_default())?,
+            data: data
+                .map_err(|e| Ended::new(Unanswered, format!("the answer is not Base64: {e}")))?,
         }))
     }
 
@@ -96,10 +115,13 @@ impl Link {
         let one = saying(one).inbox(self.inbox());
         let answer = self.request(subject, one).await?;
         match answer.status {
-            None => Ok(Some(Delivery {
-                value: value(&answer.payload)?,
-                to: answer.reply.map(|to| to.to_string()).unwrap_or_default(),
-            })),
+            None => {
+                let unfit = || Ended::new(Unanswered, "the answer is not a stored message");
+                Ok(Some(Delivery {
+                    data: answer.payload.to_vec(),
+                    to: answer.reply.ok_or_else(unfit)?.to_string(),
+                }))
+            }
             Some(StatusCode::NOT_FOUND) => Ok(None),
             Some(status) => {
                 let why = answer.description.unwrap_or_default();
@@ -116,11 +138,18 @@ impl Link {
 
     /// Returns the names of all streams.
     pub(crate) async fn streams(&self) -> Result<Vec<String>, Ended> {
-        let answer = self.ask("STREAM.NAMES", &json!({})).await?;
-        let names = answer["streams"].as_array().into_iter().flatten();
-        Ok(names
-            .filter_map(|n| n.as_str().map(str::to_owned))
-            .collect())
+        let mut all = Vec::new();
+        loop {
+            let page = self
+                .ask("STREAM.NAMES", &json!({ "offset": all.len() }))
+                .await?;
+            let before = all.len();
+            let names = page["streams"].as_array().into_iter().flatten();
+            all.extend(names.filter_map(|name| name.as_str().map(str::to_owned)));
+            if all.len() == before || all.len() as u64 >= page["total"].as_u64().unwrap_or(0) {
+                return Ok(all);
+            }
+        }
     }
 }
 
@@ -148,16 +177,34 @@ fn number(answer: &Value, field: &str) -> Result<i64, Ended> {
     number.ok_or_else(|| Ended::new(Unanswered, format!("the answer has no {field}: {answer}")))
 }
 
-/// Parses the payload of a message as an integer. Clients write only integers.
-fn value(data: &[u8]) -> Result<i64, Ended> {
-    let text = String::from_utf8_lossy(data);
-    let read = text.parse();
-    read.map_err(|_| Ended::new(Code(0), format!("read {text:?}, which nobody wrote")))
+/// Parses what is stored at `place` as an integer. Clients write only decimal integers, so anything else is corrupt.
+pub(crate) fn value(place: &str, data: &[u8]) -> Result<i64, CallError> {
+    let text = std::str::from_utf8(data).unwrap_or_default();
+    let number = text.parse().ok().filter(|n: &i64| n.to_string() == text);
+    number.ok_or_else(|| {
+        let quoted = data[..data.len().min(QUOTED)].escape_ascii();
+        CallError::corrupt(format!("{place} holds \"{quoted}\""))
+    })
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn only_what_a_client_writes_is_a_number() {
+        assert_eq!(value("s", b"-42"), Ok(-42));
+        assert_eq!(
+            value("s", b"4x2"),
+            Err(CallError::corrupt("s holds \"4x2\""))
+        );
+        for garbage in [&b""[..], b"+4", b"042", b"\xff"] {
+            assert_eq!(
+                value("s", garbage).expect_err("garbage").class,
+                kit::CORRUPT_VALUE
+            );
+        }
+    }
 
     #[test]
     fn an_error_in_an_answer_has_its_number() {

@@ -1,10 +1,10 @@
 //! The log workload on NATS, with one subject for each log, all in one stream. The offset of a message is its sequence number in
 //! the stream. Each client remembers its own position and asks for the next message, so no JetStream consumers are needed.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use history::ops::Record;
-use kit::{CallError, Key, Log, NO_CONNECTION};
+use kit::{CORRUPT_VALUE, CallError, Key, Log, NO_CONNECTION};
 
 use crate::{NatsClient, errors::Ended};
 
@@ -18,6 +18,8 @@ pub(crate) struct Position {
     assigned: Vec<Key>,
     /// For each log, the first offset that the client has not read yet.
     next: BTreeMap<Key, i64>,
+    /// The offsets of the corrupt messages that the client has already reported.
+    corrupt: BTreeSet<i64>,
 }
 
 impl Log for NatsClient {
@@ -40,7 +42,7 @@ impl Log for NatsClient {
     }
 
     async fn poll(&mut self) -> Result<Vec<(Key, Vec<Record>)>, CallError> {
-        let mut all = Vec::new();
+        let mut all: Vec<(Key, Vec<Record>)> = Vec::new();
         let mut room = MOST;
         for log in self.position.assigned.clone() {
             let mut records = Vec::new();
@@ -48,6 +50,16 @@ impl Log for NatsClient {
                 match self.following(&log).await {
                     Ok(None) => break,
                     Ok(Some(record)) => records.push(record),
+                    Err(error) if error.class == CORRUPT_VALUE => {
+                        // This poll returns no messages, so the next poll must read them again. It skips the corrupt one.
+                        all.push((log, records));
+                        for (log, records) in all {
+                            if let Some(first) = records.first().and_then(|record| record.offset) {
+                                self.position.next.insert(log, first);
+                            }
+                        }
+                        return Err(error);
+                    }
                     // Return the messages read so far. The position has moved past them, so no later poll would return them.
                     Err(_) if room < MOST => break,
                     Err(error) => return Err(error),
@@ -63,20 +75,27 @@ impl Log for NatsClient {
 impl NatsClient {
     /// Returns the next message of a log, and moves the client's position past it.
     async fn following(&mut self, log: &Key) -> Result<Option<Record>, CallError> {
-        let from = self.position.next.get(log).copied().unwrap_or(1);
-        let subject = self.stream.subject(log);
-        let link = self.link().await.map_err(keeping)?;
-        let stream = self.stream.name.clone();
-        let next = self.found(link.next(&stream, &subject, from)).await;
-        let Some(message) = next.map_err(keeping)? else {
-            return Ok(None);
-        };
-        self.position.next.insert(log.clone(), message.sequence + 1);
-        self.revision = Some(message.sequence);
-        Ok(Some(Record {
-            offset: Some(message.sequence),
-            value: message.value,
-        }))
+        let (stream, subject) = (self.stream.name.clone(), self.stream.subject(log));
+        loop {
+            let from = self.position.next.get(log).copied().unwrap_or(1);
+            let link = self.link().await.map_err(keeping)?;
+            let next = self.found(link.next(&stream, &subject, from)).await;
+            let Some(message) = next.map_err(keeping)? else {
+                return Ok(None);
+            };
+            self.position.next.insert(log.clone(), message.sequence + 1);
+            self.revision = Some(message.sequence);
+            match message.value(&subject) {
+                Ok(value) => {
+                    return Ok(Some(Record {
+                        offset: Some(message.sequence),
+                        value,
+                    }));
+                }
+                Err(error) if self.position.corrupt.insert(message.sequence) => return Err(error),
+                Err(_) => {}
+            }
+        }
     }
 }
 

@@ -3,10 +3,10 @@
 
 use std::sync::Arc;
 
-use kit::{Attachment, Node};
+use kit::{Attachment, Excuse, Node};
 use serde_json::json;
 
-use crate::{connection::Access, errors::Ended, streams::is_in};
+use crate::{caveats, connection::Access, errors::Ended, streams::is_in};
 
 /// A handle to NATS servers that schism did not start.
 pub(crate) struct Others {
@@ -39,6 +39,14 @@ impl Attachment for Others {
             link.ask(&delete, &json!({})).await.map_err(words)?;
         }
         Ok(())
+    }
+
+    fn excuses(&self) -> Vec<Excuse> {
+        caveats::excuses()
+    }
+
+    fn leads(&self) -> Vec<String> {
+        caveats::leads()
     }
 
     fn made(&self) -> String {

@@ -6,7 +6,9 @@ use control::{Node, Password, System};
 use kit::{Attached, Login, Servers, Service};
 use workloads::{Logs, Queues, Registers, Sets, UniqueIds};
 
-use crate::{Nats, Options, client::Clients, connection::Access, health::SPACE, others::Others};
+use crate::{
+    Nats, Options, caveats, client::Clients, connection::Access, health::SPACE, others::Others,
+};
 
 /// The target `nats`.
 #[derive(Debug)]
@@ -40,15 +42,8 @@ impl kit::Product for Product {
         let nats = Nats::new(nodes, &options);
         let access = Arc::clone(&nats.access);
         let service = serving(nats, access, replicas, SPACE);
-        Ok(match &options.sync_interval[..] {
-            "always" => service,
-            "" => service.with_caveat(
-                "NATS before 2.10 cannot write to disk before it acknowledges: the last messages may be lost in a power failure",
-            ),
-            interval => service.with_caveat(format!(
-                "messages reach the disk up to {interval} after they are acknowledged: the last ones may be lost in a power failure"
-            )),
-        })
+        let caveats = caveats::all(Some(&options.sync_interval), replicas);
+        Ok(caveats.into_iter().fold(service, Service::explaining))
     }
 
     fn attached(options: Options, servers: Servers) -> Result<Service, String> {
@@ -77,7 +72,9 @@ impl kit::Product for Product {
             space: servers.space.clone(),
         };
         let others = Attached::new(servers.at, others);
-        Ok(serving(others, access, replicas, &servers.space))
+        let service = serving(others, access, replicas, &servers.space);
+        let caveats = caveats::all(None, replicas);
+        Ok(caveats.into_iter().fold(service, Service::explaining))
     }
 
     fn variant(options: &Options) -> Option<String> {

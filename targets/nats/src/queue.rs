@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 use kit::{CallError, Key, Queue};
 use serde_json::json;
 
-use crate::{NatsClient, client::read, connection::Link, errors::Ended};
+use crate::{NatsClient, client::read, connection::Link, errors::Ended, jetstream::value};
 
 /// The time after which a message without an acknowledgement is given to another client.
 const ACKNOWLEDGED: Duration = Duration::from_secs(1);
@@ -47,8 +47,9 @@ impl Queue for NatsClient {
             }
             if let Some(delivery) = pulled? {
                 let acknowledged = link.acknowledge(&delivery).await;
+                let message = value(&format!("a message of {subject}"), &delivery.data)?;
                 acknowledged.map_err(Ended::of_change)?;
-                return Ok(Some(delivery.value));
+                return Ok(Some(message));
             }
             if read(link.last(&stream, &subject)).await?.is_none() {
                 return Ok(None);

@@ -6,7 +6,6 @@ use kit::{CallError, Key, Registers};
 use crate::{
     NatsClient,
     errors::{Ended, WRONG_REVISION, Why::Code},
-    jetstream::Stored,
 };
 
 impl Registers for NatsClient {
@@ -15,7 +14,7 @@ impl Registers for NatsClient {
     }
 
     async fn read(&mut self, key: &Key) -> Result<Option<i64>, CallError> {
-        Ok(self.entry(key).await?.map(|entry| entry.value))
+        Ok(self.entry(key).await?.map(|(value, _)| value))
     }
 
     async fn write(&mut self, key: &Key, value: i64) -> Result<(), CallError> {
@@ -26,7 +25,7 @@ impl Registers for NatsClient {
 
     async fn cas(&mut self, key: &Key, from: i64, to: i64) -> Result<Option<bool>, CallError> {
         let after = match self.entry(key).await? {
-            Some(entry) if entry.value == from => entry.sequence,
+            Some((value, sequence)) if value == from => sequence,
             _ => return Ok(Some(false)),
         };
         let subject = self.stream.subject(key);
@@ -39,11 +38,14 @@ impl Registers for NatsClient {
 }
 
 impl NatsClient {
-    async fn entry(&mut self, key: &Key) -> Result<Option<Stored>, CallError> {
+    /// Returns the value of a register, and the sequence number of the message that holds it.
+    async fn entry(&mut self, key: &Key) -> Result<Option<(i64, i64)>, CallError> {
         let link = self.link().await?;
         let (stream, subject) = (self.stream.name.clone(), self.stream.subject(key));
         let entry = self.found(link.last(&stream, &subject)).await?;
-        self.revision = entry.map(|entry| entry.sequence);
-        Ok(entry)
+        self.revision = entry.as_ref().map(|entry| entry.sequence);
+        entry
+            .map(|entry| Ok((entry.value(&subject)?, entry.sequence)))
+            .transpose()
     }
 }

@@ -3,12 +3,17 @@
 use std::{sync::Arc, time::Duration};
 
 use control::{
-    Cluster, Command, Daemon, Daemons, DataFiles, Error, Node, Password, Primaries, Processes,
-    RemoteExt, System,
+    Cluster, Command, Daemon, Daemons, DataFiles, Digest, Error, Excuse, Node, Password, Primaries,
+    Processes, RemoteExt, Replicas, System,
 };
 use kit::{Login, Server, Tls};
 
-use crate::{Options, configuration, connection::Access, health};
+use crate::{
+    Options, caveats, configuration,
+    connection::Access,
+    health::{self, Behind},
+    monitoring::Report,
+};
 
 /// The port at which servers serve clients.
 pub const PORT: u16 = 4222;
@@ -55,23 +60,29 @@ pub struct Nats {
     options: Options,
     password: Password,
     pub(crate) access: Arc<Access>,
+    /// The access to the system account.
+    monitor: Access,
 }
 
 impl Nats {
     /// Returns the system with one server on each of these nodes, and with a new random password. Does nothing on the nodes yet.
     pub fn new(nodes: Vec<Node>, options: &Options) -> Self {
         let password = Password::new(format!("{:032x}", rand::random::<u128>()));
-        let login = Login {
-            user: Some(configuration::USER.to_owned()),
-            password: Some(password.clone()),
-            tls: Tls::Off,
+        let access = |user: &str| {
+            let login = Login {
+                user: Some(user.to_owned()),
+                password: Some(password.clone()),
+                tls: Tls::Off,
+            };
+            let at = nodes.iter().map(|node| Server {
+                node: node.clone(),
+                port: PORT,
+            });
+            Access::new(at.collect(), login)
         };
-        let at = nodes.iter().map(|node| Server {
-            node: node.clone(),
-            port: PORT,
-        });
         Self {
-            access: Arc::new(Access::new(at.collect(), login)),
+            access: Arc::new(access(configuration::USER)),
+            monitor: access(configuration::MONITOR),
             options: options.clone(),
             nodes,
             password,
@@ -86,12 +97,28 @@ impl Nats {
             .idempotent()
     }
 
-    /// Asks each node whether all streams have all their replicas.
+    /// Asks each server about its own state.
+    fn reports(&self) -> Vec<(Node, Result<Report, String>)> {
+        let ask = async |node: &Node| Report::of(&self.monitor, node).await;
+        kit::ask_all(&self.nodes, ANSWER, ask)
+    }
+
+    /// Checks that each server runs JetStream, and then asks each whether all streams have all their replicas. The error begins
+    /// with the name of the node at fault.
     fn healthy(&self) -> Result<(), String> {
+        for (node, report) in self.reports() {
+            report.map_err(|why| format!("{node}: {why}"))?;
+        }
         let replicas = self.options.replicas_on(self.nodes.len());
         let look = async |node: &Node| health::look(&self.access.open(node).await?, replicas).await;
         let mut answers = kit::ask_all(&self.nodes, ANSWER, look).into_iter();
-        answers.try_for_each(|(node, answer)| answer.map_err(|why| format!("{node}: {why}")))
+        answers.try_for_each(|(node, answer)| match answer {
+            Ok(None) => Ok(()),
+            Ok(Some(Behind { server, stream })) => Err(format!(
+                "{server}: it has not caught up with the stream {stream}"
+            )),
+            Err(why) => Err(format!("{node}: {why}")),
+        })
     }
 }
 
@@ -145,7 +172,35 @@ impl System for Nats {
     fn await_healthy(&self, cluster: &Cluster, within: Duration) -> Result<(), Error> {
         let healthy = || self.healthy();
         let runs = || kit::all_run(cluster, self, &self.nodes);
-        kit::await_healthy("NATS", &self.nodes[0], LOG, within, healthy, runs)
+        let mut waited = kit::await_healthy("NATS", &self.nodes[0], LOG, within, healthy, runs);
+        // The reason of a failed health check begins with the name of the node at fault.
+        if let Err(Error::Io { node, reason, .. }) = &mut waited
+            && let Some((name, why)) = reason.split_once(": ")
+            && self.nodes.iter().any(|known| known.name == name)
+        {
+            (*node, *reason) = (name.to_owned(), why.to_owned());
+        }
+        waited
+    }
+
+    fn replicas(&self) -> Option<&dyn Replicas> {
+        (self.options.replicas_on(self.nodes.len()) > 1).then_some(self)
+    }
+
+    fn excuses(&self) -> Vec<Excuse> {
+        caveats::excuses()
+    }
+
+    fn leads(&self) -> Vec<String> {
+        caveats::leads()
+    }
+}
+
+impl Replicas for Nats {
+    fn digests(&self, _: &Cluster) -> Result<Vec<Digest>, Error> {
+        let reports = self.reports().into_iter();
+        let digests = reports.filter_map(|(node, report)| Some(report.ok()?.digests(&node)));
+        Ok(digests.flatten().collect())
     }
 }
 

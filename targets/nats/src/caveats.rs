@@ -1,0 +1,87 @@
+//! The weaknesses that NATS documents, each with the findings, faults and versions for which it matters.
+
+use kit::{
+    Caveat, Excuse, Excused,
+    caveat::{LOSS, POWER_FAILURES, STALENESS},
+};
+
+use crate::health::DISABLED;
+
+/// The first version with the setting `sync_interval`.
+const SYNCS: &str = "2.10";
+
+/// Returns the caveats for streams with this number of replicas. `interval` is the option `sync_interval`, or `None` for servers
+/// that other people run: these do not show the setting to an ordinary client.
+pub(crate) fn all(interval: Option<&str>, replicas: usize) -> Vec<Caveat> {
+    // A server loses the end of its Raft log too. It may then disagree with the others, or fail to catch up.
+    let unsynced = |text: &str| {
+        let caveat = Caveat::new(text).explains(LOSS).after(POWER_FAILURES);
+        match replicas {
+            1 => caveat,
+            _ => caveat.explains(&["diverged", "no-recovery"]),
+        }
+    };
+    let old = "NATS before 2.10 cannot write to disk before it acknowledges: the last messages may be lost in a power failure";
+    let old = unsynced(old).before(SYNCS);
+    let usual = "unless `sync_interval` is `always`, messages reach the disk after they are acknowledged: the last ones may be lost in a power failure";
+    let mut all = match interval {
+        Some("always") => Vec::new(),
+        Some("") => vec![old],
+        Some(interval) => vec![unsynced(&format!(
+            "messages reach the disk up to {interval} after they are acknowledged: the last ones may be lost in a power failure"
+        ))],
+        None => vec![old, unsynced(usual).since(SYNCS)],
+    };
+    if replicas > 1 {
+        let stale = "a leader answers reads without asking the other servers, so a leader that was replaced may return old values";
+        let cas = "in a cluster, NATS before 2.9.21 can accept two concurrent compare-and-sets on the same revision (nats-server issue 4320)";
+        let forks = [
+            "forked-cas",
+            "no-order-for-key",
+            "not-linearizable",
+            "non-linearizable",
+        ];
+        all.push(Caveat::new(stale).explains(STALENESS).after(&["*"]));
+        all.push(Caveat::new(cas).explains(&forks).before("2.9.21"));
+    }
+    all
+}
+
+/// Returns the failures that are part of the design of NATS. Source: `handleOutOfSpace` in server/jetstream.go.
+pub(crate) fn excuses() -> Vec<Excuse> {
+    let why = "after a failed write, a server turns JetStream off until an operator restarts it";
+    let excuse =
+        Excuse::new(Excused::Outage, why).after(&["disk", "fill", "read-only", "descriptors"]);
+    vec![excuse.saying(format!(
+        "{DISABLED}|JetStream out of .*resources, will be DISABLED"
+    ))]
+}
+
+/// Returns the patterns of log lines with which a server says that its copy of a stream or of a Raft log is wrong.
+pub(crate) fn leads() -> Vec<String> {
+    let all = [
+        "Resetting stream cluster state",
+        "Detected bad stream state",
+        "Wrong index, ae is",
+        "checksums (do|did) not match",
+    ];
+    all.map(str::to_owned).into()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_a_power_failure_of_an_old_version_excuses_a_loss_at_the_default_settings() {
+        let caveats = all(Some(""), 3);
+        let mut of_loss = caveats
+            .iter()
+            .filter(|c| c.explains.iter().any(|code| code == "lost-element"));
+        let caveat = of_loss.next().expect("a caveat");
+        assert_eq!(caveat.before.as_deref(), Some("2.10"));
+        assert_eq!(caveat.after, POWER_FAILURES);
+        assert_eq!(of_loss.next(), None);
+        assert_eq!(all(Some("always"), 1), []);
+    }
+}

@@ -1,0 +1,80 @@
+//! Asks one server about its own copies of the streams. Ordinary requests cannot do this, because a stream's leader answers them.
+//! The request `JSZ` needs a login to the system account, which schism has only on servers that it started.
+
+use kit::{Digest, Node};
+use serde_json::{Value, json};
+
+use crate::{connection::Access, health::DISABLED};
+
+/// What a server reports about its JetStream.
+pub(crate) struct Report(Value);
+
+impl Report {
+    /// Asks the server of a node. Fails if JetStream is off there. `system` is the access to the system account.
+    pub(crate) async fn of(system: &Access, node: &Node) -> Result<Self, String> {
+        let link = system.open(node).await?;
+        let subject = format!("$SYS.REQ.SERVER.{}.JSZ", link.server_id());
+        let wanted = json!({ "accounts": true, "streams": true, "config": true });
+        let mut answer = link
+            .query(subject, &wanted)
+            .await
+            .map_err(|ended| ended.text)?;
+        match answer["data"]["disabled"] == true {
+            true => Err(DISABLED.to_owned()),
+            false => Ok(Self(answer["data"].take())),
+        }
+    }
+
+    /// Returns a digest of each stream. NATS has no hash of the contents. But the leader gives each message its time, so replicas
+    /// with the same last sequence number must agree on that message's time, and on the number and size of the messages.
+    ///
+    /// Work queues are left out, because an acknowledgement removes a message without changing the last sequence number.
+    pub(crate) fn digests(&self, node: &Node) -> Vec<Digest> {
+        let accounts = self.0["account_details"].as_array().into_iter().flatten();
+        let streams =
+            accounts.flat_map(|account| account["stream_detail"].as_array().into_iter().flatten());
+        let digest = |stream: &Value| {
+            let state = &stream["state"];
+            let last = state["last_seq"].as_u64().filter(|last| *last > 0)?;
+            let (messages, bytes) = (&state["messages"], &state["bytes"]);
+            Some(Digest {
+                node: node.name.clone(),
+                of: format!("stream {}", stream["name"].as_str()?),
+                position: format!("sequence {last}"),
+                digest: format!(
+                    "{messages} messages, {bytes} bytes, the last from {}",
+                    state["last_ts"].as_str()?
+                ),
+            })
+        };
+        let streams = streams.filter(|stream| stream["config"]["retention"] == "limits");
+        streams.filter_map(digest).collect()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn streams_have_digests_unless_they_are_empty_or_work_queues() {
+        let stream = |name: &str, retention: &str, last: u64| {
+            let state = json!({ "messages": 3, "bytes": 120, "last_seq": last, "last_ts": "2026-01-01T00:00:00.5Z" });
+            json!({ "name": name, "config": { "retention": retention }, "state": state })
+        };
+        let streams = [
+            stream("log", "limits", 7),
+            stream("probe", "limits", 0),
+            stream("queue", "workqueue", 7),
+        ];
+        let report =
+            Report(json!({ "account_details": [{ "name": "SYS" }, { "stream_detail": streams }] }));
+        let expected = Digest {
+            node: "n1".to_owned(),
+            of: "stream log".to_owned(),
+            position: "sequence 7".to_owned(),
+            digest: "3 messages, 120 bytes, the last from 2026-01-01T00:00:00.5Z".to_owned(),
+        };
+        assert_eq!(report.digests(&Node::new("n1", "10.77.0.1")), [expected]);
+    }
+}
