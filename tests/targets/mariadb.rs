@@ -209,3 +209,30 @@ fn an_external_server_is_tested_with_a_password_and_left_unchanged() {
         .says("Access denied")
         .says("target.password");
 }
+
+#[test]
+#[ignore = "long"]
+fn an_external_server_keeps_its_own_settings_unless_the_user_sets_them() {
+    if !is_here() {
+        return;
+    }
+    let server = Server::start();
+    let safer =
+        "SET GLOBAL innodb_snapshot_isolation = ON; SELECT @@global.innodb_snapshot_isolation";
+    assert_eq!(server.ask(safer), "1");
+    let shell = Shell::new();
+    let at = format!("127.0.0.1:{}", server.port);
+    let asked = |more: &[&str]| {
+        let fixed = ["run", "mariadb", "--at", &at, "--set", "target.user=app"];
+        let level = ["--set", "target.isolation=repeatable-read"];
+        // The first four arguments are for a lab.
+        let mut command = shell.command(&[&fixed[..], &level, &CONTENDED[4..], more].concat());
+        let output = command.env("MYSQL_PWD", PASSWORD).output();
+        crate::support::ended(output.expect("schism starts"))
+    };
+    asked(&["--time", "5s"]).code(0).says("snapshot-isolation");
+    let off = ["--set", "target.snapshot_isolation=false"];
+    asked(&[&off[..], &["--time", "60s", "--fail-fast"]].concat())
+        .code(1)
+        .says("not repeatable-read");
+}

@@ -12,7 +12,7 @@ use std::{
 
 use crate::{
     root,
-    support::{Ended, Shell, eventually},
+    support::{Ended, Shell, eventually, have},
 };
 
 fn run(shell: &Shell, args: &[&str]) -> Ended {
@@ -165,14 +165,9 @@ impl Server {
             .expect("we own the directory");
         certify(home.path());
         std::fs::write(home.path().join("password"), PASSWORD).expect("written");
-        // PostgreSQL refuses to run as root.
-        let root = rustix::process::getuid().is_root();
-        let user: &[&str] = match root {
-            true => &["--reuid=postgres", "--regid=postgres", "--init-groups"],
-            false => &[],
-        };
+        let user = unprivileged();
         let own = |name: &str| {
-            if root {
+            if !user.is_empty() {
                 done(Command::new("chown").args(["-R", "postgres", &path(name)]));
             }
         };
@@ -203,9 +198,7 @@ impl Server {
         )
         .expect("written");
         own("data");
-        let listener = TcpListener::bind("127.0.0.1:0").expect("a port");
-        let port = listener.local_addr().expect("it is bound").port();
-        drop(listener);
+        let port = free_port();
         let process = Command::new("setpriv")
             .args(user)
             .args(["--pdeathsig", "INT"])
@@ -232,16 +225,7 @@ impl Server {
 
     /// Runs a statement as the administrator, and returns its output.
     fn ask(&self, statement: &str) -> String {
-        let to = format!(
-            "host=localhost port={} user=app dbname=postgres connect_timeout=5",
-            self.port
-        );
-        let out = Command::new("psql")
-            .args(["-X", "-At", "-d", &to, "-c", statement])
-            .env("PGPASSWORD", PASSWORD)
-            .output()
-            .expect("psql is installed with PostgreSQL");
-        String::from_utf8_lossy(&out.stdout).trim().to_owned()
+        ask(self.port, statement)
     }
 
     /// Lists the schemas that runs have left on the server.
@@ -264,6 +248,83 @@ impl Server {
         let mut command = shell.command(&[&fixed[..], &login, &trusts, more].concat());
         command.env("DB_PASSWORD", PASSWORD);
         command
+    }
+}
+
+/// Returns the arguments of `setpriv` for PostgreSQL and PgBouncer, which refuse to run as root.
+fn unprivileged() -> &'static [&'static str] {
+    match rustix::process::getuid().is_root() {
+        true => &["--reuid=postgres", "--regid=postgres", "--init-groups"],
+        false => &[],
+    }
+}
+
+fn free_port() -> u16 {
+    let listener = TcpListener::bind("127.0.0.1:0").expect("a port");
+    listener.local_addr().expect("it is bound").port()
+}
+
+/// Runs a statement at a port of this machine, and returns its output.
+fn ask(port: u16, statement: &str) -> String {
+    let to = format!("host=localhost port={port} user=app dbname=postgres connect_timeout=5");
+    let out = Command::new("psql")
+        .args(["-X", "-At", "-d", &to, "-c", statement])
+        .env("PGPASSWORD", PASSWORD)
+        .output()
+        .expect("psql is installed with PostgreSQL");
+    String::from_utf8_lossy(&out.stdout).trim().to_owned()
+}
+
+/// A PgBouncer that passes the transactions of all its clients to a single session of a server.
+struct Pooler {
+    port: u16,
+    process: Child,
+}
+
+impl Pooler {
+    /// Starts a pooler. Returns `None` if PgBouncer is not installed, but panics if `SCHISM_REQUIRE_POSTGRES` is set.
+    #[expect(clippy::print_stderr, reason = "a test that did not run must say so")]
+    fn start(server: &Server) -> Option<Self> {
+        if !have(&["pgbouncer"]) {
+            assert!(
+                std::env::var_os("SCHISM_REQUIRE_POSTGRES").is_none(),
+                "this test must run here, and cannot: PgBouncer is missing"
+            );
+            eprintln!("\n!!! NOT RUN: PgBouncer is missing. Install Debian's pgbouncer.\n");
+            return None;
+        }
+        let port = free_port();
+        let settings = format!(
+            "[databases]\npostgres = host=127.0.0.1 port={}\n\
+             [pgbouncer]\nlisten_addr = 127.0.0.1\nlisten_port = {port}\nunix_socket_dir =\n\
+             auth_type = trust\nauth_file = users\nserver_tls_sslmode = require\n\
+             pool_mode = transaction\ndefault_pool_size = 1\n",
+            server.port
+        );
+        let home = server.home.path();
+        std::fs::write(home.join("pooler.ini"), settings).expect("written");
+        std::fs::write(home.join("users"), format!("\"app\" \"{PASSWORD}\"\n")).expect("written");
+        let process = Command::new("setpriv")
+            .args(unprivileged())
+            .args(["--pdeathsig", "KILL", "pgbouncer", "pooler.ini"])
+            .current_dir(home)
+            .stderr(Stdio::null())
+            .spawn()
+            .expect("setpriv is there");
+        let pooler = Self { port, process };
+        let serves = || ask(port, "SELECT 1") == "1";
+        assert!(
+            eventually(Duration::from_secs(60), serves),
+            "the pooler never answered a query"
+        );
+        Some(pooler)
+    }
+}
+
+impl Drop for Pooler {
+    fn drop(&mut self) {
+        let _ = self.process.kill();
+        let _ = self.process.wait();
     }
 }
 
@@ -369,5 +430,44 @@ fn an_external_server_is_tested_over_tls_and_left_unchanged() {
     assert_eq!(server.left(), "");
     killed();
     asked(&["--time", "2s"]).says("had left behind");
+    assert_eq!(server.left(), "");
+}
+
+#[test]
+#[ignore = "long"]
+fn a_run_through_a_pooler_leaves_the_sessions_of_other_applications_unchanged() {
+    let Some(server) = Server::start() else {
+        return;
+    };
+    let Some(pooler) = Pooler::start(&server) else {
+        return;
+    };
+    let session = || {
+        let settings = "SELECT current_setting('default_transaction_isolation'), \
+                        current_setting('idle_in_transaction_session_timeout')";
+        ask(pooler.port, settings)
+    };
+    assert_eq!(session(), "read committed|0");
+    let at = format!("127.0.0.1:{}", pooler.port);
+    let login = [
+        "--set",
+        "target.user=app",
+        "--set",
+        "target.database=postgres",
+    ];
+    let lists = [
+        "--at",
+        &at,
+        "--workload",
+        "list-append",
+        "--time",
+        "3s",
+        "--rate",
+        "50/s",
+    ];
+    run(&Shell::new(), &[&lists[..], &login].concat())
+        .code(0)
+        .says("PASS");
+    assert_eq!(session(), "read committed|0");
     assert_eq!(server.left(), "");
 }

@@ -7,7 +7,7 @@ use std::sync::Arc;
 
 use kit::{CallError, Certainty, Key, NO_CONNECTION, Node, Session, Via};
 use mysql_async::{
-    Conn,
+    Conn, FromRowError, Row, Value,
     prelude::{FromRow, Queryable as _},
 };
 use workloads::Workload;
@@ -96,14 +96,21 @@ impl MariadbClient {
         self.connection.as_ref()?.last_insert_id()
     }
 
-    /// Reads rows in one statement, inside or outside of a transaction.
+    /// Reads rows in one statement, inside or outside of a transaction. A row that is not a `T` is corrupt, because the
+    /// clients write only values of the types that they read.
     pub(crate) async fn rows<T: FromRow + Send + 'static>(
         &mut self,
         sql: &str,
     ) -> Result<Vec<T>, CallError> {
         let sql = self.sql(sql);
-        let rows = self.connection()?.query(sql).await;
-        rows.map_err(|e| before_commit(&e))
+        let rows = self.connection()?.query::<Row, _>(&sql).await;
+        let rows = rows.map_err(|e| before_commit(&e))?.into_iter();
+        let rows: Result<_, _> = rows.map(T::from_row_opt).collect();
+        rows.map_err(|FromRowError(row)| {
+            let values = (0..row.len()).filter_map(|column| row.as_ref(column));
+            let values: Vec<String> = values.map(shown).collect();
+            CallError::corrupt(format!("{sql} returned {}", values.join(", ")))
+        })
     }
 
     /// Begins a transaction.
@@ -148,6 +155,23 @@ impl MariadbClient {
             self.connection = None;
         }
     }
+}
+
+/// Returns a value of a row for an error.
+fn shown(value: &Value) -> String {
+    match value {
+        Value::Bytes(text) => quoted(text, 0),
+        other => other.as_sql(false),
+    }
+}
+
+/// Returns at most 200 bytes of a stored text for an error, from around the position `damage`.
+pub(crate) fn quoted(text: &[u8], damage: usize) -> String {
+    let from = damage.min(text.len()).saturating_sub(100);
+    let to = text.len().min(from + 200);
+    let cut = |is_cut| if is_cut { "…" } else { "" };
+    let (before, after) = (cut(from > 0), cut(to < text.len()));
+    format!("\"{before}{}{after}\"", text[from..to].escape_ascii())
 }
 
 /// Returns a key as a number, because the tables only have numeric keys.

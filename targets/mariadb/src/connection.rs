@@ -17,6 +17,29 @@ pub(crate) struct Access {
     login: Login,
 }
 
+/// Variables of a server, or its status, by name.
+#[derive(Debug)]
+pub(crate) struct Variables(pub(crate) BTreeMap<String, String>);
+
+impl Variables {
+    /// Runs a statement such as `SHOW STATUS`.
+    pub(crate) async fn ask(connection: &mut Conn, statement: &str) -> Result<Self, String> {
+        let rows = connection.query::<(String, Option<String>), _>(statement);
+        let rows = rows.await.map_err(|e| words(&e))?.into_iter();
+        Ok(Self(
+            rows.map(|(n, v)| (n, v.unwrap_or_default())).collect(),
+        ))
+    }
+
+    pub(crate) fn get(&self, name: &str) -> Option<&str> {
+        self.0.get(name).map(String::as_str)
+    }
+
+    pub(crate) fn is_on(&self, name: &str) -> bool {
+        matches!(self.get(name), Some("ON" | "1"))
+    }
+}
+
 impl Access {
     pub(crate) fn new(at: Vec<Server>, login: Login) -> Self {
         let servers = at.into_iter().map(|s| (s.node.name.clone(), s)).collect();
@@ -52,23 +75,29 @@ impl Access {
         let isolation = options.isolation.sql();
         let isolation = format!("SET SESSION TRANSACTION ISOLATION LEVEL {isolation}");
         let set = connection.query_drop(isolation).await;
-        set.map_err(|e| words(&e))?;
-        let switch = |on: bool| if on { "ON" } else { "OFF" };
+        set.map_err(|e| self.advise(words(&e)))?;
         // The server may be MySQL, which lacks some of these settings. Send each setting in a separate statement, so that a
         // rejected setting does not affect the rest.
-        let wishes = [
+        let mut wishes = vec![
+            // The clients take a statement outside of a transaction for committed, whatever the server's defaults are.
+            "SET SESSION autocommit = 1".to_owned(),
+            "SET SESSION completion_type = 0".to_owned(),
             // Without this limit, a client that was cut off would keep its locks until the server closes the connection.
             "SET SESSION idle_transaction_timeout = 5".to_owned(),
             "SET SESSION innodb_lock_wait_timeout = 3".to_owned(),
-            format!(
-                "SET SESSION wsrep_sync_wait = {}",
-                u8::from(options.sync_wait) * 15
-            ),
-            format!(
-                "SET SESSION innodb_snapshot_isolation = {}",
-                switch(options.snapshot_isolation)
-            ),
         ];
+        if let Some(on) = options.chosen_sync_wait() {
+            wishes.push(format!(
+                "SET SESSION wsrep_sync_wait = {}",
+                u8::from(on) * 15
+            ));
+        }
+        if let Some(on) = options.chosen_snapshot_isolation() {
+            wishes.push(format!(
+                "SET SESSION innodb_snapshot_isolation = {}",
+                u8::from(on)
+            ));
+        }
         let needed = options.snapshot_isolation.then(|| wishes.len() - 1);
         for (at, wish) in wishes.iter().enumerate() {
             match connection.query_drop(wish).await {
@@ -80,12 +109,14 @@ impl Access {
         Ok(connection)
     }
 
-    /// Appends a hint to a connection error if the likely cause is a missing password or missing TLS.
+    /// Appends a hint to a connection error if the likely cause is a missing password, missing TLS, or a level that TiDB lacks.
     fn advise(&self, why: String) -> String {
         let help = if self.login.password.is_none() && why.contains("Access denied") {
             "; use --set 'target.password=${env:NAME}', or set MYSQL_PWD"
         } else if self.login.tls == Tls::Off && why.contains("insecure transport") {
             "; use --set target.tls=on"
+        } else if why.ends_with("[8048]") {
+            "; use --set target.isolation=repeatable-read"
         } else {
             ""
         };

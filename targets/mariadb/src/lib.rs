@@ -7,18 +7,22 @@
 //! - [`errors`] says, for each error, whether the failed call may have taken effect.
 
 mod bank;
+mod caveats;
 mod client;
 mod connection;
 mod counter;
 pub mod errors;
 mod groups;
+mod health;
 mod options;
 mod others;
 mod product;
 mod queue;
 mod registers;
 mod repair;
+mod replicas;
 mod set;
+mod settings;
 mod snapshot;
 mod system;
 mod transactions;

@@ -3,16 +3,17 @@
 
 use std::sync::Arc;
 
-use kit::{Attachment, Node};
+use kit::{Attachment, Excuse, Node, Replicas};
 use mysql_async::prelude::Queryable as _;
 
-use crate::{connection::Access, errors::words};
+use crate::{connection::Access, errors::words, health, replicas::Copies};
 
 /// The connection settings for servers that schism did not start.
 pub(crate) struct Others {
     pub(crate) access: Arc<Access>,
     /// The database of the run.
     pub(crate) space: String,
+    pub(crate) copies: Copies,
 }
 
 impl Others {
@@ -46,5 +47,17 @@ impl Attachment for Others {
 
     fn made(&self) -> String {
         format!("the database {}", self.space)
+    }
+
+    fn replicas(&self) -> Option<&dyn Replicas> {
+        self.copies.several()
+    }
+
+    fn excuses(&self) -> Vec<Excuse> {
+        health::excuses()
+    }
+
+    fn leads(&self) -> Vec<String> {
+        health::leads()
     }
 }

@@ -10,13 +10,21 @@ use workloads::{
 };
 
 use crate::{
-    Isolation, Mariadb, Options, Writes, client::Clients, connection::Access, options::Flush,
+    Isolation, Mariadb, Options, Writes, caveats,
+    client::Clients,
+    connection::Access,
+    options::Flush,
     others::Others,
+    replicas::Copies,
+    settings::{Settings, Tidb},
 };
 
 /// The time within which a client must connect. It is longer than the default, because many clients connect at once when a run
 /// begins.
 const CONNECTED: Duration = Duration::from_secs(5);
+
+/// The database of a run on servers that schism has started.
+pub(crate) const SPACE: &str = "schism";
 
 /// The target for MariaDB.
 #[derive(Debug)]
@@ -38,7 +46,7 @@ impl kit::Product for Product {
         ),
         (
             "snapshot_isolation",
-            "innodb_snapshot_isolation: repeatable-read refuses to change rows that another transaction has changed since the snapshot",
+            "innodb_snapshot_isolation: repeatable-read refuses to change rows that another transaction has changed since the snapshot; if not set, off, or with --at as the server has it",
         ),
         (
             "flush",
@@ -46,23 +54,23 @@ impl kit::Product for Product {
         ),
         (
             "sync_wait",
-            "wsrep_sync_wait: a cluster node answers only after it has applied the commits of the other nodes",
+            "wsrep_sync_wait: a cluster node answers only after it has applied the commits of the other nodes; if not set, off, or with --at as the server has it",
         ),
     ];
 
     const ATTACHES: bool = true;
 
     fn service(options: Options, nodes: Vec<Node>) -> Result<Service, String> {
-        let cluster = nodes.len() > 1;
+        // The promise must be known before a server runs, so it cannot depend on the defaults of the server's version.
+        let options = Options {
+            no_snapshot_isolation: !options.snapshot_isolation,
+            no_sync_wait: !options.sync_wait,
+            ..options
+        };
+        let settings = Settings::of(&options, nodes.len());
         let mariadb = Mariadb::new(nodes, &options);
         let access = Arc::clone(&mariadb.access);
-        let service = serving(mariadb, access, &options, "schism", cluster);
-        Ok(match options.flush {
-            Flush::Commit => service,
-            Flush::Second | Flush::Lazy => service.with_caveat(
-                "commits reach the disk after they are acknowledged: those of the last second may be lost, as MariaDB documents",
-            ),
-        })
+        Ok(serving(mariadb, access, &options, SPACE, &settings))
     }
 
     fn attached(options: Options, servers: Servers) -> Result<Service, String> {
@@ -79,14 +87,27 @@ impl kit::Product for Product {
                 .or_else(|| said("MYSQL_PWD").map(Password::new)),
             tls: servers.login.tls,
         };
-        let cluster = servers.at.len() > 1;
         let access = Arc::new(Access::new(servers.at.clone(), login));
+        let nodes: Vec<Node> = servers.at.iter().map(|at| at.node.clone()).collect();
+        let settings = Settings::read(&access, &nodes, &options);
+        let lacking = [Isolation::Serializable, Isolation::ReadUncommitted];
+        if settings.tidb.is_some() && lacking.contains(&options.isolation) {
+            return Err(format!(
+                "isolation: TiDB does not have the level {}; use --set target.isolation=repeatable-read",
+                options.isolation.word()
+            ));
+        }
         let others = Others {
+            copies: Copies {
+                access: Arc::clone(&access),
+                nodes,
+                space: servers.space.clone(),
+            },
             access: Arc::clone(&access),
             space: servers.space.clone(),
         };
         let others = Attached::new(servers.at, others);
-        Ok(serving(others, access, &options, &servers.space, cluster))
+        Ok(serving(others, access, &options, &servers.space, &settings))
     }
 
     fn variant(options: &Options) -> Option<String> {
@@ -111,24 +132,28 @@ impl kit::Product for Product {
 }
 
 /// Returns the guarantee for transactions, under the name that the checkers use. The guarantee is usually the configured isolation
-/// level, but a cluster guarantees at most snapshot isolation.
-fn promise(options: &Options, cluster: bool) -> &'static str {
-    match options.isolation {
-        Isolation::Serializable if cluster => "snapshot-isolation",
-        Isolation::RepeatableRead if cluster || options.snapshot_isolation => "snapshot-isolation",
+/// level, but a cluster guarantees at most snapshot isolation, and TiDB's repeatable read is not the checkers' level of that name.
+fn promise(isolation: Isolation, settings: &Settings) -> &'static str {
+    let refuses = settings.snapshot_isolation == Some(true);
+    match isolation {
+        // TiDB's documentation, "Transaction Restraints" and "Pessimistic Transaction Mode".
+        Isolation::RepeatableRead if settings.tidb == Some(Tidb::Changes) => "read-committed",
+        Isolation::RepeatableRead if settings.tidb == Some(Tidb::Refuses) => "snapshot-isolation",
+        Isolation::Serializable if settings.cluster => "snapshot-isolation",
+        Isolation::RepeatableRead if settings.cluster || refuses => "snapshot-isolation",
         // The checkers and the `isolation` option use the same names for the isolation levels.
         isolation => isolation.word(),
     }
 }
 
-/// Returns the workloads that the system serves, and the guarantee that it gives for each with these settings. The isolation
-/// level matters only for calls with several statements, because a single statement is atomic at every level.
+/// Returns the workloads that the system serves, and the guarantee that it gives for each with these settings. A single
+/// statement reads from one snapshot at every level but read uncommitted.
 fn serving(
     system: impl System + 'static,
     access: Arc<Access>,
     options: &Options,
     space: &str,
-    cluster: bool,
+    settings: &Settings,
 ) -> Service {
     let clients = Clients {
         access,
@@ -141,7 +166,7 @@ fn serving(
             move |node| clients.clone().open::<$workload>(node)
         }};
     }
-    let level = promise(options, cluster);
+    let level = promise(options.isolation, settings);
     let service = Service::new(system)
         .connecting_within(CONNECTED)
         .serves::<Registers, _, _>(opens!(Registers))
@@ -162,13 +187,61 @@ fn serving(
             "serializable" => "serializable",
             _ => "read-committed",
         });
-    if cluster && !options.sync_wait {
-        return service
-            .promising::<Registers>("monotonic-writes")
-            .promising::<Sets>("eventual")
-            .promising::<Counters>("eventual")
-            .with_caveat("nodes may answer before they have applied all commits, as Galera documents; to prevent this, use \
-                          --set target.sync_wait=true");
+    let lags = settings.cluster && !settings.reads_wait;
+    let torn = options.isolation == Isolation::ReadUncommitted;
+    let sets = if lags || torn {
+        "eventual"
+    } else {
+        "linearizable"
+    };
+    let mut service = service.promising::<Sets>(sets);
+    if lags {
+        service = service.promising::<Counters>("eventual");
     }
-    service.promising::<Sets>("linearizable")
+    // A compare-and-set is an update, and it reads.
+    if lags || settings.cluster && !settings.updates_wait {
+        service = service.promising::<Registers>("monotonic-writes");
+    }
+    let known = caveats::all(options, settings).into_iter();
+    known.fold(service, Service::explaining)
+}
+
+#[cfg(test)]
+mod tests {
+    use kit::Product as _;
+    use workloads::Workload as _;
+
+    use super::*;
+
+    #[test]
+    fn repeatable_read_promises_what_the_settings_make_of_it() {
+        let level = |snapshot_isolation, tidb| {
+            let settings = Settings {
+                snapshot_isolation: Some(snapshot_isolation),
+                tidb,
+                ..Settings::of(&Options::default(), 1)
+            };
+            promise(Isolation::RepeatableRead, &settings)
+        };
+        assert_eq!(level(false, None), "repeatable-read");
+        assert_eq!(level(true, None), "snapshot-isolation");
+        assert_eq!(level(false, Some(Tidb::Refuses)), "snapshot-isolation");
+        assert_eq!(level(false, Some(Tidb::Changes)), "read-committed");
+    }
+
+    #[test]
+    fn a_single_statement_is_not_atomic_at_read_uncommitted() {
+        let at = |isolation| {
+            let options = Options {
+                isolation,
+                ..Options::default()
+            };
+            let service = Product::service(options, vec![Node::new("n1", "10.77.0.1")]).unwrap();
+            let mut explained = service.explanations().iter().flat_map(|c| &c.explains);
+            let wrong_total = explained.any(|code| code == "wrong-total");
+            (service.promise(Sets::NAME), wrong_total)
+        };
+        assert_eq!(at(Isolation::ReadUncommitted), (Some("eventual"), true));
+        assert_eq!(at(Isolation::ReadCommitted), (Some("linearizable"), false));
+    }
 }

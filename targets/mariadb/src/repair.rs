@@ -8,7 +8,10 @@ use std::time::{Duration, Instant};
 use kit::Node;
 use mysql_async::prelude::Queryable as _;
 
-use crate::{connection::Access, errors::words};
+use crate::{
+    connection::{Access, Variables},
+    errors::words,
+};
 
 /// The time to wait before telling a node to continue, and before restarting individual nodes. Nodes normally find each other
 /// within eight seconds.
@@ -54,8 +57,7 @@ impl Patient {
         let ask = async |node: &Node| {
             let mut connection = access.connect(node).await?;
             let status = "SHOW STATUS WHERE variable_name IN ('wsrep_cluster_status', 'wsrep_last_committed')";
-            let status: Vec<(String, String)> =
-                connection.query(status).await.map_err(|e| words(&e))?;
+            let status = Variables::ask(&mut connection, status).await?;
             state(&status).ok_or_else(|| "it does not know its state".to_owned())
         };
         let Some((repair, after)) = repair(kit::ask_all(nodes, ANSWER, ask)) else {
@@ -109,11 +111,12 @@ fn repair<E>(answers: Vec<(Node, Result<State, E>)>) -> Option<(Repair, Duration
 }
 
 /// Returns the state of a node from its status variables.
-fn state(status: &[(String, String)]) -> Option<State> {
-    let says = |name: &str| status.iter().find(|(n, _)| n == name).map(|(_, v)| &**v);
-    match says("wsrep_cluster_status")? {
+fn state(status: &Variables) -> Option<State> {
+    match status.get("wsrep_cluster_status")? {
         "Primary" => Some(State::Continues),
-        "non-Primary" => Some(State::Waits(says("wsrep_last_committed")?.parse().ok()?)),
+        "non-Primary" => Some(State::Waits(
+            status.get("wsrep_last_committed")?.parse().ok()?,
+        )),
         _ => Some(State::Left),
     }
 }
@@ -164,11 +167,11 @@ mod tests {
                 ("wsrep_cluster_status", told),
                 ("wsrep_last_committed", "7"),
             ];
-            state(&said.map(|(name, value)| (name.to_owned(), value.to_owned())))
+            state(&Variables(said.map(|(n, v)| (n.into(), v.into())).into()))
         };
         assert_eq!(told("non-Primary"), Some(Waits(7)));
         assert_eq!(told("Primary"), Some(Continues));
         assert_eq!(told("Disconnected"), Some(Left));
-        assert_eq!(state(&[]), None);
+        assert_eq!(state(&Variables([].into())), None);
     }
 }

@@ -1,19 +1,20 @@
 //! Runs MariaDB on its nodes: one server, or a Galera cluster that the first node creates.
 
-use std::{sync::Arc, time::Duration};
+use std::{cell::RefCell, sync::Arc, time::Duration};
 
 use control::{
-    Cluster, Command, Daemon, Daemons, DataFiles, Error, Node, Password, Processes, RemoteExt,
-    System,
+    Cluster, Command, Daemon, Daemons, DataFiles, Error, Excuse, Node, Password, Processes,
+    RemoteExt, Replicas, System,
 };
 use kit::{Login, Server, Tls};
-use mysql_async::prelude::Queryable as _;
 
 use crate::{
     Options,
-    connection::Access,
-    errors::words,
+    connection::{Access, Variables},
+    health::{self, NO_LAST_COMMIT},
+    product::SPACE,
     repair::{Patient, Repair, tell_to_continue},
+    replicas::Copies,
 };
 
 /// The port at which servers serve clients.
@@ -96,6 +97,7 @@ pub struct Mariadb {
     flush: &'static str,
     password: Password,
     pub(crate) access: Arc<Access>,
+    copies: Copies,
 }
 
 impl Mariadb {
@@ -111,8 +113,14 @@ impl Mariadb {
             node: node.clone(),
             port: PORT,
         });
+        let access = Arc::new(Access::new(at.collect(), login));
         Self {
-            access: Arc::new(Access::new(at.collect(), login)),
+            copies: Copies {
+                access: Arc::clone(&access),
+                nodes: nodes.clone(),
+                space: SPACE.to_owned(),
+            },
+            access,
             flush: options.flush.number(),
             nodes,
             password,
@@ -138,7 +146,10 @@ impl Mariadb {
             if !self.is_cluster() {
                 return Ok(());
             }
-            let healthy = || self.healthy(nodes);
+            let healthy = || {
+                self.healthy(nodes)
+                    .map_err(|(node, why)| format!("{node}: {why}"))
+            };
             let runs = || kit::all_run(cluster, self, nodes);
             match kit::await_healthy("MariaDB", node, LOG, JOINED, healthy, runs) {
                 Err(_) if tries < TRIES => {}
@@ -174,7 +185,7 @@ impl Mariadb {
             return Err(Error::Io {
                 node: self.nodes[0].name.clone(),
                 what: "the cluster cannot be restarted".to_owned(),
-                reason: "no node knows its last commit".to_owned(),
+                reason: NO_LAST_COMMIT.to_owned(),
             });
         }
         let mut nodes: Vec<(i64, &Node)> = last.into_iter().zip(&self.nodes).collect();
@@ -216,30 +227,20 @@ impl Mariadb {
         .map(str::to_owned)
     }
 
-    /// Checks whether these nodes answer queries and, in a cluster, whether all of them have joined it.
-    fn healthy(&self, nodes: &[Node]) -> Result<(), String> {
+    /// Checks whether these nodes answer queries and, in a cluster, whether all of them have joined it. An error has the node at
+    /// fault, and the reason.
+    fn healthy(&self, nodes: &[Node]) -> Result<(), (Node, String)> {
         let ask = async |node: &Node| {
             let mut connection = self.access.connect(node).await?;
             let status = "SHOW STATUS WHERE variable_name IN ('wsrep_cluster_size', 'wsrep_local_state_comment')";
-            let status: Vec<(String, String)> =
-                connection.query(status).await.map_err(|e| words(&e))?;
-            let says = |name: &str| status.iter().find(|(n, _)| n == name).map(|(_, v)| &**v);
-            let size = nodes.len().to_string();
-            match (
-                says("wsrep_cluster_size"),
-                says("wsrep_local_state_comment"),
-            ) {
-                _ if !self.is_cluster() => Ok(()),
-                (Some(met), Some("Synced")) if met == size => Ok(()),
-                (met, state) => Err(format!(
-                    "{} of {size} nodes have joined the cluster, and this node is {}",
-                    met.unwrap_or("none"),
-                    state.unwrap_or("not in a cluster")
-                )),
-            }
+            Variables::ask(&mut connection, status).await
         };
-        let mut answers = kit::ask_all(nodes, Duration::from_secs(2), ask).into_iter();
-        answers.try_for_each(|(node, answer)| answer.map_err(|why| format!("{node}: {why}")))
+        let answers = kit::ask_all(nodes, Duration::from_secs(2), ask);
+        if self.is_cluster() {
+            return health::whole(&answers);
+        }
+        let mut answers = answers.into_iter();
+        answers.try_for_each(|(node, answer)| answer.map(drop).map_err(|why| (node, why)))
     }
 }
 
@@ -274,7 +275,7 @@ impl System for Mariadb {
         kit::clear(cluster, self, &self.nodes)?;
         // `FLUSH PRIVILEGES` is needed because this SQL runs with `--bootstrap`, where the server does not load the privileges.
         let user = format!(
-            "FLUSH PRIVILEGES;\nCREATE DATABASE schism;\nCREATE USER {USER}@'%' IDENTIFIED BY '{}';\nGRANT ALL ON *.* TO {USER}@'%';\n",
+            "FLUSH PRIVILEGES;\nCREATE DATABASE {SPACE};\nCREATE USER {USER}@'%' IDENTIFIED BY '{}';\nGRANT ALL ON *.* TO {USER}@'%';\n",
             self.password.reveal()
         );
         cluster.on_all(&self.nodes, |_, remote| {
@@ -292,22 +293,47 @@ impl System for Mariadb {
 
     fn await_healthy(&self, cluster: &Cluster, within: Duration) -> Result<(), Error> {
         if !self.is_cluster() {
-            let healthy = || self.healthy(&self.nodes);
+            let healthy = || self.healthy(&self.nodes).map_err(|(_, why)| why);
             let runs = || kit::all_run(cluster, self, &self.nodes);
             return kit::await_healthy("MariaDB", &self.nodes[0], LOG, within, healthy, runs);
         }
         let mut patient = Patient::default();
+        let blamed = RefCell::new(None);
+        // The reason why the last repair failed, if it did.
+        let mut unrepaired = String::new();
         let healthy = || {
-            let healthy = self.healthy(&self.nodes);
-            if healthy.is_err()
-                && let Some(repair) = patient.look(&self.access, &self.nodes)
-            {
-                self.repair(cluster, repair).map_err(|e| e.to_string())?;
+            let Err((node, why)) = self.healthy(&self.nodes) else {
+                return Ok(());
+            };
+            blamed.replace(Some(node.name));
+            if let Some(repair) = patient.look(&self.access, &self.nodes) {
+                let failed = self.repair(cluster, repair).err();
+                unrepaired = failed.map(|e| format!("; {e}")).unwrap_or_default();
             }
-            healthy
+            Err(format!("{why}{unrepaired}"))
         };
-        let runs = || self.revive(cluster);
-        kit::await_healthy("MariaDB", &self.nodes[0], LOG, within, healthy, runs)
+        // An error of `revive` names its node already.
+        let runs = || self.revive(cluster).inspect_err(|_| drop(blamed.take()));
+        let waited = kit::await_healthy("MariaDB", &self.nodes[0], LOG, within, healthy, runs);
+        waited.map_err(|error| match (error, blamed.take()) {
+            (Error::Io { what, reason, .. }, Some(node)) => Error::Io { node, what, reason },
+            (error, _) => error,
+        })
+    }
+
+    fn replicas(&self) -> Option<&dyn Replicas> {
+        self.copies.several()
+    }
+
+    fn excuses(&self) -> Vec<Excuse> {
+        match self.is_cluster() {
+            true => health::excuses(),
+            false => Vec::new(),
+        }
+    }
+
+    fn leads(&self) -> Vec<String> {
+        health::leads()
     }
 }
 

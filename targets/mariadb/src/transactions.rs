@@ -5,7 +5,10 @@ use history::{Seen, TxnOp, TxnReturn, TxnStep};
 use kit::{CallError, Transactions};
 use workloads::{ListAppend, Workload as _};
 
-use crate::{MariadbClient, Writes, client::id};
+use crate::{
+    MariadbClient, Writes,
+    client::{id, quoted},
+};
 
 /// The result of a read.
 enum Read {
@@ -44,7 +47,7 @@ impl MariadbClient {
             let id = id(&step.key)?;
             match step.op {
                 TxnOp::Read if has_lists => reads.push(match self.list(id).await? {
-                    Some(text) => Read::List(elements(&text)?),
+                    Some(text) => Read::List(elements(id, &text)?),
                     None => Read::Nothing,
                 }),
                 TxnOp::Read => {
@@ -79,7 +82,7 @@ impl MariadbClient {
             Writes::ReadThenUpdate => match self.list(id).await? {
                 Some(text) => {
                     // The text is inserted into an SQL statement, so check that it contains only numbers.
-                    elements(&text)?;
+                    elements(id, &text)?;
                     format!("UPDATE ~.lists SET val = '{text},{value}' WHERE id = {id}")
                 }
                 None => insert,
@@ -89,10 +92,29 @@ impl MariadbClient {
     }
 }
 
-fn elements(text: &str) -> Result<Vec<i64>, CallError> {
-    let elements = text.split(',').map(|element| element.parse());
-    elements.collect::<Result<_, _>>().map_err(|_| {
-        let why = format!("a list holds {text:?}, which nobody wrote");
-        CallError::unsent("bad-list", why)
-    })
+/// Returns the elements of the list `id`, which is stored as `text`.
+fn elements(id: i64, text: &str) -> Result<Vec<i64>, CallError> {
+    let (mut list, mut at) = (Vec::new(), 0);
+    for element in text.split(',') {
+        let corrupt =
+            |_| CallError::corrupt(format!("list {id} holds {}", quoted(text.as_bytes(), at)));
+        list.push(element.parse().map_err(corrupt)?);
+        at += element.len() + 1;
+    }
+    Ok(list)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_list_that_no_client_wrote_is_corrupt_and_its_damage_is_quoted() {
+        assert_eq!(elements(1, "1,-2"), Ok(vec![1, -2]));
+        let corrupt = CallError::corrupt(r#"list 1 holds "1,4x2""#);
+        assert_eq!(elements(1, "1,4x2"), Err(corrupt));
+        let long = format!("{0}4x2,{0}1", "12345,".repeat(200));
+        let text = elements(1, &long).unwrap_err().text;
+        assert!(text.contains("4x2") && text.len() < 250, "{text}");
+    }
 }

@@ -1,0 +1,96 @@
+//! Tells a healthy MariaDB cluster from a broken one: names the node at fault, and lists the failures that are part of Galera's
+//! design.
+
+use control::{Excuse, Excused, Node};
+
+use crate::connection::Variables;
+
+/// The reason why a cluster cannot be repaired after all its nodes have ended.
+pub(crate) const NO_LAST_COMMIT: &str = "no node knows its last commit";
+
+/// Checks the status of these nodes, which should form a cluster. An error has the node at fault, and the reason.
+pub(crate) fn whole(answers: &[(Node, Result<Variables, String>)]) -> Result<(), (Node, String)> {
+    let size = answers.len();
+    let fault = |(node, answer): &(Node, Result<Variables, String>)| {
+        let (rank, why) = match answer {
+            Err(why) => (0, why.clone()),
+            Ok(status) => {
+                let met = status.get("wsrep_cluster_size").unwrap_or("none");
+                let state = status.get("wsrep_local_state_comment");
+                let rank = match state {
+                    Some("Synced") if met == size.to_string() => return None,
+                    // Such a node only waits for another one.
+                    Some("Synced" | "Donor/Desynced") => 2,
+                    _ => 1,
+                };
+                let state = state.unwrap_or("not in a cluster");
+                let why = format!(
+                    "{met} of {size} nodes have joined the cluster, and this node is {state}"
+                );
+                (rank, why)
+            }
+        };
+        Some((rank, node.clone(), why))
+    };
+    let worst = answers.iter().filter_map(fault).min_by_key(|f| f.0);
+    worst.map_or(Ok(()), |(_, node, why)| Err((node, why)))
+}
+
+/// Returns the cases in which a node of a cluster ends on purpose, or in which the cluster needs a backup.
+pub(crate) fn excuses() -> Vec<Excuse> {
+    let exit = |why, says| Excuse::new(Excused::Exit, why).saying(says);
+    let unfinished = "a node cannot know its last commit if it was killed while it copied data or changed a table";
+    vec![
+        exit(
+            "a Galera node that starts ends again if it does not find a majority within 30 seconds",
+            "failed to reach primary view|Failed to open channel|wsrep::connect\\(.*\\) failed",
+        ),
+        exit(
+            "a Galera node ends if it loses the node from which it copies data",
+            "(Will never receive|Failed to receive) state\\. Need to abort|State transfer cannot be completed|Receiving IST failed, node restart required|State transfer request failed unrecoverably",
+        ),
+        Excuse::new(Excused::Outage, unfinished)
+            .after(kit::caveat::CRASHES)
+            .saying(NO_LAST_COMMIT),
+    ]
+}
+
+/// Returns the patterns of log lines that report a crash, damaged data, or nodes whose data differs.
+pub(crate) fn leads() -> Vec<String> {
+    let patterns = [
+        r"\[ERROR\] .* got signal [0-9]+",
+        "InnoDB: Assertion failure",
+        "InnoDB: Database page corruption",
+        "Inconsistency detected|Inconsistent by consensus|is inconsistent with group",
+        r"Could not execute \w+_rows\w* event",
+    ];
+    patterns.map(str::to_owned).into()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn is(state: &str, size: &str) -> Result<Variables, String> {
+        let status = [
+            ("wsrep_local_state_comment", state),
+            ("wsrep_cluster_size", size),
+        ];
+        Ok(Variables(status.map(|(n, v)| (n.into(), v.into())).into()))
+    }
+
+    #[test]
+    fn the_node_at_fault_is_named_and_not_those_that_miss_it() {
+        let blamed = |answers: [Result<Variables, String>; 3]| {
+            let nodes = (1..).map(|n| Node::new(format!("n{n}"), "10.77.0.1"));
+            let answers: Vec<_> = nodes.zip(answers).collect();
+            whole(&answers).err().map(|(node, _)| node.name)
+        };
+        let synced = |size| is("Synced", size);
+        assert_eq!(blamed([synced("3"), synced("3"), synced("3")]), None);
+        let silent = [synced("2"), synced("2"), Err("refused".to_owned())];
+        assert_eq!(blamed(silent).as_deref(), Some("n3"));
+        let left = [synced("2"), is("Inconsistent", "0"), synced("2")];
+        assert_eq!(blamed(left).as_deref(), Some("n2"));
+    }
+}

@@ -1,0 +1,11 @@
+weight: light
+nodes: 2
+run: [postgres, --workload, list-append]
+needs: [psql, /usr/lib/postgresql]
+garbage: |
+  psql -X -h /var/lib/schism-postgres -U postgres -c "UPDATE schism.lists SET val = '4x2'"
+# The postmaster survives the end of one of its children, and starts them all again.
+abort: |
+  read -r postmaster _ </run/schism-postgres.pid
+  read -r child _ <"/proc/$postmaster/task/$postmaster/children"
+  kill -ABRT "$child"
