@@ -5,7 +5,9 @@ use std::{sync::Arc, time::Duration};
 use kit::{Node, Server};
 use serde_json::{Value, json};
 
-use crate::{CLIENT_PORT, errors::GatewayError, gateway::Gateway, system::leads_in_term};
+use crate::{
+    CLIENT_PORT, errors::GatewayError, gateway::Gateway, system::leads_in_term, watch::Watching,
+};
 
 /// The information that clients need to reach the members. All clients share it.
 #[derive(Debug, Clone)]
@@ -14,6 +16,8 @@ pub(crate) struct Access {
     servers: Arc<[Server]>,
     /// The prefix of the keys of all workloads.
     pub(crate) space: Arc<str>,
+    /// The settings of the watches.
+    pub(crate) watching: Watching,
 }
 
 impl Default for Access {
@@ -28,6 +32,7 @@ impl Access {
         Self {
             servers: servers.into(),
             space: space.into(),
+            watching: Watching::default(),
         }
     }
 

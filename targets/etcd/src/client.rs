@@ -45,6 +45,8 @@ pub struct EtcdClient {
     pub(crate) node: String,
     /// The prefix of all keys that the client uses.
     space: String,
+    /// The name of the workload.
+    pub(crate) workload: &'static str,
     pub(crate) serializable: bool,
     pub(crate) revision: Option<i64>,
     /// The locks that the client acquired.
@@ -83,11 +85,12 @@ impl EtcdClient {
                 Registers::NAME => access.space.to_string(),
                 name => format!("{}-{name}", access.space),
             },
+            workload: W::NAME,
             serializable,
             revision: None,
             leases: Leases::new(),
             candidate: None,
-            watcher: Watcher::default(),
+            watcher: Watcher::new(access.watching),
             node: node.name,
         }))
     }

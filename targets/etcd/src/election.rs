@@ -7,6 +7,7 @@ use kit::{Election, Key};
 use crate::{
     client::EtcdClient,
     errors::EtcdError,
+    lease::check_holder,
     requests::{get_oldest, is_absent, put_leased},
 };
 
@@ -27,6 +28,7 @@ impl Election for EtcdClient {
         let stand = [put_leased(&path, &name, &lease), leader.clone()];
         let decided = self.decide(&[is_absent(&path)], &stand, &[leader]).await?;
         let oldest = decided.reads.into_iter().flatten().next();
+        oldest.iter().try_for_each(check_holder)?;
         Ok(match oldest {
             Some(oldest) => ElectionReturn {
                 term: oldest.created,
@@ -51,7 +53,7 @@ impl EtcdClient {
             return Ok(candidate);
         }
         let lease = self.grant().await?;
-        let name = format!("{}/{lease}", self.node);
+        let name = self.holder(&lease);
         Ok(self.candidate.insert(Candidate { lease, name }).clone())
     }
 }

@@ -6,7 +6,7 @@
 //! of etcd 3.4, under `etcdserver/`.
 
 use Certainty::{DidNotHappen, MayHaveHappened};
-use kit::{Certainty, NO_CONNECTION};
+use kit::{CORRUPT_VALUE, Certainty, NO_CONNECTION};
 
 /// An error of a request.
 #[derive(Debug, thiserror::Error)]
@@ -33,6 +33,9 @@ pub enum GatewayError {
         /// The beginning of the answer's body.
         body: String,
     },
+    /// etcd returned a stored value that no client could have written. The text names the key and quotes the value.
+    #[error("{0}")]
+    Corrupt(String),
 }
 
 /// An error of a call. A call may need several requests.
@@ -47,7 +50,8 @@ pub enum EtcdError {
     /// Another client changed a key between the read and the change, so etcd did nothing.
     #[error("another client changed a key in the meantime")]
     Conflict,
-    /// The changes before this revision were compacted before the watcher saw them.
+    /// The changes before this revision were compacted before the watcher saw them. schism's own client does not return
+    /// this error: it reports a compaction in the answer to a poll.
     #[error("changes before revision {0} were compacted")]
     Compacted(i64),
 }
@@ -97,6 +101,7 @@ impl GatewayError {
             // This includes an answer with HTTP 202. It says that the request was accepted, but not that it was carried out (RFC
             // 9110, section 15.3.3).
             Self::Strange { .. } => (MayHaveHappened, "strange-answer"),
+            Self::Corrupt(_) => (MayHaveHappened, CORRUPT_VALUE),
             Self::Refused { message, .. } => judge(message),
         }
     }
@@ -104,6 +109,12 @@ impl GatewayError {
     /// Returns whether the error says that a lease has ended.
     pub(crate) fn is_lease_not_found(&self) -> bool {
         matches!(self, Self::Refused { message, .. } if message == LEASE_NOT_FOUND)
+    }
+
+    /// Creates an error for a stored value that no client could have written.
+    pub(crate) fn corrupt(key: &[u8], value: &[u8]) -> Self {
+        let shown = |bytes: &[u8]| bytes[..bytes.len().min(200)].escape_ascii().to_string();
+        Self::Corrupt(format!("key {} holds \"{}\"", shown(key), shown(value)))
     }
 
     /// Creates an error for a complete answer that makes no sense.

@@ -6,27 +6,21 @@ use std::time::Duration;
 
 use serde::Deserialize;
 use serde_json::Value;
+use tokio::{net::TcpStream, time::timeout};
 
-pub use crate::errors::GatewayError;
 use crate::requests;
+pub use crate::{errors::GatewayError, stream::Messages};
 
 /// The time limit for opening a connection. A node that is cut off does not even refuse connections, so without this limit a
 /// client would wait a long time.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// A connection to one etcd member. Each client has its own connection.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub struct Gateway {
     http: reqwest::Client,
-    base: String,
-}
-
-/// An answer that arrives as a stream of messages.
-#[derive(Debug)]
-pub struct Messages {
-    response: reqwest::Response,
-    /// The bytes that have arrived, but have not yet been returned as a message.
-    rest: Vec<u8>,
+    /// The address and the port of the member.
+    host: String,
 }
 
 #[derive(Deserialize)]
@@ -48,7 +42,7 @@ impl Gateway {
             .map_err(|e| GatewayError::Connect(kit::causes(&e)))?;
         Ok(Self {
             http,
-            base: format!("http://{address}:{port}/v3/"),
+            host: format!("{address}:{port}"),
         })
     }
 
@@ -60,28 +54,25 @@ impl Gateway {
         answer(status, &text)
     }
 
-    /// Sends several messages in one request. Returns the response stream, on which the member may send messages at any time.
+    /// Begins a request with these messages. Returns the response stream, on which the member may send messages at any time.
     pub async fn open(&self, path: &str, messages: &[Value]) -> Result<Messages, GatewayError> {
-        let body = messages.iter().map(Value::to_string).collect();
-        let response = self.send(path, body).await?;
-        let status = response.status().as_u16();
-        if status == 200 {
-            return Ok(Messages {
-                response,
-                rest: Vec::new(),
-            });
+        let connection = timeout(CONNECT_TIMEOUT, TcpStream::connect(&self.host)).await;
+        let connection = connection
+            .map_err(std::io::Error::from)
+            .and_then(|made| made);
+        let connection = connection.and_then(|made| made.set_nodelay(true).map(|()| made));
+        let connection = connection.map_err(|e| GatewayError::Connect(e.to_string()))?;
+        let mut stream = Messages::begin(connection, &self.host, path);
+        for message in messages {
+            stream.say(message);
         }
-        let text = response.text().await.map_err(lost)?;
-        Err(match answer(status, &text) {
-            Err(error) => error,
-            Ok(answer) => GatewayError::strange(&answer),
-        })
+        Ok(stream)
     }
 
     async fn send(&self, path: &str, body: String) -> Result<reqwest::Response, GatewayError> {
         let request = self
             .http
-            .post(format!("{}{path}", self.base))
+            .post(format!("http://{}/v3/{path}", self.host))
             .header("content-type", "application/json")
             .body(body);
         request.send().await.map_err(|e| match e.is_connect() {
@@ -91,35 +82,12 @@ impl Gateway {
     }
 }
 
-impl Messages {
-    /// Waits for the next message. The caller may cancel the wait by dropping the future, without losing a message.
-    pub async fn next(&mut self) -> Result<Value, GatewayError> {
-        let line = loop {
-            if let Some(end) = self.rest.iter().position(|byte| *byte == b'\n') {
-                let line: Vec<u8> = self.rest.drain(..=end).collect();
-                if !line.trim_ascii().is_empty() {
-                    break line;
-                }
-                continue;
-            }
-            match self.response.chunk().await.map_err(lost)? {
-                Some(more) => self.rest.extend_from_slice(&more),
-                // An error is the last message, and no newline follows it.
-                None if !self.rest.is_empty() => break std::mem::take(&mut self.rest),
-                None => return Err(GatewayError::Lost("the response stream ended".to_owned())),
-            }
-        };
-        serde_json::from_slice(&line)
-            .map_err(|_| GatewayError::strange(&String::from_utf8_lossy(&line)))
-    }
-}
-
 fn lost(error: reqwest::Error) -> GatewayError {
     GatewayError::Lost(kit::causes(&error))
 }
 
 /// Returns the answer in an HTTP response, or the error that the response reports.
-fn answer(status: u16, text: &str) -> Result<Value, GatewayError> {
+pub(crate) fn answer(status: u16, text: &str) -> Result<Value, GatewayError> {
     let strange = || GatewayError::Strange {
         status,
         body: text.chars().take(200).collect(),

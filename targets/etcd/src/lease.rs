@@ -5,13 +5,31 @@ use std::time::Duration;
 
 use serde_json::json;
 
-use crate::{client::EtcdClient, errors::GatewayError, requests::number};
+use crate::{
+    client::EtcdClient,
+    errors::GatewayError,
+    requests::{Entry, integer, number},
+};
 
 /// The lifetime of a lease that is not renewed. etcd counts lifetimes in whole seconds. The shortest lifetime that etcd grants
 /// is 1.5 times its election timeout.
 pub const LEASE: Duration = Duration::from_secs(2);
 
+/// Checks that a key with a lease has a value that [`EtcdClient::holder`] could have returned.
+pub(crate) fn check_holder(entry: &Entry) -> Result<(), GatewayError> {
+    let lease = entry
+        .value
+        .rsplit_once('/')
+        .and_then(|(_, lease)| integer(lease));
+    lease.map(drop).ok_or_else(|| entry.corrupt())
+}
+
 impl EtcdClient {
+    /// Returns the name of this client as the holder of a lease.
+    pub(crate) fn holder(&self, lease: &str) -> String {
+        format!("{}/{lease}", self.node)
+    }
+
     /// Creates a lease and returns its ID.
     pub(crate) async fn grant(&mut self) -> Result<String, GatewayError> {
         let asked = json!({ "TTL": LEASE.as_secs().to_string() });

@@ -9,6 +9,7 @@
 mod access;
 mod administration;
 pub mod client;
+mod compaction;
 mod election;
 pub mod errors;
 pub mod gateway;
@@ -18,8 +19,10 @@ mod membership;
 mod others;
 mod product;
 mod registers;
+mod replicas;
 mod requests;
 mod set;
+mod stream;
 mod system;
 mod transactions;
 mod watch;

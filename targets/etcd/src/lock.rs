@@ -14,6 +14,7 @@ use tokio::time::timeout;
 use crate::{
     client::EtcdClient,
     errors::{EtcdError, GatewayError},
+    lease::check_holder,
     requests::{get, is_absent, is_unchanged, put, put_leased},
 };
 
@@ -27,11 +28,15 @@ impl Lock for EtcdClient {
     async fn acquire(&mut self, lock: &Key) -> Result<Option<i64>, EtcdError> {
         let path = self.path(format_args!("{lock}/owner"));
         let owner = self.get(&path, false).await;
-        if owner.map_err(EtcdError::Before)?.is_some() {
+        if let Some(owner) = owner.map_err(EtcdError::Before)? {
+            check_holder(&owner).map_err(EtcdError::Before)?;
             return Ok(None);
         }
         let lease = self.grant().await.map_err(EtcdError::Before)?;
-        let take = [put_leased(&path, &self.node, &lease), get(&path, false)];
+        let take = [
+            put_leased(&path, &self.holder(&lease), &lease),
+            get(&path, false),
+        ];
         let decided = self.decide(&[is_absent(&path)], &take, &[]).await?;
         if !decided.held {
             // Another client was quicker. The new lease has no keys, and it ends by itself.
@@ -92,7 +97,7 @@ impl EtcdClient {
             return Ok((Vec::new(), 0));
         };
         let tokens = serde_json::from_str(&found.value);
-        let tokens = tokens.map_err(|_| GatewayError::strange(&found.value))?;
+        let tokens = tokens.map_err(|_| found.corrupt())?;
         Ok((tokens, found.changed))
     }
 }

@@ -1,14 +1,16 @@
 //! Lets schism test etcd members that it did not start. All keys of a run have the same prefix, and these keys are removed at the
 //! end of the run.
 
-use control::{Cluster, Error, Primaries};
+use control::{Cluster, Digest, Error, Primaries, Replicas};
 use kit::{Attachment, Node};
 use serde_json::{Value, json};
 
 use crate::{
     access::Access,
     errors::GatewayError,
-    requests::{get, get_all, number},
+    replicas::read_locally,
+    requests::{get, number, with_prefix},
+    system::LEADS,
 };
 
 /// A handle to etcd members that schism did not start.
@@ -50,6 +52,14 @@ impl Attachment for Others {
     fn primaries(&self) -> Option<&dyn Primaries> {
         Some(self)
     }
+
+    fn replicas(&self) -> Option<&dyn Replicas> {
+        Some(self)
+    }
+
+    fn leads(&self) -> Vec<String> {
+        vec![LEADS.to_owned()]
+    }
 }
 
 impl Others {
@@ -57,12 +67,15 @@ impl Others {
     /// still arrive and create a key after its client has given up.
     async fn remove_all(&self, node: &Node) -> Result<(), GatewayError> {
         let gateway = self.access.gateway(node)?;
-        let mut all = get_all(&self.access.space, false);
-        if let Some(all) = all.as_object_mut() {
-            all.remove("serializable");
-        }
+        let all = with_prefix(&self.access.space);
         while number(&gateway.post("kv/deleterange", &all).await?, "deleted") > 0 {}
         Ok(())
+    }
+}
+
+impl Replicas for Others {
+    fn digests(&self, _: &Cluster) -> Result<Vec<Digest>, Error> {
+        Ok(read_locally(&self.access, &self.nodes))
     }
 }
 

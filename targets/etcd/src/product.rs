@@ -1,22 +1,30 @@
 //! The entry point of `schism run etcd`.
 
+use std::sync::Arc;
+
 use control::{Node, System};
-use kit::{Attached, Servers, Service, Tls};
+use kit::{Attached, Caveat, Servers, Service, Tls, caveat::STALENESS};
 use serde::{Deserialize, Serialize};
 use workloads::{Elections, ListAppend, Locks, Registers, RwRegister, Sets, Watches};
 
-use crate::{Etcd, EtcdClient, access::Access, others::Others};
+use crate::{Etcd, EtcdClient, access::Access, others::Others, watch::Watching};
 
 /// The target for etcd.
 #[derive(Debug)]
 pub struct Product;
 
-/// The settings of the clients.
+/// The settings of the clients and of the members.
 #[derive(Debug, Clone, Copy, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Options {
     /// Whether reads may come from a member's own state, which may be stale.
     pub serializable: bool,
+    /// The number of raft entries after which a member takes a snapshot. `None` leaves etcd's default.
+    pub snapshot_count: Option<u64>,
+    /// Whether watchers ask for progress. By default, they ask only versions of etcd whose answers have no known bug.
+    pub progress: Option<bool>,
+    /// Whether the watch workload compacts etcd's history. By default, it compacts only members that schism has started.
+    pub compact: Option<bool>,
 }
 
 impl kit::Product for Product {
@@ -25,15 +33,39 @@ impl kit::Product for Product {
     const ABOUT: &'static str =
         "etcd from Debian's package, over SSH; or any members: --at HOST:PORT, --compose FILE";
 
-    const OPTIONS: &'static [(&'static str, &'static str)] = &[(
-        "serializable",
-        "whether reads come from a member's own state, which may be stale",
-    )];
+    const OPTIONS: &'static [(&'static str, &'static str)] = &[
+        (
+            "serializable",
+            "whether reads come from a member's own state, which may be stale",
+        ),
+        (
+            "snapshot_count",
+            "raft entries between two snapshots; a low number makes members that lag load a snapshot",
+        ),
+        (
+            "progress",
+            "whether watchers ask for progress; by default only from etcd 3.4.31 and 3.5.13 on",
+        ),
+        (
+            "compact",
+            "whether the watch workload compacts; by default only members that schism starts",
+        ),
+    ];
 
     const ATTACHES: bool = true;
 
     fn service(options: Options, nodes: Vec<Node>) -> Result<Service, String> {
-        Ok(serving(Etcd::new(nodes), Access::default(), options))
+        if options.snapshot_count == Some(0) {
+            return Err("snapshot_count: it must be at least 1".to_owned());
+        }
+        let mut etcd = Etcd::new(nodes);
+        etcd.snapshot_count = options.snapshot_count;
+        let compact = options.compact.or(Some(true));
+        Ok(serving(
+            etcd,
+            Access::default(),
+            Options { compact, ..options },
+        ))
     }
 
     fn attached(options: Options, servers: Servers) -> Result<Service, String> {
@@ -45,6 +77,11 @@ impl kit::Product for Product {
             return Err(
                 "tls: schism supports only unencrypted connections to etcd: --set target.tls=off"
                     .to_owned(),
+            );
+        }
+        if options.snapshot_count.is_some() {
+            return Err(
+                "snapshot_count: schism can set this only for members that it starts".to_owned(),
             );
         }
         let access = Access::new(at.clone(), &space);
@@ -61,11 +98,12 @@ impl kit::Product for Product {
 }
 
 /// Returns a service that lists the workloads that etcd serves, and the guarantees that etcd gives for them.
-fn serving(
-    system: impl System + 'static,
-    access: Access,
-    Options { serializable }: Options,
-) -> Service {
+fn serving(system: impl System + 'static, mut access: Access, options: Options) -> Service {
+    let serializable = options.serializable;
+    access.watching = Watching {
+        progress: options.progress,
+        compactor: (options.compact == Some(true)).then(Arc::default),
+    };
     macro_rules! opens {
         ($workload:ty) => {{
             let access = access.clone();
@@ -94,6 +132,9 @@ fn serving(
             .promising::<ListAppend>("serializable")
             .promising::<RwRegister>("serializable")
             .promising::<Sets>("eventual")
-            .with_caveat("reads are serializable, which etcd documents as possibly stale"),
+            .explaining(
+                Caveat::new("reads are serializable, which etcd documents as possibly stale")
+                    .explains(STALENESS),
+            ),
     }
 }

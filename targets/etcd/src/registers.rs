@@ -4,8 +4,8 @@ use kit::{Key, Registers};
 
 use crate::{
     client::EtcdClient,
-    errors::{EtcdError, GatewayError},
-    requests::{holds, put},
+    errors::EtcdError,
+    requests::{holds, integer, put},
 };
 
 impl Registers for EtcdClient {
@@ -14,10 +14,7 @@ impl Registers for EtcdClient {
         let Some(found) = self.get(&path, serializable).await? else {
             return Ok(None);
         };
-        let value = found.value.parse();
-        Ok(Some(
-            value.map_err(|_| GatewayError::strange(&found.value))?,
-        ))
+        Ok(Some(integer(&found.value).ok_or_else(|| found.corrupt())?))
     }
 
     async fn write(&mut self, key: &Key, value: i64) -> Result<(), EtcdError> {

@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 use crate::errors::GatewayError;
 
 /// A key with its value.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub(crate) struct Entry {
     pub(crate) key: String,
     pub(crate) value: String,
@@ -15,6 +15,20 @@ pub(crate) struct Entry {
     pub(crate) created: i64,
     /// The revision that last changed the key.
     pub(crate) changed: i64,
+}
+
+impl Entry {
+    /// Returns the error which says that no client could have written this entry.
+    pub(crate) fn corrupt(&self) -> GatewayError {
+        GatewayError::corrupt(self.key.as_bytes(), self.value.as_bytes())
+    }
+}
+
+/// Parses a number that is written as clients write it: `7`, but not `07` or `+7`.
+pub(crate) fn integer(text: &str) -> Option<i64> {
+    text.parse()
+        .ok()
+        .filter(|number: &i64| number.to_string() == text)
 }
 
 /// The result of a transaction.
@@ -31,17 +45,20 @@ pub(crate) fn get(key: &str, serializable: bool) -> Value {
     json!({ "key": encoded(key), "serializable": serializable })
 }
 
-/// Builds a request that reads all keys with a prefix. The last character of the prefix must be ASCII.
-pub(crate) fn get_all(prefix: &str, serializable: bool) -> Value {
+/// Builds the range of all keys with a prefix. The last character of the prefix must be ASCII.
+pub(crate) fn with_prefix(prefix: &str) -> Value {
     let mut end = prefix.as_bytes().to_vec();
     if let Some(last) = end.last_mut() {
         *last += 1;
     }
-    json!({
-        "key": encoded(prefix),
-        "range_end": STANDARD.encode(end),
-        "serializable": serializable,
-    })
+    json!({ "key": encoded(prefix), "range_end": STANDARD.encode(end) })
+}
+
+/// Builds a request that reads all keys with a prefix.
+pub(crate) fn get_all(prefix: &str, serializable: bool) -> Value {
+    let mut asked = with_prefix(prefix);
+    asked["serializable"] = json!(serializable);
+    asked
 }
 
 /// Builds a request that reads the oldest key with a prefix.
@@ -112,15 +129,15 @@ pub(crate) fn entries(answer: &Value) -> Result<Vec<Entry>, GatewayError> {
 
 /// Returns the entry in a `kv` object of an answer.
 pub(crate) fn entry(kv: &Value) -> Result<Entry, GatewayError> {
-    let text = |field| {
+    let bytes = |field| {
         let text = kv.get(field).and_then(Value::as_str).unwrap_or_default();
-        let bytes = STANDARD.decode(text).ok();
-        let text = bytes.and_then(|bytes| String::from_utf8(bytes).ok());
-        text.ok_or_else(|| GatewayError::strange(kv))
+        STANDARD.decode(text).map_err(|_| GatewayError::strange(kv))
     };
+    let (key, value) = (bytes("key")?, bytes("value")?);
+    let text = |bytes| str::from_utf8(bytes).map_err(|_| GatewayError::corrupt(&key, &value));
     Ok(Entry {
-        key: text("key")?,
-        value: text("value")?,
+        key: text(&key)?.to_owned(),
+        value: text(&value)?.to_owned(),
         created: number(kv, "create_revision"),
         changed: number(kv, "mod_revision"),
     })
@@ -164,7 +181,15 @@ mod tests {
         assert_eq!(held(json!({"kvs": [{"key": "aw=="}]})), Some(String::new()));
         let kv = json!({"kvs": [{"key": "aw==", "value": "OTM="}], "count": "1"});
         assert_eq!(held(kv), Some("93".to_owned()));
-        assert!(entries(&json!({"kvs": [{"value": "%"}]})).is_err());
+    }
+
+    #[test]
+    fn a_value_that_is_no_text_is_corrupt_but_a_garbled_answer_is_not() {
+        let error = |value| entry(&json!({"key": "aw==", "value": value})).unwrap_err();
+        assert_eq!(error("NP8=").classify().1, kit::CORRUPT_VALUE);
+        assert_eq!(error("NP8=").to_string(), r#"key k holds "4\xff""#);
+        assert_eq!(error("%").classify().1, "strange-answer");
+        assert_eq!(["-7", "07", "4x2"].map(integer), [Some(-7), None, None]);
     }
 
     #[test]

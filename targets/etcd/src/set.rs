@@ -5,8 +5,8 @@ use kit::{Key, Set};
 
 use crate::{
     client::EtcdClient,
-    errors::{EtcdError, GatewayError},
-    requests::{entries, get_all},
+    errors::EtcdError,
+    requests::{entries, get_all, integer},
 };
 
 impl Set for EtcdClient {
@@ -21,8 +21,8 @@ impl Set for EtcdClient {
         let found = entries(&self.ask("kv/range", &asked).await?)?;
         let elements = found.iter().map(|entry| {
             let name = entry.key.strip_prefix(&prefix);
-            let element = name.and_then(|name| name.parse().ok());
-            element.ok_or_else(|| GatewayError::strange(&entry.key).into())
+            let element = name.and_then(integer).filter(|_| entry.value.is_empty());
+            element.ok_or_else(|| entry.corrupt().into())
         });
         elements.collect()
     }

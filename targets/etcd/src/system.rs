@@ -1,6 +1,7 @@
 //! Runs etcd on the nodes of a cluster, with one member on each node.
 
 use std::{
+    cell::RefCell,
     collections::BTreeMap,
     net::{IpAddr, SocketAddr, ToSocketAddrs},
     time::Duration,
@@ -8,7 +9,7 @@ use std::{
 
 use control::{
     Administration, Cluster, Command, Daemon, Daemons, DataFiles, Error, Membership, Node,
-    Primaries, Processes, RemoteExt, System,
+    Primaries, Processes, RemoteExt, Replicas, System,
 };
 use serde_json::{Value, json};
 
@@ -23,6 +24,9 @@ const HOME: &str = "/var/lib/schism-etcd";
 const LOG: &str = "/var/log/schism-etcd.log";
 const PID_FILE: &str = "/run/schism-etcd.pid";
 
+/// Matches the log lines with which etcd's own checks report that members differ.
+pub(crate) const LEADS: &str = "found different hash|found data inconsistency";
+
 /// Returns the URL at which the other members reach a member.
 pub(crate) fn peer_url(node: &Node) -> String {
     format!("http://{}:{PEER_PORT}", node.address)
@@ -32,10 +36,16 @@ pub(crate) fn peer_url(node: &Node) -> String {
 /// before 3.4 lack options and API paths that schism uses.
 fn too_old(said: &str) -> Option<&str> {
     let version = said.lines().next()?.strip_prefix("etcd Version: ")?;
-    let mut numbers = version
+    let numbers = numbers(version);
+    (numbers.get(..2)? < &[3, 4][..]).then_some(version)
+}
+
+/// Returns the numbers with which a version begins: `[3, 6]` for `3.6.0-rc.1`.
+pub(crate) fn numbers(version: &str) -> Vec<u32> {
+    version
         .split('.')
-        .map_while(|part| part.parse::<u32>().ok());
-    ((numbers.next()?, numbers.next()?) < (3, 4)).then_some(version)
+        .map_while(|part| part.parse().ok())
+        .collect()
 }
 
 /// A cluster of etcd members with a static configuration, one member on each node.
@@ -44,6 +54,8 @@ pub struct Etcd {
     nodes: Vec<Node>,
     /// The IP address of each host. etcd refuses to listen at a host name.
     addresses: BTreeMap<String, IpAddr>,
+    /// The number of raft entries after which a member takes a snapshot; `None` for etcd's default.
+    pub(crate) snapshot_count: Option<u64>,
 }
 
 impl Etcd {
@@ -57,7 +69,21 @@ impl Etcd {
             ))
         };
         let addresses = nodes.iter().filter_map(look_up).collect();
-        Self { nodes, addresses }
+        Self {
+            nodes,
+            addresses,
+            snapshot_count: None,
+        }
+    }
+
+    /// Sends a request to all members, and returns those that fail, each with its error.
+    fn failing(&self, path: &'static str, body: &Value) -> Vec<(Node, String)> {
+        let asked = Access::default()
+            .ask_all(&self.nodes, path, body)
+            .into_iter();
+        asked
+            .filter_map(|(node, answer)| Some((node, answer.err()?)))
+            .collect()
     }
 
     /// Returns the URL at which a member listens.
@@ -113,8 +139,15 @@ impl Etcd {
             "--log-outputs",
             "stderr",
         ];
+        let snapshots = self
+            .snapshot_count
+            .map(|count| format!("--snapshot-count={count}"));
         Daemon {
-            argv: argv.map(str::to_owned).into(),
+            argv: argv
+                .map(str::to_owned)
+                .into_iter()
+                .chain(snapshots)
+                .collect(),
             directory: HOME.to_owned(),
             log: LOG.to_owned(),
             pid_file: PID_FILE.to_owned(),
@@ -173,22 +206,37 @@ impl System for Etcd {
     }
 
     fn await_healthy(&self, cluster: &Cluster, within: Duration) -> Result<(), Error> {
-        // A linearizable read succeeds only if the member knows a leader and there is a quorum.
+        let blamed = RefCell::new(None);
         let healthy = || {
-            let body = json!({ "key": "AA==" });
-            let asked = Access::default()
-                .ask_all(&self.nodes, "kv/range", &body)
-                .into_iter();
-            let sick =
-                asked.filter_map(|(node, answer)| Some(format!("{node}: {}", answer.err()?)));
-            let sick: Vec<String> = sick.collect();
-            match sick.is_empty() {
+            // A linearizable read succeeds only if the member knows a leader and there is a quorum.
+            let sick = self.failing("kv/range", &json!({ "key": "AA==" }));
+            let said: Vec<String> = sick
+                .iter()
+                .map(|(node, why)| format!("{node}: {why}"))
+                .collect();
+            blamed.replace(sick.into_iter().next().map(|(node, _)| node));
+            match said.is_empty() {
                 true => Ok(()),
-                false => Err(sick.join("; ")),
+                false => Err(said.join("; ")),
             }
         };
-        let runs = || kit::all_run(cluster, self, &self.nodes);
-        kit::await_healthy("etcd", &self.nodes[0], LOG, within, healthy, runs)
+        let runs = || kit::all_run(cluster, self, &self.nodes).inspect_err(|_| drop(blamed.take()));
+        let mut waited = kit::await_healthy("etcd", &self.nodes[0], LOG, within, healthy, runs);
+        if let (Err(Error::Io { node, .. }), Some(sick)) = (&mut waited, blamed.take()) {
+            // Without a quorum all members fail. The cause is then a member that does not even tell its status.
+            let silent = self
+                .failing("maintenance/status", &json!({}))
+                .into_iter()
+                .next();
+            *node = silent.map_or(sick, |(silent, _)| silent).name;
+        }
+        waited
+    }
+
+    fn recovers_within(&self) -> Duration {
+        // A member that has started announces itself to the cluster before it serves. If it finds no leader, it tries again
+        // after five seconds plus two election timeouts.
+        Duration::from_secs(10)
     }
 
     fn stop(&self, cluster: &Cluster) -> Result<(), Error> {
@@ -217,6 +265,14 @@ impl System for Etcd {
 
     fn data_files(&self) -> Option<&dyn DataFiles> {
         Some(self)
+    }
+
+    fn replicas(&self) -> Option<&dyn Replicas> {
+        Some(self)
+    }
+
+    fn leads(&self) -> Vec<String> {
+        vec![LEADS.to_owned()]
     }
 
     fn log_files(&self, _: &Node) -> Vec<String> {

@@ -10,6 +10,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use kit::{Key, Seen, Transactions, TxnOp, TxnReturn, TxnStep};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
+use workloads::{ListAppend, Workload};
 
 use crate::{
     client::EtcdClient,
@@ -27,6 +28,17 @@ enum Held {
 }
 
 impl Held {
+    /// Parses a stored value. Returns `None` if no client of this workload could have written it.
+    fn parse(stored: &str, workload: &str) -> Option<Self> {
+        let held = serde_json::from_str(stored).ok()?;
+        let fits = match &held {
+            Self::Nothing => false,
+            Self::Value(_) => workload != ListAppend::NAME,
+            Self::List(list) => workload == ListAppend::NAME && !list.is_empty(),
+        };
+        (fits && text(&held) == stored).then_some(held)
+    }
+
     fn seen(&self) -> Seen<'_> {
         match self {
             Self::Nothing => Seen::Nothing,
@@ -94,8 +106,9 @@ impl EtcdClient {
             conditions.push(is_unchanged(path, changed));
             let held = match found {
                 None => Held::Nothing,
-                Some(entry) => serde_json::from_str(&entry.value)
-                    .map_err(|_| GatewayError::strange(&entry.value))?,
+                Some(entry) => {
+                    Held::parse(&entry.value, self.workload).ok_or_else(|| entry.corrupt())?
+                }
             };
             state.insert((*key).clone(), held);
         }
@@ -129,7 +142,15 @@ mod tests {
         let list = Held::List(vec![7, 8]);
         assert_eq!(seen, [list.clone(), Held::Nothing, Held::Value(3)]);
         assert_eq!(text(&list), "[7,8]");
-        assert_eq!(serde_json::from_str::<Held>("[7,8]").unwrap(), list);
-        assert_eq!(serde_json::from_str::<Held>("3").unwrap(), Held::Value(3));
+        assert_eq!(Held::parse("[7,8]", "list-append"), Some(list));
+        assert_eq!(Held::parse("3", "rw-register"), Some(Held::Value(3)));
+    }
+
+    #[test]
+    fn a_value_of_the_wrong_form_is_not_taken_for_an_empty_one() {
+        for stored in ["null", "[]", "3", "4x2", "[1, 2]"] {
+            assert_eq!(Held::parse(stored, "list-append"), None, "{stored}");
+        }
+        assert_eq!(Held::parse("[3]", "rw-register"), None);
     }
 }

@@ -3,6 +3,7 @@
 #![expect(clippy::unwrap_used, reason = "this is a test")]
 
 mod election;
+mod garbage;
 mod judged;
 mod lock;
 mod members;
@@ -17,7 +18,16 @@ use schism_etcd::{Options, Product};
 
 #[test]
 fn all_workloads_are_served_at_the_strongest_level_that_etcd_promises() {
-    let service = |serializable| Product::service(Options { serializable }, Vec::new()).unwrap();
+    let service = |serializable| {
+        Product::service(
+            Options {
+                serializable,
+                ..Options::default()
+            },
+            Vec::new(),
+        )
+        .unwrap()
+    };
     let mut serves = service(false).workloads();
     serves.sort_unstable();
     let all = [

@@ -1,12 +1,9 @@
 //! Tests the client of the watch workload on a real etcd cluster. A watch is etcd's way to subscribe to changes.
 
-use std::time::Duration;
-
 use history::ops::Record;
 use kit::{Key, Log};
 use schism_etcd::{CLIENT_PORT, EtcdClient, gateway::Gateway};
 use serde_json::json;
-use tokio::time::timeout;
 use workloads::Watches;
 
 use crate::{
@@ -19,15 +16,25 @@ async fn polled(watcher: &mut EtcdClient, log: &Key, how_many: usize) -> Vec<Rec
     let mut all = Vec::new();
     while all.len() < how_many {
         for (from, records) in watcher.poll().await.unwrap() {
-            assert_eq!(from, *log);
-            all.extend(records);
+            if from != Watches::progress(0).0 {
+                assert_eq!(from, *log);
+                all.extend(records);
+            }
         }
     }
     all
 }
 
+/// Polls once, and returns whether nothing but progress arrived.
+async fn is_quiet(watcher: &mut EtcdClient) -> bool {
+    let polled = watcher.poll().await.unwrap();
+    polled
+        .iter()
+        .all(|(from, _)| *from == Watches::progress(0).0)
+}
+
 #[test]
-fn a_watcher_whose_connection_is_cut_or_falls_silent_goes_on_where_it_was() {
+fn a_watcher_whose_connection_is_cut_goes_on_where_it_was() {
     on_etcd(async |members| {
         let (log, other) = (Key::Int(1), Key::Int(2));
         let relay = Relay::to(&members.nodes[0]).await;
@@ -52,19 +59,16 @@ fn a_watcher_whose_connection_is_cut_or_falls_silent_goes_on_where_it_was() {
         relay.cut();
         sent.extend(send(10..20).await);
         for _ in 0..3 {
-            assert_eq!(watcher.poll().await.unwrap(), [], "the watcher is cut off");
+            assert!(is_quiet(&mut watcher).await, "the watcher is cut off");
         }
         relay.heal();
         got.extend(polled(&mut watcher, &log, 10).await);
         sent.extend(send(20..30).await);
         got.extend(polled(&mut watcher, &log, 10).await);
 
-        relay.silence();
-        sent.extend(send(30..40).await);
-        got.extend(polled(&mut watcher, &log, 10).await);
         assert_eq!(got, sent);
         assert!(sent.is_sorted_by_key(|record| record.offset));
-        assert_eq!(watcher.poll().await.unwrap(), [], "no messages are left");
+        assert!(is_quiet(&mut watcher).await, "no messages are left");
 
         // If a log is assigned to the watcher again, the watcher resumes at its last position, unless it asks to start from the
         // beginning.
@@ -72,45 +76,63 @@ fn a_watcher_whose_connection_is_cut_or_falls_silent_goes_on_where_it_was() {
             .assign(std::slice::from_ref(&log), false)
             .await
             .unwrap();
-        assert_eq!(watcher.poll().await.unwrap(), []);
+        assert!(is_quiet(&mut watcher).await);
         watcher
             .assign(std::slice::from_ref(&log), true)
             .await
             .unwrap();
-        assert_eq!(polled(&mut watcher, &log, 40).await, sent);
+        assert_eq!(polled(&mut watcher, &log, 30).await, sent);
     });
 }
 
 #[test]
-fn a_watcher_gets_an_error_for_compacted_changes() {
+fn a_silent_watch_is_not_replaced_by_a_new_one() {
     on_etcd_alone(1, async |members| {
         let log = Key::Int(1);
+        let relay = Relay::to(&members.nodes[0]).await;
+        let mut writer = client::<Watches>(members, 0).await;
+        let mut watcher = client_at::<Watches>(&relay.node).await;
+        watcher
+            .assign(std::slice::from_ref(&log), true)
+            .await
+            .unwrap();
+        writer.send(&log, 1).await.unwrap();
+        polled(&mut watcher, &log, 1).await;
+        relay.silence();
+        assert!(is_quiet(&mut watcher).await);
+        // The relay passes on new connections, so a new watch would receive this message.
+        writer.send(&log, 2).await.unwrap();
+        for _ in 0..12 {
+            assert!(is_quiet(&mut watcher).await);
+        }
+    });
+}
+
+#[test]
+fn a_watch_on_a_prefix_reports_deletions_and_continues_after_a_compaction() {
+    on_etcd_alone(1, async |members| {
+        let log = Key::Int(2);
+        assert!(Watches::is_deleted(&log, 6));
         let mut client = client::<Watches>(members, 0).await;
-        client.send(&log, 1).await.unwrap();
-        client.send(&log, 2).await.unwrap();
-        let last = client.send(&log, 3).await.unwrap();
+        let mut sent = Vec::new();
+        for value in [1, 2, 6, 7, -6] {
+            let offset = client.send(&log, value).await.unwrap();
+            sent.push(Record { offset, value });
+        }
+        assert!(client.send(&log, -6).await.is_err(), "the key is gone");
         let gateway = Gateway::new(&members.nodes[0].address, CLIENT_PORT).unwrap();
-        let revision = last.unwrap().to_string();
-        let compact = json!({ "revision": revision });
+        let revision = sent[1].offset.unwrap();
+        let compact = json!({ "revision": revision.to_string() });
         gateway.post("kv/compaction", &compact).await.unwrap();
         client
             .assign(std::slice::from_ref(&log), true)
             .await
             .unwrap();
-        let told = timeout(Duration::from_secs(20), async {
-            loop {
-                match client.poll().await {
-                    Ok(none) => assert_eq!(none, []),
-                    Err(error) => return error.to_string(),
-                }
-            }
-        });
-        let expected = format!("changes before revision {revision} were compacted");
-        assert_eq!(told.await.unwrap(), expected);
-        let rest = Record {
-            offset: last,
-            value: 3,
-        };
-        assert_eq!(polled(&mut client, &log, 1).await, [rest]);
+        let mut told = Vec::new();
+        while told.is_empty() {
+            told = client.poll().await.unwrap();
+        }
+        assert_eq!(told, [Watches::compacted(&log, revision)]);
+        assert_eq!(polled(&mut client, &log, 3).await, sent[2..]);
     });
 }

@@ -1,0 +1,10 @@
+weight: light
+nodes: 3
+run: [etcd, --workload, register]
+needs: [etcd, etcdctl]
+# Overwrites the registers that were created last.
+garbage: |
+  export ETCDCTL_API=3 ETCDCTL_ENDPOINTS="http://$ADDRESS:2379"
+  for key in $(etcdctl get schism/ --prefix --keys-only --sort-by=CREATE --order=DESCEND --limit=8); do
+    etcdctl put "$key" 4x2
+  done
