@@ -13,12 +13,15 @@ use lapin::{
 };
 
 use crate::{
+    Queues,
     connection::{Access, words},
     errors::{of_message, of_question, of_reply},
 };
 
 /// The `delivery-mode` of messages that the server writes to disk.
 const PERSISTENT: u8 = 2;
+/// The maximum number of bytes of a message that an error quotes.
+const QUOTED: usize = 200;
 
 /// The queues that a run has created.
 #[derive(Default)]
@@ -49,6 +52,7 @@ pub(crate) struct Clients {
 /// A client of one node.
 pub struct RabbitmqClient {
     pub(crate) clients: Clients,
+    node: Node,
     pub(crate) channel: Channel,
     /// The connection. When the client is dropped, the connection closes, and the server redelivers this client's unacknowledged
     /// messages to other clients.
@@ -64,6 +68,7 @@ impl Clients {
         confirms.await.map_err(words)?;
         Ok(RabbitmqClient {
             clients: self,
+            node,
             channel,
             connection,
         })
@@ -91,6 +96,13 @@ impl RabbitmqClient {
         }
         let mut arguments = FieldTable::default();
         arguments.insert("x-queue-type".into(), AMQPValue::LongString(kind.into()));
+        if kind == Queues::Quorum.kind() {
+            // Each connection that is lost before its acknowledgement counts as a delivery, so faults could reach the limit.
+            let version = self.clients.access.version(&self.node).await;
+            if limits_deliveries(&version.map_err(|why| CallError::unsent(NO_CONNECTION, why))?) {
+                arguments.insert("x-delivery-limit".into(), AMQPValue::LongInt(-1));
+            }
+        }
         let durable = QueueDeclareOptions::durable();
         let made = self.channel.queue_declare(name.into(), durable, arguments);
         made.await.map_err(|e| of_question(&e))?;
@@ -136,14 +148,46 @@ impl RabbitmqClient {
     }
 }
 
-/// Returns the number in a message.
-pub(crate) fn number(body: &[u8]) -> Result<i64, CallError> {
-    let number = std::str::from_utf8(body).ok().and_then(|n| n.parse().ok());
+/// Returns whether quorum queues of this version drop a message after 20 deliveries, unless they are told otherwise.
+fn limits_deliveries(version: &str) -> bool {
+    let major = version.split('.').next().and_then(|n| n.parse().ok());
+    major.is_some_and(|major: u32| major >= 4)
+}
+
+/// Returns the number in a message of a queue. Clients send only decimal integers, so anything else is corrupt.
+pub(crate) fn number(queue: &str, body: &[u8]) -> Result<i64, CallError> {
+    let text = std::str::from_utf8(body).unwrap_or_default();
+    let number = text.parse().ok().filter(|n: &i64| n.to_string() == text);
     number.ok_or_else(|| {
-        let why = format!(
-            "received {:?}, which no client sent",
-            body.escape_ascii().to_string()
-        );
-        CallError::unsent("bad-value", why)
+        let quoted = body[..body.len().min(QUOTED)].escape_ascii();
+        CallError::corrupt(format!("a message of {queue} holds \"{quoted}\""))
     })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_what_a_client_sends_is_a_number() {
+        assert_eq!(number("q", b"-42"), Ok(-42));
+        assert_eq!(
+            number("q", b"4x2"),
+            Err(CallError::corrupt("a message of q holds \"4x2\""))
+        );
+        for garbage in [&b""[..], b"+4", b"042", b"\xff"] {
+            assert_eq!(
+                number("q", garbage).expect_err("garbage").class,
+                kit::CORRUPT_VALUE
+            );
+        }
+    }
+
+    #[test]
+    fn the_delivery_limit_came_with_version_4() {
+        assert_eq!(
+            ["3.13.7", "4.0.0", "10.1.0", ""].map(limits_deliveries),
+            [false, true, true, false]
+        );
+    }
 }

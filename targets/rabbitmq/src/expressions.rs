@@ -1,18 +1,39 @@
 //! Erlang expressions that check and configure running nodes. `erl_call` sends an expression to a node, and prints the result
 //! within milliseconds. `rabbitmqctl` could do the same, but needs seconds to start.
 
+use kit::{Digest, Node};
+
 /// An expression that returns `healthy`, or a text that says why the node is not healthy. `{size}` is the number of nodes that
 /// must be running in the cluster. `{apart}` says whether nodes may stay separated after a partition.
+///
+/// RabbitMQ 4.3 has no Mnesia, and lacks the functions that report its members and partitions. Versions before 3.12 lack
+/// `rabbit_nodes:list_running`.
 const HEALTHY: &str = r#"
-Listens = [L || L <- rabbit_networking:node_listeners(node()), element(3, L) =:= amqp] =/= [],
-Met = length(rabbit_mnesia:cluster_nodes(running)),
-case {rabbit:is_running() andalso Listens, rabbit_node_monitor:partitions()} of
-  {false, _} -> "it is not accepting clients yet";
-  {true, [_ | _]} when {apart} -> healthy;
-  {true, [_ | _] = Lost} -> lists:flatten(io_lib:format("it is still partitioned from ~p", [Lost]));
-  {true, []} when Met < {size} -> lists:flatten(io_lib:format("~b of {size} nodes have joined the cluster", [Met]));
-  {true, []} -> healthy
+Serves = try
+  rabbit:is_running() andalso [L || L <- rabbit_networking:node_listeners(node()), element(3, L) =:= amqp] =/= []
+catch _:_ -> false end,
+case Serves of
+  false -> "it is not accepting clients yet";
+  true ->
+    Met = length(try rabbit_nodes:list_running() catch error:undef -> rabbit_mnesia:cluster_nodes(running) end),
+    case try rabbit_node_monitor:partitions() catch error:undef -> [] end of
+      [_ | _] when {apart} -> healthy;
+      [_ | _] = Lost -> lists:flatten(io_lib:format("{split}: it is still partitioned from ~w", [Lost]));
+      [] when Met < {size} -> lists:flatten(io_lib:format("{split}: ~b of {size} nodes have joined it", [Met]));
+      [] -> healthy
+    end
 end.
+"#;
+
+/// The beginning of the answer of a node that serves, but misses other nodes.
+pub(crate) const SPLIT: &str = "the cluster is not whole";
+
+/// An expression that reads this node's own replica of each quorum queue. For each, it returns the queue's name, the Raft index
+/// that the replica has applied, and the number of messages at this index, followed by a semicolon.
+pub(crate) const REPLICAS: &str = r#"
+lists:flatten([";" | [io_lib:format("~s ~b ~b;", [element(4, amqqueue:get_name(Queue)), Index, Messages])
+  || Queue <- rabbit_amqqueue:list(), amqqueue:get_type(Queue) =:= rabbit_quorum_queue, {Name, _} <- [amqqueue:get_pid(Queue)],
+     {ok, {{Index, _}, Messages}, _} <- [catch ra:local_query({Name, node()}, fun rabbit_fifo:query_messages_total/1, 1000)]]]).
 "#;
 
 /// An expression that gives each classic queue a mirror on every node. New mirrors copy the existing messages.
@@ -32,7 +53,23 @@ end, rabbit_amqqueue:list()).
 /// nodes. If `apart` is true, a node that a partition has separated from others also counts as healthy.
 pub(crate) fn healthy(size: usize, apart: bool) -> String {
     let question = HEALTHY.replace("{size}", &size.to_string());
-    question.replace("{apart}", &apart.to_string())
+    question
+        .replace("{apart}", &apart.to_string())
+        .replace("{split}", SPLIT)
+}
+
+/// Reads a node's answer to [`REPLICAS`].
+pub(crate) fn digests(node: &Node, answer: &str) -> Vec<Digest> {
+    let digest = |queue: &str| match queue.split(' ').collect::<Vec<_>>()[..] {
+        [name, index, messages] => Some(Digest {
+            node: node.name.clone(),
+            of: format!("queue {name}"),
+            position: format!("raft index {index}"),
+            digest: format!("{messages} messages"),
+        }),
+        _ => None,
+    };
+    answer.split(';').filter_map(digest).collect()
 }
 
 /// Returns the value in an answer of `erl_call`, which has the form `{ok, value}`.
@@ -44,6 +81,24 @@ pub(crate) fn value(answer: &str) -> Option<&str> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn each_replica_has_a_digest_at_its_raft_index() {
+        let node = Node::new("n1", "10.77.0.1");
+        let all = digests(&node, ";schism.queue.0 512 3;schism.queue.1 40 0;");
+        let all: Vec<_> = all
+            .iter()
+            .map(|d| format!("{}, {}, {}", d.of, d.position, d.digest))
+            .collect();
+        assert_eq!(
+            all,
+            [
+                "queue schism.queue.0, raft index 512, 3 messages",
+                "queue schism.queue.1, raft index 40, 0 messages"
+            ]
+        );
+        assert_eq!(digests(&node, ";"), []);
+    }
 
     #[test]
     fn values_are_unwrapped_and_placeholders_are_filled() {

@@ -5,6 +5,7 @@
 //! - [`RabbitmqClient`] makes the calls to one server. The calls of each workload are in a file with the name of the workload.
 //! - [`errors`] decides whether a call that returned an error may still have put its message in a queue.
 
+mod caveats;
 mod client;
 mod configuration;
 mod connection;

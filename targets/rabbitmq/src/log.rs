@@ -1,7 +1,11 @@
 //! The log workload on RabbitMQ, with one stream for each log. A stream keeps messages after they were read. A consumer learns
 //! the offset of each message, but a producer does not.
 
-use std::{collections::BTreeMap, sync::Arc, time::Duration};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::Arc,
+    time::Duration,
+};
 
 use futures::{FutureExt as _, StreamExt as _, future::join_all};
 use history::ops::Record;
@@ -44,6 +48,8 @@ pub(crate) struct Reader {
     /// The offset of the next message, for each log that the client ever read.
     next: BTreeMap<Key, i64>,
     consumers: Vec<(Key, Consumer)>,
+    /// The logs and offsets of the corrupt messages that the client has already reported.
+    corrupt: BTreeSet<(Key, Option<i64>)>,
 }
 
 impl Reader {
@@ -57,6 +63,7 @@ impl Reader {
             assigned: Vec::new(),
             next: BTreeMap::new(),
             consumers: Vec::new(),
+            corrupt: BTreeSet::new(),
         })
     }
 
@@ -130,7 +137,13 @@ impl Reader {
                 let ended =
                     || CallError::unsent("connection-lost", "the server ended the subscription");
                 let delivery = delivery.ok_or_else(ended)?.map_err(|e| of_question(&e))?;
-                records.push(record(&delivery)?);
+                let offset = offset(&delivery);
+                match number(consumer.queue().as_str(), &delivery.data) {
+                    Ok(value) => records.push(Record { offset, value }),
+                    // After this error, the client reads the same messages again. It then skips the corrupt one.
+                    Err(error) if self.corrupt.insert((log.clone(), offset)) => return Err(error),
+                    Err(_) => {}
+                }
                 let read = delivery.acker.ack(BasicAckOptions::default()).await;
                 read.map_err(|e| of_question(&e))?;
             }
@@ -177,17 +190,13 @@ impl RabbitmqClient {
     }
 }
 
-/// Returns a message with its offset.
-fn record(delivery: &Delivery) -> Result<Record, CallError> {
+/// Returns the offset of a message.
+fn offset(delivery: &Delivery) -> Option<i64> {
     let headers = delivery.properties.headers().as_ref();
-    let offset = match headers.and_then(|headers| headers.inner().get(OFFSET)) {
-        Some(AMQPValue::LongLongInt(offset)) => Some(*offset),
+    match headers?.inner().get(OFFSET)? {
+        AMQPValue::LongLongInt(offset) => Some(*offset),
         _ => None,
-    };
-    Ok(Record {
-        offset,
-        value: number(&delivery.data)?,
-    })
+    }
 }
 
 impl Session for Reader {

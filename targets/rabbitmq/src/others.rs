@@ -6,6 +6,7 @@ use kit::{Attachment, Node};
 use lapin::options::QueueDeleteOptions;
 
 use crate::{
+    caveats,
     client::Declared,
     connection::{Access, words},
 };
@@ -60,6 +61,10 @@ impl Attachment for Others {
             removed.map_err(words)?;
         }
         connection.close(200, "OK".into()).await.map_err(words)
+    }
+
+    fn leads(&self) -> Vec<String> {
+        caveats::leads()
     }
 
     fn made(&self) -> String {

@@ -7,7 +7,7 @@ use kit::{Attached, Servers, Service, Via};
 use workloads::{Logs, Queues as QueueWorkload};
 
 use crate::{
-    Options, PartitionHandling, Queues, Rabbitmq,
+    Options, PartitionHandling, Queues, Rabbitmq, caveats,
     client::{Clients, Declared},
     connection::Access,
     log::Reader,
@@ -47,10 +47,8 @@ impl kit::Product for Product {
         let access = Arc::clone(&rabbitmq.access);
         let declared = Arc::default();
         let service = serving(rabbitmq, access, &options, "schism", declared);
-        Ok(match caveat(&options) {
-            Some(caveat) if several => service.with_caveat(caveat),
-            _ => service,
-        })
+        let caveats = caveats::all(&options, several);
+        Ok(caveats.into_iter().fold(service, Service::explaining))
     }
 
     fn attached(options: Options, servers: Servers) -> Result<Service, String> {
@@ -72,8 +70,10 @@ impl kit::Product for Product {
             declared: Arc::clone(&declared),
             space: servers.space.clone(),
         };
+        let caveats = caveats::all(&options, servers.at.len() > 1);
         let others = Attached::new(servers.at, others);
-        Ok(serving(others, access, &options, &servers.space, declared))
+        let service = serving(others, access, &options, &servers.space, declared);
+        Ok(caveats.into_iter().fold(service, Service::explaining))
     }
 
     fn variant(options: &Options) -> Option<String> {
@@ -85,23 +85,6 @@ impl kit::Product for Product {
             words.push(options.partition_handling.word());
         }
         (!words.is_empty()).then(|| words.join("-"))
-    }
-}
-
-/// Returns what a reader of a report must know before blaming RabbitMQ for lost messages. Returns `None` for quorum queues,
-/// because they lose no messages, no matter how partitions are handled.
-fn caveat(options: &Options) -> Option<&'static str> {
-    match (options.queues, options.partition_handling) {
-        (Queues::Quorum, _) => None,
-        (Queues::Mirrored, PartitionHandling::PauseMinority) => Some(
-            "mirrored queues may lose acknowledged messages when nodes fail, as RabbitMQ documents: use quorum queues instead",
-        ),
-        (Queues::Mirrored, _) => Some(
-            "mirrored queues keep working on both sides of a partition, and messages that one side acknowledged may be lost, as RabbitMQ documents",
-        ),
-        (Queues::Classic, _) => Some(
-            "the messages of a classic queue are on one node, and are unavailable while that node is down or unreachable",
-        ),
     }
 }
 

@@ -41,9 +41,8 @@ impl Queue for RabbitmqClient {
         let Some(got) = taken? else {
             return Ok(None);
         };
-        let message = number(&got.delivery.data)?;
         // Ignore the result, because the client already has the message. At worst, the message is delivered again.
         let _ = got.delivery.acker.ack(BasicAckOptions::default()).await;
-        Ok(Some(message))
+        number(&name, &got.delivery.data).map(Some)
     }
 }

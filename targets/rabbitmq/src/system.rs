@@ -3,13 +3,13 @@
 use std::{sync::Arc, time::Duration};
 
 use control::{
-    Cluster, Command, Daemon, Daemons, DataFiles, Error, Node, Password, Primaries, Processes,
-    RemoteExt as _, System,
+    Cluster, Command, Daemon, Daemons, DataFiles, Digest, Error, Excuse, Node, Password, Primaries,
+    Processes, RemoteExt as _, Replicas, System,
 };
 use kit::{Login, Server, Tls};
 
 use crate::{
-    Options, PartitionHandling, Queues,
+    Options, PartitionHandling, Queues, caveats,
     configuration::{self, USER},
     connection::Access,
     expressions,
@@ -111,20 +111,32 @@ impl Rabbitmq {
         value.ok_or_else(|| said.trim().to_owned())
     }
 
-    /// Checks whether each node serves and is connected to all other nodes.
+    /// Sends an Erlang expression to all nodes at the same time.
+    fn ask_all(&self, cluster: &Cluster, expression: &str) -> Vec<(&Node, Result<String, String>)> {
+        let answers = cluster.on_each(&self.nodes, |node, _| {
+            Ok(self.ask(cluster, node, expression))
+        });
+        let answers = answers
+            .into_iter()
+            .map(|answer| answer.map_err(|e| e.to_string())?);
+        self.nodes.iter().zip(answers).collect()
+    }
+
+    /// Checks whether each node serves and is connected to all other nodes. The error begins with the name of the node at fault. A
+    /// node that has a problem of its own is named before the nodes that only miss it.
     fn healthy(&self, cluster: &Cluster) -> Result<(), String> {
         // If the partition handling is `ignore`, the nodes do not reconnect after a partition, but each node still serves clients.
         let apart = self.options.partition_handling == PartitionHandling::Ignore;
         let question = expressions::healthy(self.nodes.len(), apart);
-        let answers = cluster.on_each(&self.nodes, |node, _| {
-            Ok(match self.ask(cluster, node, &question) {
-                Ok(said) if said == "healthy" => Ok(()),
-                Ok(why) | Err(why) => Err(format!("{}: {why}", node.name)),
-            })
+        let answers = self.ask_all(cluster, &question).into_iter();
+        let problems = answers.filter_map(|(node, answer)| match answer {
+            Ok(said) if said == "healthy" => None,
+            Ok(why) | Err(why) => Some((node, why)),
         });
-        answers
-            .into_iter()
-            .try_for_each(|answer| answer.map_err(|e| e.to_string())?)
+        match problems.min_by_key(|(_, why)| why.starts_with(expressions::SPLIT)) {
+            Some((node, why)) => Err(format!("{node}: {why}")),
+            None => Ok(()),
+        }
     }
 }
 
@@ -186,7 +198,27 @@ impl System for Rabbitmq {
     fn await_healthy(&self, cluster: &Cluster, within: Duration) -> Result<(), Error> {
         let healthy = || self.healthy(cluster);
         let runs = || kit::all_run(cluster, self, &self.nodes);
-        kit::await_healthy("RabbitMQ", &self.nodes[0], LOG, within, healthy, runs)
+        let mut waited = kit::await_healthy("RabbitMQ", &self.nodes[0], LOG, within, healthy, runs);
+        // The reason of a failed health check begins with the name of the node at fault.
+        if let Err(Error::Io { node, reason, .. }) = &mut waited
+            && let Some((name, why)) = reason.split_once(": ")
+            && self.nodes.iter().any(|known| known.name == name)
+        {
+            (*node, *reason) = (name.to_owned(), why.to_owned());
+        }
+        waited
+    }
+
+    fn replicas(&self) -> Option<&dyn Replicas> {
+        (self.is_cluster() && self.options.queues == Queues::Quorum).then_some(self)
+    }
+
+    fn excuses(&self) -> Vec<Excuse> {
+        caveats::excuses(&self.options)
+    }
+
+    fn leads(&self) -> Vec<String> {
+        caveats::leads()
     }
 }
 
@@ -219,15 +251,18 @@ impl DataFiles for Rabbitmq {
 impl Primaries for Rabbitmq {
     /// Returns the nodes that lead a queue.
     fn primaries(&self, cluster: &Cluster) -> Result<Vec<Node>, Error> {
-        let leads = cluster.on_each(&self.nodes, |node, _| {
-            let said = self.ask(cluster, node, expressions::LEADS);
-            Ok(said.as_deref() == Ok("true"))
-        });
-        let nodes = self.nodes.iter().zip(leads);
-        Ok(nodes
-            .filter(|(_, leads)| matches!(leads, Ok(true)))
-            .map(|(node, _)| node.clone())
-            .collect())
+        let answers = self.ask_all(cluster, expressions::LEADS).into_iter();
+        let leaders = answers.filter(|(_, said)| said.as_deref() == Ok("true"));
+        Ok(leaders.map(|(node, _)| node.clone()).collect())
+    }
+}
+
+impl Replicas for Rabbitmq {
+    fn digests(&self, cluster: &Cluster) -> Result<Vec<Digest>, Error> {
+        let answers = self.ask_all(cluster, expressions::REPLICAS).into_iter();
+        let digests =
+            answers.filter_map(|(node, said)| Some(expressions::digests(node, &said.ok()?)));
+        Ok(digests.flatten().collect())
     }
 }
 

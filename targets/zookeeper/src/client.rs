@@ -8,7 +8,7 @@ use zookeeper_client::{Acls, Client, CreateMode, CreateSequence, Error, SessionS
 
 use crate::{
     connection::Access,
-    errors::{of_read, strange},
+    errors::{corrupt, number, of_read},
 };
 
 /// The settings with which clients are opened.
@@ -138,7 +138,7 @@ impl ZookeeperClient {
             Ok((data, stat)) => {
                 self.revision = Some(stat.mzxid);
                 let data = String::from_utf8(data);
-                let data = data.map_err(|e| strange(&String::from_utf8_lossy(e.as_bytes())))?;
+                let data = data.map_err(|e| corrupt(path, e.as_bytes()))?;
                 Ok(Some((data, stat)))
             }
             Err(Error::NoNode) => Ok(None),
@@ -152,8 +152,7 @@ impl ZookeeperClient {
         let Some((data, stat)) = self.get(path).await? else {
             return Ok(None);
         };
-        let number = data.parse().map_err(|_| strange(&data))?;
-        Ok(Some((number, stat.version)))
+        Ok(Some((number(path, &data)?, stat.version)))
     }
 
     /// Returns the sorted names of a znode's children from this server's copy, which may be stale.

@@ -15,7 +15,7 @@ pub const ELECTION_PORT: u16 = 3888;
 pub(crate) fn text(nodes: &[Node], data: &str) -> String {
     let mut text = format!(
         "tickTime=1000\ninitLimit=10\nsyncLimit=2\ndataDir={data}\nclientPort={CLIENT_PORT}\nmaxClientCnxns=0\n\
-         admin.enableServer=false\nelectionPortBindRetry=0\n"
+         admin.enableServer=false\nelectionPortBindRetry=0\n4lw.commands.whitelist=srvr,hash\n"
     );
     // A single server needs no `server.N` lines: without them, it runs standalone.
     if nodes.len() > 1 {

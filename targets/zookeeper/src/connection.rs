@@ -3,6 +3,10 @@
 use std::{collections::BTreeMap, time::Duration};
 
 use kit::{Login, Node, Server, Tls};
+use tokio::{
+    io::{AsyncReadExt as _, AsyncWriteExt as _},
+    net::TcpStream,
+};
 use zookeeper_client::Client;
 
 use crate::status::Status;
@@ -57,7 +61,18 @@ impl Access {
 
     /// Asks the server of a node for its status.
     pub(crate) async fn status(&self, node: &Node) -> Result<Status, String> {
-        let port = self.port(node)?;
-        Status::ask(&node.address, port).await
+        let said = self.command(node, "srvr").await?;
+        Status::read(&said).ok_or_else(|| said.trim().to_owned())
+    }
+
+    /// Sends a four-letter command to the server of a node, and returns the answer.
+    pub(crate) async fn command(&self, node: &Node, command: &str) -> Result<String, String> {
+        let words = |e: std::io::Error| e.to_string();
+        let to = (node.address.as_str(), self.port(node)?);
+        let mut server = TcpStream::connect(to).await.map_err(words)?;
+        server.write_all(command.as_bytes()).await.map_err(words)?;
+        let mut said = String::new();
+        server.read_to_string(&mut said).await.map_err(words)?;
+        Ok(said)
     }
 }

@@ -6,7 +6,10 @@ use history::ops::ElectionReturn;
 use kit::{CallError, Election, Key};
 use zookeeper_client::CreateMode;
 
-use crate::{ZookeeperClient, errors::of_change};
+use crate::{
+    ZookeeperClient,
+    errors::{corrupt, of_change},
+};
 
 impl Election for ZookeeperClient {
     async fn create(&mut self) -> Result<(), CallError> {
@@ -26,7 +29,11 @@ impl Election for ZookeeperClient {
                 continue;
             };
             // The znode may have disappeared since it was listed. In that case, try again.
-            if let Some((name, stat)) = self.get(&format!("{space}/{first}")).await? {
+            let path = format!("{space}/{first}");
+            if let Some((name, stat)) = self.get(&path).await? {
+                if !names_session(&name, stat.ephemeral_owner) {
+                    return Err(corrupt(&path, &name));
+                }
                 return Ok(ElectionReturn {
                     term: stat.czxid,
                     leader: Some(Key::Text(name.into())),
@@ -34,6 +41,11 @@ impl Election for ZookeeperClient {
             }
         }
     }
+}
+
+/// Returns whether this is the name of the client with this session. A candidate writes its own name to its znode.
+fn names_session(name: &str, session: i64) -> bool {
+    name.ends_with(&format!("/{session:#x}"))
 }
 
 impl ZookeeperClient {
@@ -47,5 +59,23 @@ impl ZookeeperClient {
             self.candidate = Some(format!("{path}{number}"));
         }
         Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use zookeeper_client::SessionId;
+
+    use super::*;
+
+    #[test]
+    fn a_candidate_is_named_after_the_session_that_owns_its_znode() {
+        for session in [0x0100_0000_002a, -7] {
+            assert!(names_session(
+                &format!("n1/{}", SessionId(session)),
+                session
+            ));
+            assert!(!names_session("4x2", session));
+        }
     }
 }

@@ -66,14 +66,40 @@ pub(crate) fn of_read(error: Error) -> CallError {
     CallError::unsent(class, error.to_string())
 }
 
-/// Creates an error for data that no client wrote.
-pub(crate) fn strange(what: &str) -> CallError {
-    CallError::unsent("bad-value", format!("read {what:?}, which nobody wrote"))
+/// The maximum number of bytes of a value that an error quotes.
+const QUOTED: usize = 200;
+
+/// Creates the error for data in the znode `path` that no client wrote.
+pub(crate) fn corrupt(path: &str, data: impl AsRef<[u8]>) -> CallError {
+    let data = data.as_ref();
+    let quoted = data[..data.len().min(QUOTED)].escape_ascii();
+    CallError::corrupt(format!("{path} holds \"{quoted}\""))
+}
+
+/// Parses text from the znode `path` as an integer. Clients write only decimal integers, so anything else is corrupt.
+pub(crate) fn number(path: &str, text: &str) -> Result<i64, CallError> {
+    let number = text.parse().ok().filter(|n: &i64| n.to_string() == text);
+    number.ok_or_else(|| corrupt(path, text))
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn only_what_a_client_writes_is_a_number() {
+        assert_eq!(number("/k", "-42"), Ok(-42));
+        assert_eq!(
+            number("/k", "4x2"),
+            Err(CallError::corrupt("/k holds \"4x2\""))
+        );
+        for garbage in ["", "+4", "042"] {
+            assert_eq!(
+                number("/k", garbage).expect_err("garbage").class,
+                kit::CORRUPT_VALUE
+            );
+        }
+    }
 
     #[test]
     fn each_refusal_is_listed_once_and_has_a_source() {

@@ -6,10 +6,12 @@
 //! - [`ZookeeperClient`] makes the calls to one server. The calls of each workload are in a file with the name of the workload.
 //! - [`errors`] says for each error whether the failed call may have taken effect.
 
+mod caveats;
 mod client;
 mod configuration;
 mod connection;
 mod counter;
+mod digest;
 mod election;
 pub mod errors;
 mod lock;

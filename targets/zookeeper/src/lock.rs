@@ -14,7 +14,7 @@ use zookeeper_client::{CreateMode, Error};
 
 use crate::{
     ZookeeperClient,
-    errors::{of_change, strange},
+    errors::{corrupt, of_change},
 };
 
 impl Lock for ZookeeperClient {
@@ -78,7 +78,8 @@ impl Lock for ZookeeperClient {
 
     async fn tokens(&mut self, lock: &Key) -> Result<Vec<i64>, CallError> {
         let path = format!("{}/{lock}/tokens", self.space);
-        self.catch_up().await?;
+        // The resource is the evidence by which the lock is judged, so it must be current whatever the setting `sync` is.
+        self.must_catch_up().await?;
         let found = self.written(&path).await?;
         Ok(found.map_or(Vec::new(), |(tokens, _)| tokens))
     }
@@ -98,7 +99,7 @@ impl ZookeeperClient {
         let Some((data, stat)) = self.get(path).await? else {
             return Ok(None);
         };
-        let tokens = serde_json::from_str(&data).map_err(|_| strange(&data))?;
+        let tokens = serde_json::from_str(&data).map_err(|_| corrupt(path, &data))?;
         Ok(Some((tokens, stat.version)))
     }
 }

@@ -3,11 +3,12 @@
 
 use std::sync::Arc;
 
+use control::Cluster;
 use futures::future::join_all;
-use kit::{Attachment, Node};
+use kit::{Attachment, Digest, Excuse, Node, Replicas};
 use zookeeper_client::{Client, Error};
 
-use crate::connection::Access;
+use crate::{caveats, connection::Access, digest};
 
 /// The largest number of znodes that are removed concurrently.
 const MANY: usize = 500;
@@ -15,6 +16,7 @@ const MANY: usize = 500;
 /// The connection settings for servers that schism did not start.
 pub(crate) struct Others {
     pub(crate) access: Arc<Access>,
+    pub(crate) nodes: Vec<Node>,
     /// The znode that contains all other znodes of the run.
     pub(crate) space: String,
 }
@@ -43,6 +45,24 @@ impl Attachment for Others {
 
     fn made(&self) -> String {
         format!("/{}", self.space)
+    }
+
+    fn replicas(&self) -> Option<&dyn Replicas> {
+        (self.nodes.len() > 1).then_some(self)
+    }
+
+    fn excuses(&self) -> Vec<Excuse> {
+        caveats::excuses()
+    }
+
+    fn leads(&self) -> Vec<String> {
+        caveats::leads()
+    }
+}
+
+impl Replicas for Others {
+    fn digests(&self, _: &Cluster) -> Result<Vec<Digest>, control::Error> {
+        Ok(digest::all(&self.access, &self.nodes, &self.made()))
     }
 }
 

@@ -1,13 +1,18 @@
 //! The entry point of `schism run zookeeper`.
 
-use std::sync::Arc;
+use std::{sync::Arc, time::Duration};
 
 use control::{Node, System};
 use kit::{Attached, Servers, Service};
 use serde::{Deserialize, Serialize};
 use workloads::{Counters, Elections, Locks, Queues, Registers, Sets, UniqueIds};
 
-use crate::{Zookeeper, client::Clients, connection::Access, others::Others};
+use crate::{
+    Zookeeper, caveats, client::Clients, connection::Access, others::Others, system::SPACE,
+};
+
+/// The time within which a server that other people run must report its status.
+const ANSWER: Duration = Duration::from_secs(2);
 
 /// The target for ZooKeeper.
 #[derive(Debug)]
@@ -41,9 +46,10 @@ impl kit::Product for Product {
     const ATTACHES: bool = true;
 
     fn service(options: Options, nodes: Vec<Node>) -> Result<Service, String> {
+        let standalone = nodes.len() == 1;
         let ensemble = Zookeeper::new(nodes);
         let access = Arc::clone(&ensemble.access);
-        Ok(serving(ensemble, access, options, "schism"))
+        Ok(serving(ensemble, access, options, SPACE, standalone))
     }
 
     fn attached(options: Options, servers: Servers) -> Result<Service, String> {
@@ -53,12 +59,20 @@ impl kit::Product for Product {
             );
         }
         let access = Arc::new(Access::new(servers.at.clone(), servers.login));
+        let nodes = servers.at.iter().map(|server| server.node.clone());
+        let nodes: Vec<Node> = nodes.collect();
+        // A server that does not say otherwise may belong to an ensemble.
+        let said = kit::ask_all(&nodes, ANSWER, async |node: &Node| {
+            access.status(node).await
+        });
+        let standalone = matches!(&said[..], [(_, Ok(status))] if status.standalone);
         let others = Others {
             access: Arc::clone(&access),
+            nodes,
             space: servers.space.clone(),
         };
         let others = Attached::new(servers.at, others);
-        Ok(serving(others, access, options, &servers.space))
+        Ok(serving(others, access, options, &servers.space, standalone))
     }
 
     fn variant(options: &Options) -> Option<String> {
@@ -67,12 +81,13 @@ impl kit::Product for Product {
 }
 
 /// Returns the workloads that the system serves, and the guarantee that it gives for each. `space` is the name under which the
-/// clients store all data of the run.
+/// clients store all data of the run. `standalone` says that there is only one server.
 fn serving(
     system: impl System + 'static,
     access: Arc<Access>,
     options: Options,
     space: &str,
+    standalone: bool,
 ) -> Service {
     let clients = Clients {
         access,
@@ -99,13 +114,43 @@ fn serving(
         .serves::<UniqueIds, _, _>(opens!(UniqueIds));
     // ZooKeeper Programmer's Guide, "Consistency Guarantees": writes are linearizable. Reads see the writes in order, but may be
     // stale.
-    match options.sync {
+    let service = match options.sync || standalone {
         true => service.promising::<Sets>("linearizable"),
         false => service
             .promising::<Registers>("sequential-keys")
             .promising::<Sets>("eventual")
-            .with_caveat(
-                "each server answers reads locally, so they may be stale, as ZooKeeper documents",
-            ),
+            .promising::<Counters>("eventual"),
+    };
+    match standalone {
+        true => service,
+        false => service.explaining(caveats::of_reads(options.sync)),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use kit::Product as _;
+    use workloads::Workload as _;
+
+    use super::*;
+
+    fn service(sync: bool, servers: u8) -> Service {
+        let nodes = (1..=servers).map(|n| Node::new(format!("n{n}"), format!("10.77.0.{n}")));
+        Product::service(Options { sync }, nodes.collect()).expect("valid options")
+    }
+
+    #[test]
+    fn counters_may_be_stale_only_in_an_ensemble_without_sync() {
+        assert_eq!(service(false, 3).promise(Counters::NAME), Some("eventual"));
+        assert_eq!(service(true, 3).promise(Counters::NAME), None);
+        assert_eq!(service(false, 1).promise(Counters::NAME), None);
+    }
+
+    #[test]
+    fn a_stale_read_after_sync_needs_a_replaced_leader() {
+        let ensemble = service(true, 3);
+        let after = &ensemble.explanations()[0].after;
+        assert!(after.contains(&"pause".to_owned()) && !after.contains(&"kill".to_owned()));
+        assert_eq!(service(true, 1).explanations(), []);
     }
 }

@@ -1,7 +1,7 @@
 //! The queue workload on ZooKeeper, with one znode for each message. The server gives these znodes sequence numbers. A client
 //! dequeues a message by deleting the message's znode. If several clients try to delete the same znode, only one succeeds.
 
-use kit::{CallError, Key, Queue};
+use kit::{CORRUPT_VALUE, CallError, Key, Queue};
 use zookeeper_client::{CreateMode, Error};
 
 use crate::{ZookeeperClient, errors::of_change};
@@ -29,8 +29,17 @@ impl Queue for ZookeeperClient {
             }
             for name in waiting {
                 let path = format!("{queue}/{name}");
-                let Some((message, _)) = self.number(&path).await? else {
-                    continue;
+                let message = match self.number(&path).await {
+                    Ok(Some((message, _))) => message,
+                    Ok(None) => continue,
+                    Err(error) if error.class == CORRUPT_VALUE => {
+                        // Remove the message if possible, because it blocks all later ones.
+                        if let Ok(session) = self.session() {
+                            let _ = session.delete(&path, None).await;
+                        }
+                        return Err(error);
+                    }
+                    Err(error) => return Err(error),
                 };
                 match self.session()?.delete(&path, None).await {
                     Ok(()) => return Ok(Some(message)),

@@ -5,7 +5,7 @@ use zookeeper_client::CreateMode;
 
 use crate::{
     ZookeeperClient,
-    errors::{of_change, strange},
+    errors::{number, of_change},
 };
 
 impl Set for ZookeeperClient {
@@ -21,7 +21,6 @@ impl Set for ZookeeperClient {
         let set = format!("{}/{set}", self.space);
         self.catch_up().await?;
         let names = self.children(&set).await?;
-        let element = |name: &String| name.parse().map_err(|_| strange(name));
-        names.iter().map(element).collect()
+        names.iter().map(|name| number(&set, name)).collect()
     }
 }

@@ -1,10 +1,5 @@
 //! Reads the status of a ZooKeeper server from its answer to `srvr`, the only four-letter command that servers allow by default.
 
-use tokio::{
-    io::{AsyncReadExt as _, AsyncWriteExt as _},
-    net::TcpStream,
-};
-
 /// The status of a server, as the server itself reports it.
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) struct Status {
@@ -12,23 +7,15 @@ pub(crate) struct Status {
     pub(crate) version: String,
     /// Whether the server says that it is the leader, or that it runs standalone.
     pub(crate) leads: bool,
+    /// Whether the server runs without an ensemble.
+    pub(crate) standalone: bool,
     /// The epoch of the last change that the server has seen. Each new leader increases the epoch by one.
     pub(crate) epoch: u64,
 }
 
 impl Status {
-    /// Asks a server for its status.
-    pub(crate) async fn ask(address: &str, port: u16) -> Result<Self, String> {
-        let words = |e: std::io::Error| e.to_string();
-        let mut server = TcpStream::connect((address, port)).await.map_err(words)?;
-        server.write_all(b"srvr").await.map_err(words)?;
-        let mut said = String::new();
-        server.read_to_string(&mut said).await.map_err(words)?;
-        Self::read(&said).ok_or_else(|| said.trim().to_owned())
-    }
-
     /// Reads the answer. Returns `None` if the server is looking for a leader, or refuses to answer.
-    fn read(said: &str) -> Option<Self> {
+    pub(crate) fn read(said: &str) -> Option<Self> {
         let line = |name: &str| {
             let found = said.lines().find_map(|line| line.strip_prefix(name));
             found.map(str::trim)
@@ -38,6 +25,7 @@ impl Status {
         Some(Self {
             version: version.split(['-', ',']).next()?.to_owned(),
             leads: matches!(line("Mode:")?, "leader" | "standalone"),
+            standalone: line("Mode:")? == "standalone",
             epoch: u64::from_str_radix(zxid, 16).ok()? >> 32,
         })
     }
@@ -58,6 +46,7 @@ mod tests {
         let status = |leads| Status {
             version: "3.8.0".to_owned(),
             leads,
+            standalone: false,
             epoch: 3,
         };
         assert_eq!(Status::read(&said("leader")), Some(status(true)));

@@ -3,15 +3,19 @@
 use std::{sync::Arc, time::Duration};
 
 use control::{
-    Cluster, Command, Daemon, Daemons, DataFiles, Error, Node, Primaries, Processes,
-    RemoteExt as _, System,
+    Cluster, Command, Daemon, Daemons, DataFiles, Digest, Error, Excuse, Node, Primaries,
+    Processes, RemoteExt as _, Replicas, System,
 };
 use kit::{Login, Server};
 
 use crate::{
-    CLIENT_PORT, configuration,
+    CLIENT_PORT, caveats, configuration,
     connection::{Access, SESSION},
+    digest,
 };
+
+/// The znode under the root that contains the data of a run, on servers that schism started.
+pub(crate) const SPACE: &str = "schism";
 
 const HOME: &str = "/var/lib/schism-zookeeper";
 const LOG: &str = "/var/log/schism-zookeeper.log";
@@ -63,7 +67,14 @@ impl Zookeeper {
 
     /// Opens a session at each server. Opening a session is a write: the server forwards it to the leader, and applies it locally
     /// before it answers. So the answer shows that the server is not behind.
+    ///
+    /// The error begins with the name of the node at fault. A server that does not answer at all is named before the servers that
+    /// only wait for a quorum.
     fn healthy(&self) -> Result<(), String> {
+        let ask = async |node: &Node| self.access.command(node, "srvr").await;
+        for (node, answer) in kit::ask_all(&self.nodes, SESSION, ask) {
+            answer.map_err(|why| format!("{node}: {why}"))?;
+        }
         let open = async |node: &Node| self.access.open(node).await.map(drop);
         let mut answers = kit::ask_all(&self.nodes, SESSION, open).into_iter();
         answers.try_for_each(|(node, answer)| answer.map_err(|why| format!("{node}: {why}")))
@@ -109,15 +120,43 @@ impl System for Zookeeper {
     }
 
     /// Returns the time that a recovery may take. A server that was cut off needs time to notice that it has lost its leader,
-    /// and more time to find the new leader.
+    /// and more time to find the new leader. If that leader fails to gather its followers, they wait for ten seconds
+    /// (`initLimit`) before they elect another.
     fn recovers_within(&self) -> Duration {
-        Duration::from_secs(10)
+        Duration::from_secs(if self.nodes.len() > 1 { 20 } else { 10 })
     }
 
     fn await_healthy(&self, cluster: &Cluster, within: Duration) -> Result<(), Error> {
         let healthy = || self.healthy();
         let runs = || kit::all_run(cluster, self, &self.nodes);
-        kit::await_healthy("ZooKeeper", &self.nodes[0], LOG, within, healthy, runs)
+        let mut waited =
+            kit::await_healthy("ZooKeeper", &self.nodes[0], LOG, within, healthy, runs);
+        // The reason of a failed health check begins with the name of the node at fault.
+        if let Err(Error::Io { node, reason, .. }) = &mut waited
+            && let Some((name, why)) = reason.split_once(": ")
+            && self.nodes.iter().any(|known| known.name == name)
+        {
+            (*node, *reason) = (name.to_owned(), why.to_owned());
+        }
+        waited
+    }
+
+    fn replicas(&self) -> Option<&dyn Replicas> {
+        (self.nodes.len() > 1).then_some(self)
+    }
+
+    fn excuses(&self) -> Vec<Excuse> {
+        caveats::excuses()
+    }
+
+    fn leads(&self) -> Vec<String> {
+        caveats::leads()
+    }
+}
+
+impl Replicas for Zookeeper {
+    fn digests(&self, _: &Cluster) -> Result<Vec<Digest>, Error> {
+        Ok(digest::all(&self.access, &self.nodes, &format!("/{SPACE}")))
     }
 }
 

@@ -1,0 +1,51 @@
+//! The weaknesses that ZooKeeper documents, each with the findings and faults for which it matters.
+
+use kit::{
+    Caveat, Excuse, Excused,
+    caveat::{POWER_FAILURES, STALENESS},
+};
+
+/// The kinds of fault after which a leader can be replaced while it still runs.
+const DEPOSING: &[&str] = &[
+    "partition",
+    "packets",
+    "pause",
+    "freeze",
+    "cpu",
+    "memory",
+    "disk",
+];
+
+/// Returns the caveat about the reads of an ensemble. Source: "ZooKeeper Internals", "Consistency Guarantees".
+pub(crate) fn of_reads(sync: bool) -> Caveat {
+    let caveat = match sync {
+        true => Caveat::new(
+            "`sync` does not ask a quorum, so a leader that was replaced may still serve stale reads, as ZooKeeper documents",
+        )
+        .after(DEPOSING),
+        false => Caveat::new("each server answers reads locally, so they may be stale, as ZooKeeper documents"),
+    };
+    caveat.explains(STALENESS)
+}
+
+/// Returns the failures that are part of ZooKeeper's design.
+pub(crate) fn excuses() -> Vec<Excuse> {
+    let why = "ZooKeeper refuses to load a transaction log with a torn entry until an operator repairs or removes it";
+    let torn = |covers| {
+        Excuse::new(covers, why)
+            .after(POWER_FAILURES)
+            .saying("CRC check failed")
+    };
+    vec![torn(Excused::Exit), torn(Excused::Outage)]
+}
+
+/// Returns the patterns of log lines with which a server says that its data differs from the leader's, or that it has written its
+/// transaction log out of order.
+pub(crate) fn leads() -> Vec<String> {
+    let all = [
+        "First digest mismatch on txn",
+        "Digests are not matching",
+        r"Current zxid \d+ is <= \d+",
+    ];
+    all.map(str::to_owned).into()
+}
