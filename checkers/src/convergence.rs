@@ -35,6 +35,7 @@ pub struct Convergence<O: Codec> {
     start: Nanos,
     patience: Duration,
     known: Vec<Finding>,
+    excused: Vec<String>,
 }
 
 impl<O: Codec> Convergence<O> {
@@ -45,7 +46,14 @@ impl<O: Codec> Convergence<O> {
             start,
             patience,
             known: Vec::new(),
+            excused: Vec::new(),
         }
+    }
+
+    /// Leaves out the nodes with these names, because they may differ. For example, a fault may have damaged their files.
+    pub fn except(mut self, nodes: impl IntoIterator<Item = String>) -> Self {
+        self.excused.extend(nodes);
+        self
     }
 
     /// Adds the findings of other checkers. A difference between nodes that one of them already shows is not reported again.
@@ -199,7 +207,15 @@ impl<O: Codec> Checker<O> for Convergence<O> {
     }
 
     fn check(&self, history: &History<O>, _: Budget) -> Verdict {
-        let reads = answers(history, self.start, self.holds);
+        let mut reads = answers(history, self.start, self.holds);
+        for nodes in &mut reads {
+            nodes.retain(|node, _| {
+                !self
+                    .excused
+                    .iter()
+                    .any(|name| name == history.nodes().name(*node))
+            });
+        }
         let mut differences: Vec<Difference<'_>> = reads
             .iter()
             .filter_map(|nodes| Difference::longest(history, nodes))

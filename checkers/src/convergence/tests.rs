@@ -58,6 +58,15 @@ fn a_node_that_lacks_a_write_for_good_fails_whichever_node_is_read_last() {
 }
 
 #[test]
+fn an_excused_node_is_not_compared() {
+    let history = history(&[(1, "[7]"), (2, "[]")].repeat(3));
+    for (node, word) in [("n2", "pass"), ("n3", "fail")] {
+        let checker = checker().except([node.to_owned()]);
+        assert_eq!(checker.check(&history, Budget::default()).word(), word);
+    }
+}
+
+#[test]
 fn a_replica_that_catches_up_passes() {
     let mut answers = [(1, "[7]"), (2, "[]")].repeat(4);
     answers.push((2, "[7]"));
