@@ -86,6 +86,15 @@ pub(crate) fn of_read(error: &KrafkaError) -> CallError {
     CallError::unsent("no-answer", kit::causes(error))
 }
 
+/// Creates the error for a stored message whose value is not what clients write there.
+pub(crate) fn corrupt(topic: &str, offset: i64, value: Option<&[u8]>, expected: &str) -> CallError {
+    let quote = |value| format!("{:?}", String::from_utf8_lossy(value));
+    let quoted = value.map_or_else(|| "null".to_owned(), quote);
+    CallError::corrupt(format!(
+        "offset {offset} of {topic} holds {quoted:.200} instead of {expected}"
+    ))
+}
+
 fn of(why: Why, error: &KrafkaError) -> CallError {
     because(why, kit::causes(error))
 }
@@ -120,6 +129,20 @@ mod tests {
     fn a_refused_acknowledgement_may_be_the_retry_of_one_that_was_applied() {
         let refused = KrafkaError::broker(ErrorCode::InvalidRecordState, "");
         assert_eq!(of_change(&refused).certainty, MayHaveHappened);
+    }
+
+    #[test]
+    fn a_corrupt_message_is_quoted_briefly() {
+        let of = |value| corrupt("t", 7, value, "a number");
+        assert_eq!(
+            of(Some(b"4x2")),
+            CallError::corrupt("offset 7 of t holds \"4x2\" instead of a number")
+        );
+        assert_eq!(
+            of(None).text,
+            "offset 7 of t holds null instead of a number"
+        );
+        assert!(of(Some(&[b'x'; 4000])).text.len() < 300);
     }
 
     #[test]

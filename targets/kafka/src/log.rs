@@ -1,6 +1,6 @@
 //! The log workload on Kafka, with one topic for each log.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use history::{
     Outcome,
@@ -10,7 +10,11 @@ use kit::{CallError, Client, Key, Lacks, Log, Speaks, Via};
 use krafka::ConsumerRecord;
 use workloads::{Logs, Workload};
 
-use crate::{KafkaClient, errors::of_read, member::Member};
+use crate::{
+    KafkaClient,
+    errors::{corrupt, of_read},
+    member::Member,
+};
 
 impl Log for KafkaClient {
     const LACKS: &'static [&'static str] = &[];
@@ -53,7 +57,10 @@ impl Log for KafkaClient {
 
     async fn poll(&mut self) -> Result<Vec<(Key, Vec<Record>)>, CallError> {
         let records = match &mut self.member {
-            Some(member) => member.poll().await.map_err(|e| of_read(&e))?,
+            Some(member) => {
+                let records = member.poll().await.map_err(|e| of_read(&e))?;
+                self.until_corrupt(records).await
+            }
             None => self.receive().await?,
         };
         self.by_log(&records)
@@ -95,7 +102,30 @@ impl KafkaClient {
             Some(member) => member.receive().await,
             None => self.reader.poll(&self.connection).await,
         };
-        received.map_err(|e| of_read(&e))
+        let records = received.map_err(|e| of_read(&e))?;
+        Ok(self.until_corrupt(records).await)
+    }
+
+    /// Returns the messages before the first corrupt one, or that one alone if it comes first. Later polls get the rest. A poll
+    /// with a corrupt message fails, so any other messages of that poll would appear to be lost.
+    async fn until_corrupt(&mut self, mut records: Vec<ConsumerRecord>) -> Vec<ConsumerRecord> {
+        if let Some(at) = records.iter().position(|record| number(record).is_err()) {
+            let mut topics = BTreeSet::new();
+            for record in records.split_off(at.max(1)) {
+                if topics.insert(record.topic.clone()) {
+                    self.go_back(&record.topic, record.offset).await;
+                }
+            }
+        }
+        records
+    }
+
+    /// Makes the client receive the messages of a topic again, from this offset on.
+    pub(crate) async fn go_back(&mut self, topic: &str, offset: i64) {
+        match &self.member {
+            Some(member) => member.go_back(topic, offset).await,
+            None => self.reader.go_back(topic, offset),
+        }
     }
 
     /// Groups messages by log.
@@ -122,17 +152,14 @@ impl KafkaClient {
 
 /// Returns the number in a message. Clients write nothing else, so any other content is corrupt.
 pub(crate) fn number(record: &ConsumerRecord) -> Result<i64, CallError> {
-    parse(&record.topic, record.offset, record.value.as_deref())
-}
-
-fn parse(topic: &str, offset: i64, value: Option<&[u8]>) -> Result<i64, CallError> {
-    let text = value.map(String::from_utf8_lossy);
-    let number = text.as_ref().and_then(|text| text.parse().ok());
+    let number = record.value_str().and_then(|text| text.parse().ok());
     number.ok_or_else(|| {
-        let quoted = text.map_or_else(|| "null".to_owned(), |text| format!("{text:?}"));
-        CallError::corrupt(format!(
-            "offset {offset} of {topic} holds {quoted:.200}, which is not a number"
-        ))
+        corrupt(
+            &record.topic,
+            record.offset,
+            record.value.as_deref(),
+            "a number",
+        )
     })
 }
 
@@ -157,21 +184,5 @@ impl Speaks<Logs> for LogClient {
             true => lacks,
             false => Lacks::these(["txn"]),
         })
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_message_that_is_not_a_number_is_corrupt() {
-        assert_eq!(parse("t", 7, Some(b"42")), Ok(42));
-        let corrupt = CallError::corrupt("offset 7 of t holds \"4x2\", which is not a number");
-        assert_eq!(parse("t", 7, Some(b"4x2")), Err(corrupt));
-        for value in [None, Some(&b""[..]), Some(&[0xff; 4000])] {
-            let error = parse("t", 7, value).expect_err("not a number");
-            assert!(error.class == kit::CORRUPT_VALUE && error.text.chars().count() < 300);
-        }
     }
 }

@@ -1,4 +1,4 @@
-//! Creates the Kafka topics of a run: one per log, one per queue, one per set, and one for ids. Each topic has a single
+//! Creates the Kafka topics of a run: one per log, one per queue, one per group of sets, and one for ids. Each topic has a single
 //! partition, so its messages are in order.
 
 use std::collections::BTreeSet;
@@ -18,7 +18,11 @@ use crate::{
 
 /// The names of the topics that `ensure` has created, or found to exist already. All clients of a run share this list.
 #[derive(Debug, Default)]
-pub(crate) struct Made(Mutex<BTreeSet<String>>);
+pub(crate) struct Made {
+    names: Mutex<BTreeSet<String>>,
+    /// The lock that a client holds while it creates a topic. Clients of existing topics do not wait for it.
+    creating: Mutex<()>,
+}
 
 impl Made {
     /// Creates a topic, unless a client of the run already did. `servers` is the number of servers, if it is known.
@@ -29,9 +33,13 @@ impl Made {
         options: &Options,
         servers: Option<usize>,
     ) -> Result<(), CallError> {
+        let exists = async || self.names.lock().await.contains(topic);
+        if exists().await {
+            return Ok(());
+        }
         // Other clients that need the topic wait here until it exists.
-        let mut made = self.0.lock().await;
-        if made.contains(topic) {
+        let _creating = self.creating.lock().await;
+        if exists().await {
             return Ok(());
         }
         let admin = connection.admin();
@@ -55,7 +63,7 @@ impl Made {
             })) => {}
             Some(Err(error)) => return Err(unsent(&error)),
         }
-        made.insert(topic.to_owned());
+        self.names.lock().await.insert(topic.to_owned());
         Ok(())
     }
 }

@@ -113,10 +113,7 @@ impl KafkaClient {
         }
         self.transactions = Some(producer);
         for (topic, (first, _)) in &polled {
-            match &self.member {
-                Some(member) => member.go_back(topic, *first).await,
-                None => self.reader.go_back(topic, *first),
-            }
+            self.go_back(topic, *first).await;
         }
         Err(failed(Why::Aborted, why))
     }
