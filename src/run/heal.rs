@@ -23,6 +23,8 @@ use crate::{
 const PATIENCE: u32 = 3;
 /// How often a process may end after it was started here. After that, the node does not start.
 const STARTS: u32 = 3;
+/// How long a process that was started here is watched before the health check begins.
+const STAYS: Duration = Duration::from_secs(2);
 /// The pause after a health check that failed early.
 const AGAIN: Duration = Duration::from_millis(200);
 /// The load average for each processor at which a machine may be too busy for the system to recover.
@@ -91,6 +93,8 @@ pub(super) fn recover(
                 }
             }
         }
+        // A health check may wait a long time for a process that has ended. So first see whether the started processes stay.
+        let doubtful = !starts.is_empty() && since.elapsed() < STAYS;
         let patience = if blame && !unseen {
             settle * PATIENCE
         } else {
@@ -104,10 +108,13 @@ pub(super) fn recover(
         if over || !down.is_empty() || recovered.failure.is_some() {
             break;
         }
-        if health.is_some() {
+        if health.is_some() || doubtful {
             std::thread::sleep(AGAIN);
         }
         unseen = false;
+        if doubtful {
+            continue;
+        }
         let left = patience.saturating_sub(since.elapsed());
         health = Some(
             watch

@@ -14,6 +14,7 @@ mod busybox;
 mod databases;
 mod deaths;
 mod doctor;
+mod health;
 mod installs;
 mod libfaketime;
 mod members;

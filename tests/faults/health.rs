@@ -1,0 +1,150 @@
+//! Tests the findings about nodes on a lab, with a small server that has one chosen flaw. The history of each run is correct, so
+//! only the checks of the nodes can fail it.
+
+use base64::prelude::{BASE64_STANDARD, Engine as _};
+use serde_json::Value;
+
+use crate::{
+    root,
+    support::{Ended, Shell},
+};
+
+const KILL: &str = "{ at: 3s, inject: kill, for: 500ms }";
+
+/// Runs the server with a flaw on one node, under a script of faults.
+fn run(shell: &Shell, flaw: &str, script: &str, more: &[&str]) -> Ended {
+    // The nodes of a lab may not see the project's folder, so the server's source is part of the command.
+    let server = BASE64_STANDARD.encode(include_str!("files/flawed.py"));
+    let adapter = r#"
+adapter: flawed
+port: 7000
+ops:
+  read:  { get: "/{key}", value: "$.value" }
+  write: { put: "/{key}", json: "{value}" }
+launch:
+  command: /usr/bin/python3 -c "import base64; exec(base64.b64decode('SERVER'))" {address} {port} {data} FLAW
+"#;
+    shell.write(
+        "flawed.yaml",
+        &adapter.replace("FLAW", flaw).replace("SERVER", &server),
+    );
+    let config = "
+target: flawed.yaml
+cluster: { lab: 1 }
+faults: { disk: { how: full } }
+run: { time: 7s, rate: 50/s, settle: 3s }
+schedule: { script: [SCRIPT] }
+";
+    shell.write("schism.yaml", &config.replace("SCRIPT", script));
+    shell.judged(&[&["run"], more].concat())
+}
+
+fn read(shell: &Shell, file: &str) -> String {
+    std::fs::read_to_string(shell.path().join("runs/latest").join(file))
+        .expect("written by the run")
+}
+
+/// Returns the codes of the findings of the latest run.
+fn findings(shell: &Shell) -> Vec<String> {
+    let verdict: Value = serde_json::from_str(&read(shell, "verdict.json")).expect("JSON");
+    let findings = verdict["findings"].as_array().expect("a list").iter();
+    findings
+        .map(|f| f["code"].as_str().expect("a code").to_owned())
+        .collect()
+}
+
+#[test]
+#[ignore = "long"]
+fn a_kill_that_finds_its_process_dead_is_not_verified_and_does_not_hide_the_crash() {
+    let Some(_alone) = root::or_skip() else {
+        return;
+    };
+    let shell = Shell::new();
+    run(&shell, "aborts", KILL, &[])
+        .code(1)
+        .says("n1 crashed")
+        .says("SIGABRT")
+        .says("0 verified");
+    assert_eq!(findings(&shell), ["crashed"]);
+    assert!(read(&shell, "faults.jsonl").contains("the process on n1 had already ended"));
+    for report in ["report.html", "summary.md", "junit.xml", "verdict.json"] {
+        assert!(
+            read(&shell, report).contains("the index is broken"),
+            "{report}"
+        );
+    }
+    shell
+        .schism(&["show", "latest/1"])
+        .code(0)
+        .says("the index is broken");
+    shell.schism(&["check", "latest"]).code(1);
+    shell
+        .schism(&["explain", "crashed"])
+        .code(0)
+        .says("no fault ended it");
+    root::assert_nothing_left(shell.path());
+}
+
+#[test]
+#[ignore = "long"]
+fn a_node_that_does_not_restart_is_found_repeated_and_accepted() {
+    let Some(_alone) = root::or_skip() else {
+        return;
+    };
+    let shell = Shell::new();
+    run(&shell, "refuses", KILL, &[])
+        .code(1)
+        .says("exit status 1")
+        .says("cannot read the journal");
+    assert_eq!(findings(&shell), ["no-restart"]);
+    shell
+        .schism(&["repro", "latest", "--tries", "1"])
+        .code(1)
+        .says("reproduced: no-restart");
+    shell.schism(&["accept", "latest/1"]).code(0);
+    run(&shell, "refuses", KILL, &[]).code(0).says("known");
+    root::assert_nothing_left(shell.path());
+}
+
+#[test]
+#[ignore = "long"]
+fn a_node_that_does_not_serve_fails_the_run_unless_that_is_only_a_warning() {
+    let Some(_alone) = root::or_skip() else {
+        return;
+    };
+    let shell = Shell::new();
+    run(&shell, "hangs", KILL, &[])
+        .code(1)
+        .says("waiting for a lock");
+    assert_eq!(findings(&shell), ["no-recovery"]);
+    let lenient = ["--set", "run.warn_only=all", "--on-unknown", "pass"];
+    run(&shell, "hangs", KILL, &lenient).code(0);
+    assert_eq!(findings(&shell), [""; 0]);
+    root::assert_nothing_left(shell.path());
+}
+
+#[test]
+#[ignore = "long"]
+fn stopping_on_a_full_disk_is_excused_and_a_lead_fails_only_on_request() {
+    let Some(_alone) = root::or_skip() else {
+        return;
+    };
+    let shell = Shell::new();
+    let full = "{ at: 2s, inject: disk, for: 1s }";
+    run(&shell, "none", full, &[])
+        .code(0)
+        .says("warning: excused");
+    run(&shell, "complains", KILL, &[])
+        .code(0)
+        .says("warning: suspicious-log");
+    assert!(read(&shell, "report.html").contains("failed, going on"));
+    run(
+        &shell,
+        "complains",
+        KILL,
+        &["--set", "run.fail_on_leads=true"],
+    )
+    .code(1);
+    assert_eq!(findings(&shell), ["suspicious-log"]);
+    root::assert_nothing_left(shell.path());
+}
