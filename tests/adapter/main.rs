@@ -4,6 +4,7 @@
 //! tests print a message and are skipped. But if `SCHISM_REQUIRE_ETCD` is set, as in CI, any missing database makes its tests fail.
 
 mod couchbase;
+mod health;
 mod lies;
 mod runs;
 #[path = "../support/mod.rs"]

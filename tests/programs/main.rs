@@ -7,6 +7,7 @@
 
 mod deaths;
 mod documents;
+mod health;
 mod languages;
 mod mistakes;
 #[path = "../support/mod.rs"]

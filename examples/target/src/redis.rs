@@ -76,12 +76,14 @@ enum Wrong {
     Refused(String),
     /// The connection broke.
     Lost(io::Error),
+    /// Redis holds a value that no client could have written.
+    Corrupt(String),
 }
 
 impl std::fmt::Display for Wrong {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         match self {
-            Self::Refused(why) => f.write_str(why),
+            Self::Refused(why) | Self::Corrupt(why) => f.write_str(why),
             Self::Lost(why) => why.fmt(f),
         }
     }
@@ -98,24 +100,38 @@ impl Client {
     /// Sends a command, and returns the integer in the answer. The value of a missing key is 0.
     async fn ask(&mut self, command: &str) -> Result<i64, Wrong> {
         let lost = Wrong::Lost;
+        let corrupt = |said: &str| Wrong::Corrupt(format!("{command}: {said:.200}"));
         self.0
             .write_all(format!("{command}\r\n").as_bytes())
             .await
             .map_err(lost)?;
         let line = self.line().await?;
         match line.split_at_checked(1) {
+            Some(("-", why)) if why.contains("not an integer") => Err(corrupt(why)),
             Some(("-", why)) => Err(Wrong::Refused(why.to_owned())),
-            Some((":", number)) => Ok(number.parse().unwrap_or_default()),
+            Some((":", number)) => number
+                .parse()
+                .map_err(|_| lost(io::ErrorKind::InvalidData.into())),
             Some(("$", "-1")) => Ok(0),
-            Some(("$", _)) => Ok(self.line().await?.parse().unwrap_or_default()),
+            Some(("$", _)) => {
+                let value = self.line().await?;
+                value.parse().map_err(|_| corrupt(&value))
+            }
             _ => Err(Wrong::Lost(io::ErrorKind::UnexpectedEof.into())),
         }
     }
 
     async fn line(&mut self) -> Result<String, Wrong> {
-        let mut line = String::new();
-        self.0.read_line(&mut line).await.map_err(Wrong::Lost)?;
-        Ok(line.trim_end().to_owned())
+        let mut line = Vec::new();
+        self.0
+            .read_until(b'\n', &mut line)
+            .await
+            .map_err(Wrong::Lost)?;
+        // A line that was cut off could look like another value.
+        match line.ends_with(b"\n") {
+            true => Ok(String::from_utf8_lossy(&line).trim_end().to_owned()),
+            false => Err(Wrong::Lost(io::ErrorKind::UnexpectedEof.into())),
+        }
     }
 }
 
@@ -128,6 +144,8 @@ impl Session for Client {
         match error {
             Wrong::Refused(_) => (Certainty::DidNotHappen, "refused"),
             Wrong::Lost(_) => (Certainty::MayHaveHappened, "connection-lost"),
+            // This class fails the run.
+            Wrong::Corrupt(_) => (Certainty::MayHaveHappened, kit::CORRUPT_VALUE),
         }
     }
 }
@@ -212,16 +230,18 @@ impl System for Redis {
 
     fn await_healthy(&self, _: &Cluster, within: Duration) -> Result<(), Error> {
         let deadline = Instant::now() + within;
-        let address = &self.nodes[0].address;
-        while let Err(e) = std::net::TcpStream::connect((address.as_str(), PORT)) {
-            if Instant::now() > deadline {
-                return Err(Error::Io {
-                    node: self.nodes[0].name.clone(),
-                    what: format!("Redis does not answer (see {LOG})"),
-                    reason: e.to_string(),
-                });
+        // If a node does not recover from the faults, the run blames the node that this error names.
+        for node in &self.nodes {
+            while let Err(e) = std::net::TcpStream::connect((node.address.as_str(), PORT)) {
+                if Instant::now() > deadline {
+                    return Err(Error::Io {
+                        node: node.name.clone(),
+                        what: format!("Redis does not answer (see {LOG})"),
+                        reason: e.to_string(),
+                    });
+                }
+                std::thread::sleep(Duration::from_millis(50));
             }
-            std::thread::sleep(Duration::from_millis(50));
         }
         Ok(())
     }

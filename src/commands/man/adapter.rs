@@ -3,7 +3,7 @@
 use clap_mangen::roff::{Roff, roman};
 
 /// The title, the text and the example of each section.
-const PARTS: [(&str, &str, &str); 7] = [
+const PARTS: [(&str, &str, &str); 9] = [
     (
         "OVER HTTP",
         "Each call becomes one request. schism replaces {key}, {value}, {from} and {to}, and escapes them in paths. In json, a \
@@ -92,6 +92,29 @@ const PARTS: [(&str, &str, &str); 7] = [
          \"{node}=http://{address}:{peer}\"     # usually {address}:{port}\n  version: mydb --version",
     ),
     (
+        "CORRUPT VALUES",
+        "A stored value that no client could have written fails the run with corrupt-value. By default, this is a successful answer \
+         of the expected form that has a text or a fraction in place of a number. An error status, an HTML page, an empty response \
+         and an answer of another form fail only the call. In a request, corrupt lists the statuses with which the database reports \
+         a damaged value. unreadable says what a successful answer without a readable value means: auto (the default), corrupt, or \
+         strange, which never fails the run. A program replies {\"id\":2,\"corrupt\":\"4x2\"} for such a value, and info for any \
+         other response that it cannot read.",
+        "ops:\n  read:  { get: \"/kv/{key}\", value: \"$.value\", absent: 404, corrupt: 422, unreadable: corrupt }\n  write: { put: \
+         \"/kv/{key}\", json: { value: \"{value}\" } }",
+    ),
+    (
+        "THE HEALTH OF NODES",
+        "recovers_within is the time that a node may need to serve again after all faults have ended. leads lists regular \
+         expressions for log lines that suggest a bug. excuses lists failures that are part of the design: covers is exit, outage or \
+         divergence; the optional after lists kinds of fault; the optional says is a regular expression for one of the node's last log \
+         lines. digest is a command that prints POSITION DIGEST, or one line NAME POSITION DIGEST for each part of the data. Nodes \
+         at the same position must have the same digest, or the run fails with diverged. A node is left out if the command fails or \
+         prints nothing. The placeholders are {node}, {address}, {port}, {peer} and {data}. With launch, the command runs as root on \
+         each node. Otherwise, it runs on this machine in the folder of the file, and is skipped if it uses {data}.",
+        "recovers_within: 30s\nleads: [\"checksum mismatch\"]\nexcuses:\n  - covers: exit\n    after: [partition, pause]\n    says: \
+         lost the lease\n    why: a leader ends when it loses its lease\ndigest: mydb digest --at {address}:{port}",
+    ),
+    (
         "TESTING AN ADAPTER",
         "schism adapter try shows one call: the request, the answer, the outcome, and the rule that decided the outcome. schism adapter test \
          runs twelve checks for a register, and six for every other workload that is served. The most important check drops the \
@@ -140,6 +163,8 @@ mod tests {
             (.., stdio),
             _,
             (.., launch),
+            (.., corrupt),
+            (.., health),
             _,
         ] = PARTS;
         let program = stdio
@@ -151,7 +176,8 @@ mod tests {
         for text in [
             format!("{ops}\n{outcomes}\n{launch}\n"),
             format!("adapter: mydb\nport: 7000\n{others}\n"),
-            format!("{program}\n{launch}\n"),
+            format!("{program}\n{launch}\n{health}\n"),
+            format!("adapter: mydb\nport: 7000\n{corrupt}\n"),
         ] {
             std::fs::write(&file, &text).unwrap();
             assert!(AdapterFile::is_meant_by(&file), "{text}");
