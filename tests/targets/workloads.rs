@@ -1,4 +1,4 @@
-//! Tests etcd's workloads. Each run uses a cluster of five members, and injects partitions, kills or pauses.
+//! Tests etcd's workloads. Each run uses a cluster in a lab, and most inject partitions, kills or pauses.
 
 use crate::{root, support::Shell};
 
@@ -48,5 +48,96 @@ fn two_clients_write_under_one_etcd_lock_unless_writes_are_fenced() {
     run(&shell, "lock", &[&pauses[..], &unfenced].concat())
         .code(1)
         .says("two clients wrote under one lock");
+    root::assert_nothing_left(shell.path());
+}
+
+/// Returns whether the installed etcd is Debian 12's version, whose bugs the tests know.
+#[expect(clippy::print_stderr, reason = "a test that did not run must say so")]
+fn has_known_bugs() -> bool {
+    let said = std::process::Command::new("etcd").arg("--version").output();
+    let known = said.is_ok_and(|said| said.stdout.starts_with(b"etcd Version: 3.4.23\n"));
+    if !known {
+        eprintln!("\n!!! NOT RUN: this test needs etcd 3.4.23.\n");
+    }
+    known
+}
+
+/// Finds etcd's issue 15271. A member loads a snapshot if it lags by more than 5,000 entries, and its watches then go back.
+#[test]
+#[ignore = "long"]
+fn an_etcd_watch_goes_back_when_its_member_loads_a_snapshot() {
+    let Some(_alone) = root::or_skip().filter(|_| has_known_bugs()) else {
+        return;
+    };
+    let shell = Shell::new();
+    let config = "
+target: { adapter: etcd, snapshot_count: 100 }
+cluster: { lab: 3 }
+workload: watch
+run: { time: 45s, rate: 5000/s, concurrency: 24 }
+schedule:
+  script:
+    - { at: 4s, inject: partition@n3, for: 33s }
+";
+    shell.write("schism.yaml", config);
+    shell.judged(&["run"]).code(1).says("nonmonotonic-poll");
+    root::assert_nothing_left(shell.path());
+}
+
+/// Finds etcd's issue 15220.
+#[test]
+#[ignore = "long"]
+fn an_old_etcd_announces_progress_before_it_has_sent_the_changes() {
+    let Some(_alone) = root::or_skip().filter(|_| has_known_bugs()) else {
+        return;
+    };
+    let shell = Shell::new();
+    let run =
+        "run etcd --lab 1 --workload watch --faults none --time 10s --set target.progress=true";
+    let ran = shell.judged(&run.split(' ').collect::<Vec<_>>());
+    ran.code(1).says("progress");
+    root::assert_nothing_left(shell.path());
+}
+
+/// Writes a key that no workload reads, and changes its value in the database file of this node's member only.
+const ALTER: &str = r#"
+export ETCDCTL_API=3
+db=/var/lib/schism-etcd/data/member/snap/db
+for _ in $(seq 300); do
+  sleep 0.2
+  read -r pid _ </run/schism-etcd.pid || continue
+  ETCDCTL_ENDPOINTS=$(grep -ao 'http://[0-9.]*:2379' "/proc/$pid/cmdline" | head -n 1)
+  export ETCDCTL_ENDPOINTS
+  case $(etcdctl get planted --consistency=s --print-value-only) in
+    as-altered) exit 0 ;;
+    as-written) ;;
+    *) etcdctl put planted as-written; continue ;;
+  esac
+  kill -STOP "$pid"
+  grep -abo as-written "$db" | while IFS=: read -r at _; do
+    printf as-altered | dd of="$db" bs=1 seek="$at" conv=notrunc
+  done
+  kill -CONT "$pid"
+done
+exit 1
+"#;
+
+#[test]
+#[ignore = "long"]
+fn an_etcd_member_with_other_data_has_diverged_although_no_client_notices() {
+    let Some(_alone) = root::or_skip() else {
+        return;
+    };
+    let shell = Shell::new();
+    shell.judged(&["lab", "up", "--nodes", "3"]).code(0);
+    let run = "run etcd --lab default --faults none --time 10s --rate 100/s";
+    let (altered, ran) = std::thread::scope(|scope| {
+        let altering = scope.spawn(|| shell.schism(&["lab", "ssh", "n3", ALTER]));
+        let ran = shell.schism(&run.split(' ').collect::<Vec<_>>());
+        (altering.join().expect("the thread ends"), ran)
+    });
+    shell.judged(&["lab", "down"]).code(0);
+    altered.code(0);
+    ran.code(1).says("diverged").says("raft index").says("n3");
     root::assert_nothing_left(shell.path());
 }
