@@ -5,8 +5,8 @@
 home=$2 hdfs=$3 servers=$4
 shift 4
 cd "$home" || exit 1
-# The log line in which a server says why it ends.
-farewell='ABORTING|Failed construction|Master exiting|Region server exiting'
+# The log line in which a server says why it ends. The master also logs the aborts of region servers, but not as its own errors.
+farewell='ERROR H(Master|RegionServer): .*ABORTING|Failed construction|Master exiting|Region server exiting'
 
 # Runs a class of HBase with its configuration from the directory $1, and with $2 MB of memory. The --add-opens and --add-exports
 # options give HBase access to JDK internals that it needs. The other options make the JVM start quickly.

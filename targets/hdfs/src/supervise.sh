@@ -21,7 +21,8 @@ record() {
   eval "wait \$$1"
   status=$?
   eval "from=\$${1}_from"
-  why=$(tail -c "+$from" "$log" | grep -a -E -m 1 -A 1 "${farewell:-^\$.}" | cut -c 1-400 | tr '\n' ' ')
+  # Schism keeps 400 characters of a line, and both lines must fit.
+  why=$(tail -c "+$from" "$log" | grep -a -E -m 1 -A 1 "${farewell:-^\$.}" | cut -c 1-175 | tr '\n' ' ')
   exited="the server \`$1\` exited with status $status${why:+: $why}"
   printf '=== %s\n' "$exited"
   [ "$1" != "${helper:-}" ] || return 0

@@ -31,6 +31,7 @@ mkdir -p "$1/data" "$1/webapps/hdfs" "$1/webapps/datanode" && cat >"$1/hdfs-site
   printf %s "$2" >"$1/log4j.properties""#;
 
 /// The configuration of the log. The log goes to standard output, and has no lines about individual files or requests.
+/// It also leaves out the exceptions that our own health check causes when it asks a server that is still starting.
 pub const LOGGING: &str = "\
 log4j.rootLogger=INFO,out
 log4j.appender.out=org.apache.log4j.ConsoleAppender
@@ -41,6 +42,7 @@ log4j.logger.org.apache.hadoop.hdfs.server.datanode.DataNode.clienttrace=WARN
 log4j.logger.org.apache.hadoop.hdfs.server.namenode.FSNamesystem.audit=WARN
 log4j.logger.datanode.webhdfs=WARN
 log4j.logger.http.requests=WARN
+log4j.logger.org.apache.hadoop.jmx=OFF
 ";
 
 /// Runs a server. If the NameNode has no data, perhaps because a fault removed it, the script first formats an empty filesystem.
