@@ -230,7 +230,7 @@ fn an_external_server_keeps_its_own_settings_unless_the_user_sets_them() {
         let output = command.env("MYSQL_PWD", PASSWORD).output();
         crate::support::ended(output.expect("schism starts"))
     };
-    asked(&["--time", "5s"]).code(0).says("snapshot-isolation");
+    asked(&["--time", "5s"]).code(0).says("PASS");
     let off = ["--set", "target.snapshot_isolation=false"];
     asked(&[&off[..], &["--time", "60s", "--fail-fast"]].concat())
         .code(1)

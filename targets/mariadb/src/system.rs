@@ -91,6 +91,11 @@ position=$(position "$@")
 echo "${position##*:}"
 "#;
 
+/// Prints the line of the log `$1` with which the server has reported a crash since its last start, if there is one.
+const CRASH: &str = r#"
+grep -asE '^=== schism starts|\[ERROR\] .* got signal [0-9]+' "$1" | tail -n 1 | sed '/^=== /d'
+"#;
+
 /// MariaDB servers, one on each node.
 pub struct Mariadb {
     nodes: Vec<Node>,
@@ -196,12 +201,21 @@ impl Mariadb {
         (1..=nodes.len()).try_for_each(|n| self.join(cluster, &nodes[n - 1], &nodes[..n]))
     }
 
-    /// Starts the nodes whose processes have ended. A node of a cluster exits if it finds no other node for half a minute.
+    /// Starts the nodes whose processes have ended. A node of a cluster exits if it finds no other node for half a minute. A node
+    /// that has crashed is an error instead, because starting it would hide the crash.
     fn revive(&self, cluster: &Cluster) -> Result<(), Error> {
         cluster.on_all(&self.nodes, |node, remote| {
-            match remote.run(&self.state(node))?.text().trim() {
-                "gone" => remote.run(&Processes::start(self, node)).map(drop),
-                _ => Ok(()),
+            if remote.run(&self.state(node))?.text().trim() != "gone" {
+                return Ok(());
+            }
+            let crash = Command::script(CRASH, [LOG]).root().idempotent();
+            match remote.run(&crash)?.text().trim() {
+                "" => remote.run(&Processes::start(self, node)).map(drop),
+                said => Err(Error::Io {
+                    node: node.name.clone(),
+                    what: "its process has crashed".to_owned(),
+                    reason: said.to_owned(),
+                }),
             }
         })
     }
