@@ -14,9 +14,11 @@ const NOT_CODES: &[&str] = &[
     "atomic-commit",
     "bounded-staleness",
     "cas-mismatch",
+    "crash-loop",
     "delete-min",
     "kebab-case",
     "linearizable-set",
+    "lose-unsynced",
     "monotonic-reads",
     "monotonic-writes",
     "mutual-exclusion",
@@ -96,7 +98,11 @@ fn every_code_of_a_checker_is_in_the_catalogue_and_the_other_way_round() {
     for (name, text) in &all {
         for code in codes(text) {
             // Some checkers add a prefix to their codes.
-            let prefixed = [("coverage.rs", "coverage"), ("set_full.rs", "set")];
+            let prefixed = [
+                ("coverage.rs", "coverage"),
+                ("coverage/nodes.rs", "coverage"),
+                ("set_full.rs", "set"),
+            ];
             let prefixed = prefixed.iter().find(|(file, _)| name.ends_with(file));
             let prefixed = prefixed.map(|(_, prefix)| format!("{prefix}/{code}"));
             let full = prefixed.filter(|full| known.contains(full));

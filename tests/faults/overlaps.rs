@@ -5,6 +5,7 @@
 use crate::{
     nodes::{World, apart, soon},
     root,
+    support::Shell,
 };
 
 /// The faults, all of which hit `n2`. Each entry has the settings of the fault, the node on which to run a script, and that script.
@@ -125,4 +126,37 @@ fn faults_of_different_sorts_on_one_node_heal_alone_in_a_lab() {
     }
     none("after");
     world.lab.down().expect("the lab shuts down");
+}
+
+/// The only node is killed while its disk is slow. Then the disk becomes slow, and recovers, while the node is down. No read
+/// succeeds during the kills, and the run passes all the same.
+#[test]
+#[ignore = "long"]
+fn a_slow_disk_and_a_kill_meet_on_a_single_node() {
+    let Some(_alone) = root::or_skip() else {
+        return;
+    };
+    let shell = Shell::new();
+    let config = "
+target: { adapter: etcd }
+cluster: { lab: 1 }
+faults: { disk: { at: n1, how: slow, delay: 30ms }, kill: { at: n1 } }
+run: { time: 16s, rate: 50/s }
+schedule:
+  script:
+    - { at: 2s, inject: disk, for: 6s }
+    - { at: 4s, inject: kill, for: 2s }
+    - { at: 10s, inject: kill, for: 5s }
+    - { at: 11s, inject: disk, for: 2s }
+";
+    shell.write("schism.yaml", config);
+    let run = shell.judged(&["run"]).code(0);
+    run.says("4 planned, 4 injected, 4 verified, 4 healed");
+    let steps = std::fs::read_to_string(shell.path().join("runs/latest/faults.jsonl"));
+    let steps = steps.expect("the record of the faults");
+    assert!(
+        !steps.contains("had already ended"),
+        "healing the disk started the process: {steps}"
+    );
+    root::assert_nothing_left(shell.path());
 }
