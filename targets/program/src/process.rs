@@ -30,6 +30,9 @@ pub(crate) const DATA: &str = "NODE_DATA";
 /// The file with everything that a program writes to standard error.
 pub(crate) const STDERR: &str = "stderr.log";
 
+/// The line in [`STDERR`] before the output of each restart. Reports take a program's last words from the lines after it.
+pub(crate) const STARTS: &str = "=== schism starts the program again";
+
 /// The state of a process.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum State {
@@ -59,10 +62,13 @@ impl Process {
     ) -> io::Result<Self> {
         let data = home.join("data");
         fs::create_dir_all(&data)?;
-        let complaints = File::options()
+        let mut complaints = File::options()
             .create(true)
             .append(true)
             .open(home.join(STDERR))?;
+        if life > 1 {
+            writeln!(complaints, "{STARTS}")?;
+        }
         let starved = starved();
         let mut child = Command::new(std::env::current_exe()?)
             .args(["node", "program", "exec", "--parent"])

@@ -11,7 +11,7 @@ use crate::{
     layout::node_dir,
     message::{Message, quoted, text_of},
     network::CLIENTS,
-    process::{Process, STDERR, State, ending},
+    process::{Process, STARTS, STDERR, State, ending},
 };
 
 /// The number of lines that the router quotes from the end of a program's standard error when the program ends.
@@ -220,6 +220,7 @@ impl Router {
 fn last_words(home: &Path) -> String {
     let said = fs::read(home.join(STDERR)).unwrap_or_default();
     let said = String::from_utf8_lossy(&said);
+    let said = said.rsplit(STARTS).next().unwrap_or_default();
     let lines: Vec<&str> = said
         .lines()
         .filter(|line| !line.trim().is_empty())
