@@ -42,6 +42,10 @@ pub(crate) fn a_restart_by_the_containers_policy_fails_the_run(members: &Members
     members.does("docker", &["update", "--restart", "always", &id]);
     let crash = signalled(members, "-KILL");
     assert!(crash.contains("n3"), "{crash}");
+    assert!(
+        !crash.contains("SIGABRT"),
+        "these words are from an earlier run: {crash}"
+    );
 
     // That restart was before the next run, and a kill by schism is no crash.
     members.shell.write("kill.yaml", KILL);
@@ -65,12 +69,12 @@ fn signalled(members: &Members, signal: &str) -> String {
             .map_or(0, |text| text.lines().count())
     };
     let runs = || members.latest("meta.json");
-    let before = runs();
+    let (before, pid) = (runs(), of_n3(members, "{{.State.Pid}}"));
     thread::scope(|scope| {
         let quiet = ["--faults", "none", "--time", "5s", "--rate", "100/s"];
         let run = scope.spawn(move || members.schism(&[&RUN[..], &quiet].concat()));
         assert!(eventually(PATIENCE, || runs() != before && calls() > 10));
-        members.does("kill", &[signal, &of_n3(members, "{{.State.Pid}}")]);
+        members.does("kill", &[signal, &pid]);
         run.join().expect("the thread does not panic").code(1);
     });
     crash(&members.read("verdict.json"))

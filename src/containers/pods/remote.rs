@@ -2,7 +2,9 @@
 
 use std::{path::Path, sync::Arc};
 
-use control::{Command, Container, Error, Local, Node, Output, Remote, RemoteExt as _};
+use control::{
+    Command, Container, Error, Local, Node, Output, Processes as _, Remote, RemoteExt as _,
+};
 
 use super::housing::Pods;
 
@@ -45,12 +47,22 @@ impl Remote for Pod {
         let pod = self.pods.known.pod(&self.node().name);
         let ask = ["logs", &pod, "-c", &self.pods.part, "--tail=100000"];
         let ask = self.pods.kubectl.command(ask);
-        // After a restart, the reason for it is in the log of the container before. There may be no such container.
+        // The reason for a restart is in the log of the container before. A restart before the run does not concern the run.
+        let restarted = self
+            .pods
+            .restarted(self.node())
+            .map(|ask| machine.run(&ask));
+        let restarted = restarted.and_then(Result::ok).map(|said| said.text());
         // kubectl cannot print the last bytes of a log, only the last lines. So write those lines to a temporary file, and
         // copy at most `limit` bytes from the end of that file.
         let file = format!("{}.whole", to.display());
-        let write = r#"file=$1; shift; { "$@" --previous 2>/dev/null; "$@"; } >"$file""#;
-        let write = Command::script(write, [file.clone()].into_iter().chain(ask.argv));
+        let write = r#"file=$1 restarted=$2; shift 2; { [ -z "$restarted" ] || "$@" --previous; "$@"; } >"$file""#;
+        let write = Command::script(
+            write,
+            [file.clone(), restarted.unwrap_or_default()]
+                .into_iter()
+                .chain(ask.argv),
+        );
         let written = machine.run(&write.deadline(ask.deadline));
         let size = written.and_then(|_| machine.download(&file, to, limit));
         let _ = std::fs::remove_file(&file);

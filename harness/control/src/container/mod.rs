@@ -291,7 +291,12 @@ impl Remote for Container {
         }
         // The log contains both output streams of the container.
         let logs = "file=$1 limit=$2; shift 2; \"$@\" 2>&1 | tail -c \"$limit\" >\"$file\"";
-        let ask = self.engine.ask(["logs", "--tail", "100000", &self.id]);
+        // It leaves out what the container wrote in earlier lives, such as the last words of a crash before the run.
+        let since = ["--since", &self.since]
+            .into_iter()
+            .filter(|_| !self.since.is_empty());
+        let ask = ["logs", "--tail", "100000"].into_iter().chain(since);
+        let ask = self.engine.ask(ask.chain([self.id.as_str()]));
         let write = |file: String| {
             let words = [file, limit.to_string()].into_iter().chain(ask.argv);
             machine.run(&Command::script(logs, words).root())
