@@ -74,7 +74,7 @@ fn an_etcd_watch_goes_back_when_its_member_loads_a_snapshot() {
 target: { adapter: etcd, snapshot_count: 100 }
 cluster: { lab: 3 }
 workload: watch
-run: { time: 45s, rate: 5000/s, concurrency: 24 }
+run: { time: 45s, rate: 5000/s, concurrency: 24, op_timeout: 1s }
 schedule:
   script:
     - { at: 4s, inject: partition@n3, for: 33s }

@@ -32,9 +32,9 @@ use crate::{
     system::numbers,
 };
 
-/// The longest time that a poll waits for the first change. If a watch begins at an old revision, its first change can be slow to
-/// arrive, because etcd serves such watches only ten times a second.
-const PATIENCE: Duration = Duration::from_millis(250);
+/// The longest time that a poll waits for the first change. It must be far below the deadline of a call, which is only a fifth of
+/// `run.op_timeout` while the member is cut off. A poll that misses its deadline ends the client, and with it the watches.
+const PATIENCE: Duration = Duration::from_millis(50);
 
 /// The time within which a stream must be opened.
 const OPENING: Duration = Duration::from_secs(1);

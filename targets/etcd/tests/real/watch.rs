@@ -102,7 +102,7 @@ fn a_silent_watch_is_not_replaced_by_a_new_one() {
         assert!(is_quiet(&mut watcher).await);
         // The relay passes on new connections, so a new watch would receive this message.
         writer.send(&log, 2).await.unwrap();
-        for _ in 0..12 {
+        for _ in 0..60 {
             assert!(is_quiet(&mut watcher).await);
         }
     });
