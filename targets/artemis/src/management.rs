@@ -3,7 +3,10 @@
 
 use fe2o3_amqp::{
     Receiver, Sender,
-    types::messaging::{AmqpValue, ApplicationProperties, Message, Properties, Source},
+    types::{
+        messaging::{AmqpValue, ApplicationProperties, Body, Message, Properties, Source},
+        primitives::Value,
+    },
 };
 
 use crate::connection::Link;
@@ -80,13 +83,17 @@ impl Management {
                 "the broker does not accept management requests: {outcome:?}"
             ));
         }
-        let answer = self.answers.recv::<AmqpValue<String>>().await;
+        let answer = self.answers.recv::<Body<Value>>().await;
         let answer = answer.map_err(|e| kit::causes(&e))?;
         let accepted = self.answers.accept(&answer).await;
         accepted.map_err(|e| kit::causes(&e))?;
         let succeeded = answer.message().application_properties.as_ref();
         let succeeded = succeeded.and_then(|all| all.get("_AMQ_OperationSucceeded"));
-        let said = answer.body().0.trim();
+        let said = match answer.body() {
+            Body::Value(AmqpValue(Value::String(said))) => said.trim(),
+            // An operation without a result, such as `destroyQueue`, is answered without a text.
+            _ => "",
+        };
         let said = said
             .strip_prefix('[')
             .and_then(|s| s.strip_suffix(']'))
