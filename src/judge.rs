@@ -98,6 +98,8 @@ pub(crate) fn judge<O: Codec>(
     let health::Judged {
         checks: mut of_nodes,
         mut warnings,
+        may_differ,
+        may_be_down,
     } = health::judge(&circumstances);
     let values = timed(&Intact, history, budget);
     // Clients of other tools and of earlier releases did not look for corrupt values, so a pass would mean nothing for them.
@@ -160,7 +162,7 @@ pub(crate) fn judge<O: Codec>(
                     coverage = coverage.faults(faults.clone()).at_work(at_work);
                 }
                 if looks.final_reads.is_some() {
-                    coverage = coverage.of_every_node(looks.holds);
+                    coverage = coverage.of_every_node(looks.holds).may_be_down(may_be_down);
                 }
                 if !back {
                     coverage = coverage.of_any_key();
@@ -176,7 +178,7 @@ pub(crate) fn judge<O: Codec>(
                     rayon::join(of_every_run, || Summary::new(&meta, history))
                 },
             );
-            judge_the_end(history, looks, &meta, budget, &mut checks);
+            judge_the_end(history, looks, (&meta, may_differ), budget, &mut checks);
             for check in &mut checks {
                 add_messages(&mut check.verdict, &messages, &faults);
             }
@@ -213,11 +215,11 @@ pub(crate) fn judge<O: Codec>(
 }
 
 /// Compares the final reads of the nodes, and adds that check to the workload's `checks` unless it passes. If the run did not finish its
-/// final reads, withdraws the findings that need them instead.
+/// final reads, withdraws the findings that need them instead. The nodes `may_differ` are not compared.
 fn judge_the_end<O: Codec>(
     history: &History<O>,
     looks: Looks<O>,
-    meta: &RunMeta,
+    (meta, may_differ): (&RunMeta, Vec<String>),
     budget: Budget,
     checks: &mut Vec<Check>,
 ) {
@@ -238,7 +240,9 @@ fn judge_the_end<O: Codec>(
         Verdict::Fail(findings) => findings.clone(),
         _ => Vec::new(),
     });
-    let convergence = Convergence::new(holds, window.from, rules.patience()).besides(known);
+    let convergence = Convergence::new(holds, window.from, rules.patience())
+        .except(may_differ)
+        .besides(known);
     let check = timed(&convergence, history, budget);
     checks.extend((!matches!(check.verdict, Verdict::Pass(_))).then_some(check));
 }

@@ -33,6 +33,7 @@ pub struct Coverage<O: Codec> {
     final_reads: Option<Nanos>,
     every_key: bool,
     every_node: bool,
+    may_be_down: Vec<String>,
     holds: Option<Holds<O>>,
     shortest: Duration,
 }
@@ -57,6 +58,7 @@ impl<O: Codec> Coverage<O> {
             final_reads: None,
             every_key: true,
             every_node: false,
+            may_be_down: Vec::new(),
             holds: None,
             shortest: Duration::from_millis(500),
         }
@@ -93,6 +95,12 @@ impl<O: Codec> Coverage<O> {
     /// Requires a final read of at least one key, instead of every key.
     pub fn of_any_key(mut self) -> Self {
         self.every_key = false;
+        self
+    }
+
+    /// Lets the nodes with these names answer no final read. For example, a node may refuse to start on damaged files.
+    pub fn may_be_down(mut self, nodes: Vec<String>) -> Self {
+        self.may_be_down = nodes;
         self
     }
 
@@ -190,7 +198,14 @@ impl<O: Codec> Coverage<O> {
             self.judge_healing()?;
             self.judge_final_reads(start, history, &mut evidence)?;
             if self.every_node {
-                nodes::judge(history, start, self.is_read, self.holds, &mut evidence)?;
+                nodes::judge(
+                    history,
+                    start,
+                    self.is_read,
+                    self.holds,
+                    &self.may_be_down,
+                    &mut evidence,
+                )?;
             }
         }
         if let Some(changes) = self.changes {

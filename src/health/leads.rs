@@ -14,14 +14,13 @@ use super::{
 };
 
 /// The signs of a bug in the logs of programs in Go, Rust, C, Java and Python.
-const USUAL: [&str; 7] = [
+const USUAL: [&str; 6] = [
     r"^panic: |panic serving|runtime error: |^fatal error: ",
     r"panicked at ",
     r"(?i-u)assertion\b.{0,200}\bfail|failed assertion",
     r"AssertionError|NullPointerException",
     r"[Ss]egmentation fault|SIGSEGV",
     r"(?i-u)(digest|checksum|hash|crc) mismatch",
-    r"Traceback \(most recent call last\)",
 ];
 /// The number of different leads that are quoted.
 const QUOTED: usize = 3;

@@ -12,7 +12,7 @@ mod words;
 use std::path::Path;
 
 use checkers::{Cause, Caveat, Check, Evidence, Finding, Verdict, health::SUSPICIOUS_LOG};
-use control::{Digest, Excuse};
+use control::{Digest, Excuse, Excused};
 use history::{Nanos, fault::FaultId};
 use nemesis::{Allowance, ProcessExit};
 use serde::{Deserialize, Serialize};
@@ -169,6 +169,10 @@ impl FromIterator<Entry> for Health {
 pub(crate) struct Judged {
     pub(crate) checks: Vec<Check>,
     pub(crate) warnings: Vec<Cause>,
+    /// The nodes whose data may differ from that of the others.
+    pub(crate) may_differ: Vec<String>,
+    /// The nodes that did not come back, if that is excused or only a warning.
+    pub(crate) may_be_down: Vec<String>,
 }
 
 impl Judged {
@@ -193,6 +197,13 @@ pub(crate) fn judge(run: &Circumstances) -> Judged {
     if let Some(excuses) = Excuses::of(&run.health, &run.faults) {
         nodes::judge(&excuses, &run.meta.target, &mut judged);
         replicas::judge(&excuses, &mut judged);
+        let always = (Nanos(0), Nanos(u64::MAX));
+        let differs = |node: &&String| {
+            excuses
+                .why(Excused::Divergence, Some(node), always, &[])
+                .is_some()
+        };
+        judged.may_differ = run.meta.nodes.iter().filter(differs).cloned().collect();
         leads::judge(&excuses, &run.logs, &mut judged);
     }
     judged

@@ -133,10 +133,16 @@ pub(super) fn judge(excuses: &Excuses<'_>, system: &str, judged: &mut Judged) {
         for node in &recovery.down {
             let series = final_series(&exits, node, recovery);
             exits.retain(|ended| !series.iter().any(|it| std::ptr::eq(*it, *ended)));
-            outcome.no_restart(excuses, system, &series);
+            let excused = outcome.no_restart(excuses, system, &series);
+            if excused || !excuses.terms.fails_on(NO_RESTART) {
+                judged.may_be_down.push(node.clone());
+            }
         }
         if let Some(unwell) = &recovery.unwell {
-            outcome.no_recovery(excuses, system, unwell, recovery);
+            let excused = outcome.no_recovery(excuses, system, unwell, recovery);
+            if excused || !excuses.terms.fails_on(NO_RECOVERY) {
+                judged.may_be_down.push(unwell.node.clone());
+            }
         }
     }
     let mut crashes = Vec::new();
@@ -198,16 +204,19 @@ impl Outcome {
         });
     }
 
-    fn no_restart(&mut self, excuses: &Excuses<'_>, system: &str, series: &[&Ended]) {
+    /// Judges the exits of a node that does not start. Returns true if that is excused.
+    fn no_restart(&mut self, excuses: &Excuses<'_>, system: &str, series: &[&Ended]) -> bool {
         let (Some(first), Some(last)) = (series.first(), series.last()) else {
-            return;
+            return false;
         };
         let node = &last.exit.node;
         if let Some(why) = excuses.of_end(Excused::Outage, last) {
-            return self.excuse(node, "does not start", why);
+            self.excuse(node, "does not start", why);
+            return true;
         }
         if last.exit.ending == STARVED {
-            return self.starved(last);
+            self.starved(last);
+            return false;
         }
         let explanation = format!(
             "After all faults had ended, {system} on {node} was started on its own data, and ended each time{}. It first failed \
@@ -224,18 +233,21 @@ impl Outcome {
             explanation,
             when,
         ));
+        false
     }
 
+    /// Judges a node that does not serve. Returns true if that is excused.
     fn no_recovery(
         &mut self,
         excuses: &Excuses<'_>,
         system: &str,
         unwell: &Unwell,
         recovery: &Recovery,
-    ) {
+    ) -> bool {
         let node = &unwell.node;
         if let Some(why) = excuses.of_unwell(unwell, recovery) {
-            return self.excuse(node, "does not serve", why);
+            self.excuse(node, "does not serve", why);
+            return true;
         }
         let waited = recovery.until.since(recovery.from).as_secs();
         if let Some(load) = &unwell.overload {
@@ -246,7 +258,7 @@ impl Outcome {
                 ),
                 remedy: "run it again on a quieter machine".to_owned(),
             });
-            return;
+            return false;
         }
         let explanation = format!(
             "{waited} s after all faults had ended, {system} on {node} still did not serve, although it may take only {} s to \
@@ -263,6 +275,7 @@ impl Outcome {
             explanation,
             when,
         ));
+        false
     }
 }
 

@@ -1,6 +1,5 @@
 //! Tests the judging of nodes in both directions: what is broken fails, and what is correct does not.
 
-use control::Excused;
 use history::fault::FaultSpan;
 use nemesis::{Circumstance, Lasts};
 use reports::NodeLog;
@@ -196,6 +195,17 @@ fn failed_starts_are_one_finding_and_only_damage_excuses_them() {
     assert_eq!(after(abort("n1", 3)), ["no-restart", "crashed"]);
     assert_eq!(after(allows(Excused::Exit, Lasts::Fault)), ["no-restart"]);
     assert_eq!(after(allows(Excused::Outage, Lasts::Run)), ["!excused"]);
+}
+
+#[test]
+fn only_a_node_that_may_be_down_needs_no_final_read() {
+    let down = |first: Vec<Entry>| {
+        let refuses = exit("n1", 60, Circumstance::Starting, "1", "bad log");
+        let entries = [first, vec![refuses, recovery(&["n1"], None)]].concat();
+        judged(terms(), "corrupt", entries, "").may_be_down
+    };
+    assert_eq!(down(vec![allows(Excused::Outage, Lasts::Run)]), ["n1"]);
+    assert_eq!(down(Vec::new()), [""; 0]);
 }
 
 #[test]

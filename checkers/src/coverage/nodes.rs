@@ -63,6 +63,7 @@ pub(super) fn judge<O: Codec>(
     start: Nanos,
     is_read: fn(&<O as Operation>::Call) -> bool,
     holds: Option<Holds<O>>,
+    may_be_down: &[String],
     evidence: &mut Evidence,
 ) -> Result<(), Gap> {
     let mut refusals = Refusals::default();
@@ -89,6 +90,9 @@ pub(super) fn judge<O: Codec>(
             Some(reason) if refusals.is_usual(reason) => evidence.notes.push(format!(
                 "{name} answered no final read ({}); nodes refused reads in this way from the start, so its data was not checked",
                 reason.class()
+            )),
+            Some(_) if may_be_down.iter().any(|node| node == name) => evidence.notes.push(format!(
+                "{name} was down in the end, so its data was not checked"
             )),
             Some(reason) => silent.push(format!("{name} ({reason})")),
         }
