@@ -141,10 +141,13 @@ impl CassandraClient {
         let row = answer.into_rows_result().map_err(|e| garbled(&e))?;
         let row: Option<(Option<T>,)> = row.maybe_first_row().map_err(|e| match e {
             // The answer is whole and has the right types, but the bytes of the cell are not a value of its type.
-            MaybeFirstRowError::DeserializationFailed(e) => CallError::corrupt(format!(
-                "the row {key} of {table} has a malformed value: {}",
-                kit::causes(&e)
-            )),
+            MaybeFirstRowError::DeserializationFailed(e) => {
+                let causes = kit::causes(&e);
+                let why = causes.rsplit(": ").next().unwrap_or_default();
+                CallError::corrupt(format!(
+                    "the row {key} of {table} has a malformed value: {why}"
+                ))
+            }
             e => garbled(&e),
         })?;
         Ok(row.and_then(|(value,)| value))

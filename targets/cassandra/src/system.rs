@@ -190,7 +190,6 @@ impl System for Cassandra {
             Excuse::new(Excused::Exit, "a server that is not a seed ends if it reaches no other server while it starts")
                 .after(&["*"])
                 .saying("Unable to gossip with any peers"),
-            Excuse::new(Excused::Exit, "the server ends when it runs out of file descriptors").after(&["descriptors"]),
             Excuse::new(Excused::Exit, "schism limits the heap to 384 MB, and tells Java to end when the heap is full")
                 .saying("Terminating due to java.lang.OutOfMemoryError: Java heap space"),
             Excuse::new(

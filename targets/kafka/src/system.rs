@@ -169,9 +169,6 @@ impl System for Kafka {
 
     fn excuses(&self) -> Vec<Excuse> {
         vec![
-            Excuse::new(Excused::Exit, "a server ends when it cannot use its only data directory")
-                .after(&["disk", "fill", "read-only", "descriptors"])
-                .saying("Shutdown broker because|Too many open files"),
             Excuse::new(Excused::Exit, "schism limits the heap to 256 MB, and tells Java to end when the heap is full")
                 .saying("Terminating due to java.lang.OutOfMemoryError: Java heap space"),
             Excuse::new(Excused::Divergence, "Kafka does not sync its logs, so a replica can lose committed messages in a power failure")

@@ -135,7 +135,6 @@ impl System for Mongodb {
 
     fn excuses(&self) -> Vec<Excuse> {
         vec![
-            Excuse::new(Excused::Exit, "the server ends when its storage engine cannot open a file").after(&["descriptors"]),
             Excuse::new(Excused::Outage, "a member that has fallen behind the oldest entry of the oplog needs a new initial sync")
                 .after(&["*"])
                 .saying("(?i)too stale"),
