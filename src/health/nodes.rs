@@ -5,15 +5,12 @@ use checkers::{
     Cause, Evidence, Finding, Verdict,
     health::{CRASHED, NO_RECOVERY, NO_RESTART},
 };
-use control::Excused;
+use control::{Excused, STARVED};
 use history::{Nanos, fault::FaultSpan};
 use nemesis::{Circumstance, Lasts, ProcessExit};
 use regex::Regex;
 
 use super::{Ended, Health, Judged, Recovery, Terms, Unwell, finding, words::shape};
-
-/// What [`control::Processes::ending`] prints if the kernel killed the process for lack of memory.
-const STARVED: &str = "out of memory";
 
 /// Everything that can excuse a failure in a run.
 pub(crate) struct Excuses<'a> {
@@ -62,8 +59,13 @@ impl<'a> Excuses<'a> {
         let by_design = || {
             let mut excuses = self.terms.excuses.iter();
             excuses.find(|excuse| {
-                let struck =
-                    |f: &FaultSpan| excuse.after.contains(&f.kind) && f.overlaps(since, until);
+                let struck = |f: &FaultSpan| {
+                    excuse
+                        .after
+                        .iter()
+                        .any(|kind| *kind == f.kind || kind == "*")
+                        && f.overlaps(since, until)
+                };
                 let says = |pattern: &str| {
                     Regex::new(pattern).is_ok_and(|it| said.iter().any(|line| it.is_match(line)))
                 };

@@ -173,6 +173,12 @@ fn an_exit_by_design_needs_its_fault_and_its_words() {
     assert_eq!(ends("partition", 40, "session 4 expired"), ["crashed"]);
     assert_eq!(ends("partition", 20, "panic: nil"), ["crashed"]);
     assert_eq!(ends("pause", 20, "session 4 expired"), ["crashed"]);
+    let any = Terms {
+        excuses: vec![Excuse::new(Excused::Exit, "it gives up").after(&["*"])],
+        ..terms.clone()
+    };
+    let at = |second| codes(&judged(any.clone(), "pause", vec![abort("n2", second)], ""));
+    assert_eq!([at(5), at(20)], [["crashed"], ["!excused"]]);
 }
 
 #[test]

@@ -193,6 +193,7 @@ fn deploy(
         complaints,
     } = reach::reach(entry, &config, ui)?;
     refuse::unserved(&config, &service)?;
+    refuse::misspelt(&**service.system())?;
     let ours = !config.is_attached();
     let capabilities = match ours {
         true => refuse::impossible(&mut config, &cluster, &**service.system(), ui)?,

@@ -13,6 +13,16 @@ use crate::{
     config::Config, exit::Failure, ourselves::ourselves, registry::Entry, subject, ui::Ui,
 };
 
+/// Refuses a target whose excuses name a kind of fault that does not exist. Such an excuse would silently never apply.
+pub(super) fn misspelt(system: &dyn System) -> Result<(), Failure> {
+    let excuses = system.excuses();
+    let kinds = excuses.iter().flat_map(|excuse| &excuse.after);
+    kinds
+        .filter(|kind| *kind != "*")
+        .try_for_each(|kind| kind.parse::<Kind>().map(drop))
+        .map_err(|e| Failure::usage(format!("an excuse of {}: {e}", system.name())))
+}
+
 /// Returns which faults this target supports on this cluster, and which it does not. To find out, the function may
 /// temporarily create the embedded store or a lab (a cluster on this machine). It starts no other system.
 pub(crate) fn possible(

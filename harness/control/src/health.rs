@@ -1,6 +1,8 @@
 //! What a target tells schism about the health of its nodes: how to compare their copies of the data, and which failures are
 //! part of the system's design.
 
+use std::{os::unix::process::ExitStatusExt as _, process::ExitStatus};
+
 use serde::{Deserialize, Serialize};
 
 use crate::{Cluster, Error};
@@ -8,6 +10,31 @@ use crate::{Cluster, Error};
 /// The exit status of [`Processes::start`](crate::Processes::start) if the process was started and then ended by itself. Any
 /// other failure of the command counts as a problem of schism or of the machine.
 pub const ENDED_AT_ONCE: i32 = 86;
+
+/// What [`Processes::ending`](crate::Processes::ending) prints if the kernel killed the process for lack of memory.
+pub const STARVED: &str = "out of memory";
+/// What [`Processes::ending`](crate::Processes::ending) prints if schism itself ended the process.
+pub const STOPPED: &str = "stopped";
+
+/// Returns the number of processes that the kernel of this machine has killed for lack of memory.
+pub fn starved() -> Option<u64> {
+    let counts = std::fs::read_to_string("/proc/vmstat").ok()?;
+    let count = counts
+        .lines()
+        .find_map(|line| line.strip_prefix("oom_kill "));
+    count?.parse().ok()
+}
+
+/// Says how a process on this machine ended, in the words of [`Processes::ending`](crate::Processes::ending). `before` is the result
+/// of [`starved`] at its start.
+pub fn ending(status: ExitStatus, before: Option<u64>) -> String {
+    const SIGKILL: i32 = 9;
+    match status.signal() {
+        Some(SIGKILL) if starved() != before => STARVED.to_owned(),
+        Some(signal) => (128 + signal).to_string(),
+        None => status.code().unwrap_or_default().to_string(),
+    }
+}
 
 /// The capability to compare the copies of the data that the nodes hold.
 pub trait Replicas: Send + Sync {
@@ -51,7 +78,7 @@ pub struct Excuse {
     pub covers: Excused,
     /// The kinds of fault that can cause the failure, on any node. An exit must happen during such a fault, or within the
     /// system's recovery time after it. For other failures, the fault may have been at any earlier time. If the list is empty,
-    /// no fault is needed.
+    /// no fault is needed. The entry `*` stands for any kind.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub after: Vec<String>,
     /// A regular expression that must match one of the last lines of the node's log, or the answer of its health check.

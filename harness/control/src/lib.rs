@@ -21,7 +21,9 @@ pub use capability::{
 pub use command::{Command, Output};
 pub use container::{Container, Engine};
 pub use daemon::{Daemon, Daemons};
-pub use health::{Digest, ENDED_AT_ONCE, Excuse, Excused, Replicas};
+pub use health::{
+    Digest, ENDED_AT_ONCE, Excuse, Excused, Replicas, STARVED, STOPPED, ending, starved,
+};
 pub use local::Local;
 pub use node::Node;
 pub use quote::{Unquotable, quote};

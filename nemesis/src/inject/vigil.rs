@@ -7,7 +7,7 @@ use std::{
     time::Duration,
 };
 
-use control::{Command, Node, RemoteExt as _};
+use control::{Command, Node, RemoteExt as _, STOPPED};
 use history::{Nanos, fault::FaultId};
 use serde::{Deserialize, Serialize};
 
@@ -16,8 +16,6 @@ use crate::Allowance;
 
 /// The time limit for one question to a node. A node that does not answer may have no power; it is asked again later.
 const ANSWER: Duration = Duration::from_secs(10);
-/// What [`control::Processes::ending`] prints if a command of schism ended the process.
-const STOPPED: &str = "stopped";
 
 /// What the injector reports about the processes.
 #[derive(Debug, Clone, PartialEq, Eq)]

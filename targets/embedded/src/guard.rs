@@ -27,9 +27,11 @@ use std::{
     time::Duration,
 };
 
+use control::{ending, starved};
+
 use crate::{
     layout::{Layout, node_dir},
-    process::{Identity, ProcessState, die_with, ending, starved},
+    process::{Identity, ProcessState, die_with},
     server::reserve,
 };
 

@@ -4,9 +4,8 @@
 
 use std::{
     fs, io,
-    os::{fd::OwnedFd, unix::process::ExitStatusExt},
+    os::fd::OwnedFd,
     path::Path,
-    process::ExitStatus,
     time::{Duration, Instant},
 };
 
@@ -124,26 +123,6 @@ fn wait(fd: &OwnedFd, within: Option<Duration>) -> io::Result<()> {
             Err(rustix::io::Errno::INTR) => {}
             Err(e) => return Err(e.into()),
         }
-    }
-}
-
-/// Returns the kernel's count of processes that it has killed for lack of memory.
-pub(crate) fn starved() -> Option<u64> {
-    let counts = fs::read_to_string("/proc/vmstat").ok()?;
-    let count = counts
-        .lines()
-        .find_map(|line| line.strip_prefix("oom_kill "));
-    count?.parse().ok()
-}
-
-/// Says how a process ended, in the words of [`control::Processes::ending`]. `before` is the result of [`starved`] at its start.
-pub(crate) fn ending(status: ExitStatus, before: Option<u64>) -> String {
-    match status.signal() {
-        Some(signal) if signal == Signal::KILL.as_raw() && starved() != before => {
-            "out of memory".to_owned()
-        }
-        Some(signal) => (128 + signal).to_string(),
-        None => status.code().unwrap_or_default().to_string(),
     }
 }
 

@@ -98,6 +98,8 @@ fn on_cluster(dir: &Path, command: &str, rest: &[&str]) -> Result<String, Failed
     let Ok(mut line) = Line::open(dir) else {
         return match command {
             "state" => Ok("gone\n".to_owned()),
+            // The nodes end with the router, which is no fault of theirs.
+            "ending" => Ok(format!("{}\n", control::STOPPED)),
             "reaches" | "dropped" | "round-trip" | "loss" => Err("the cluster is gone".into()),
             _ => {
                 let _ = complain("the cluster is gone");

@@ -10,7 +10,7 @@
 use std::{
     fs::{self, File},
     io::{self, BufRead, BufReader, Read, Write},
-    os::unix::process::{CommandExt, ExitStatusExt},
+    os::unix::process::CommandExt,
     path::Path,
     process::{Child, ChildStdin, ChildStdout, Command, ExitStatus, Stdio},
     sync::mpsc::{self, Sender, SyncSender},
@@ -47,7 +47,7 @@ pub(crate) struct Process {
     child: Child,
     group: Pid,
     input: Sender<Vec<u8>>,
-    /// The result of [`starved`] when the process started.
+    /// The result of [`control::starved`] when the process started.
     pub(crate) starved: Option<u64>,
 }
 
@@ -69,7 +69,7 @@ impl Process {
         if life > 1 {
             writeln!(complaints, "{STARTS}")?;
         }
-        let starved = starved();
+        let starved = control::starved();
         let mut child = Command::new(std::env::current_exe()?)
             .args(["node", "program", "exec", "--parent"])
             .arg(std::process::id().to_string())
@@ -142,26 +142,6 @@ impl Process {
     pub(crate) fn bury(mut self) -> io::Result<ExitStatus> {
         self.signal(Signal::KILL)?;
         self.child.wait()
-    }
-}
-
-/// Returns the kernel's count of processes that it has killed for lack of memory.
-pub(crate) fn starved() -> Option<u64> {
-    let counts = fs::read_to_string("/proc/vmstat").ok()?;
-    let count = counts
-        .lines()
-        .find_map(|line| line.strip_prefix("oom_kill "));
-    count?.parse().ok()
-}
-
-/// Says how a process ended, in the words of [`control::Processes::ending`]. `before` is the result of [`starved`] at its start.
-pub(crate) fn ending(status: ExitStatus, before: Option<u64>) -> String {
-    match status.signal() {
-        Some(signal) if signal == Signal::KILL.as_raw() && starved() != before => {
-            "out of memory".to_owned()
-        }
-        Some(signal) => (128 + signal).to_string(),
-        None => status.code().unwrap_or_default().to_string(),
     }
 }
 

@@ -4,6 +4,7 @@
 
 use std::{fs, io, path::Path};
 
+use control::ending;
 use serde_json::json;
 
 use super::{Router, body, refusal};
@@ -11,7 +12,7 @@ use crate::{
     layout::node_dir,
     message::{Message, quoted, text_of},
     network::CLIENTS,
-    process::{Process, STARTS, STDERR, State, ending},
+    process::{Process, STARTS, STDERR, State},
 };
 
 /// The number of lines that the router quotes from the end of a program's standard error when the program ends.
