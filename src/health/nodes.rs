@@ -228,7 +228,18 @@ impl Outcome {
             last.said.sentence()
         );
         let title = format!("{node} does not start on its own data");
-        let when = (first.exit.alive, first.exit.seen);
+        // Name the fault that last restarted the process, unless the process outlived it for long.
+        let recent = |span: &&FaultSpan| {
+            let healed = span
+                .healed
+                .map(|healed| first.exit.seen.0.saturating_sub(healed.0));
+            Some(span.id) == first.exit.restarted_by
+                && healed <= Some(excuses.terms.recovers_within.0)
+        };
+        let when = match excuses.faults.iter().find(recent) {
+            Some(span) => (span.began, span.healed.unwrap_or(first.exit.seen)),
+            None => (first.exit.alive, first.exit.seen),
+        };
         self.findings.push(finding(
             (NO_RESTART, "recoverable"),
             title,
@@ -310,6 +321,7 @@ fn crashed(system: &str, crashes: &[&Ended]) -> Option<Finding> {
         seen,
         ending,
         when,
+        ..
     } = exit;
     let did = match when {
         Circumstance::Running => format!(

@@ -54,6 +54,7 @@ fn exit(node: &str, second: u64, when: Circumstance, ending: &str, log: &str) ->
             seen: at(second + 1),
             ending: ending.to_owned(),
             when,
+            restarted_by: Some(FaultId(1)),
         },
         said: LastWords::of(&[log.to_owned()]),
     })
@@ -201,6 +202,22 @@ fn failed_starts_are_one_finding_and_only_damage_excuses_them() {
     assert_eq!(after(abort("n1", 3)), ["no-restart", "crashed"]);
     assert_eq!(after(allows(Excused::Exit, Lasts::Fault)), ["no-restart"]);
     assert_eq!(after(allows(Excused::Outage, Lasts::Run)), ["!excused"]);
+}
+
+#[test]
+fn a_failure_to_restart_is_placed_at_the_fault_that_restarted_the_node() {
+    let from = |second| {
+        let entries = vec![
+            abort("n1", second),
+            abort("n1", 61),
+            recovery(&["n1"], None),
+        ];
+        match &judged(terms(), "power", entries, "").checks[0].verdict {
+            Verdict::Fail(found) => (found.len(), found[0].from),
+            other => panic!("{other:?}"),
+        }
+    };
+    assert_eq!([from(14), from(40)], [(1, at(10)), (1, at(40))]);
 }
 
 #[test]

@@ -39,6 +39,8 @@ pub struct ProcessExit {
     pub ending: String,
     /// The circumstances of the end.
     pub when: Circumstance,
+    /// The last fault that had ended the process and started it again.
+    pub restarted_by: Option<FaultId>,
 }
 
 /// The circumstances in which a process ended.
@@ -84,6 +86,7 @@ struct Known {
     /// Whether the current end of the process has been reported.
     reported: bool,
     alive: Nanos,
+    restarted_by: Option<FaultId>,
     /// The last answer to [`control::Processes::restarted`].
     restarts: String,
 }
@@ -118,6 +121,7 @@ impl Vigil {
         let mut nodes = self.lock();
         for (node, known) in nodes.iter_mut().filter(|(_, k)| k.held_by.contains(&fault)) {
             known.held_by.retain(|other| *other != fault);
+            known.restarted_by = Some(fault);
             known.changes += 1;
             (known.reported, known.alive) = (down.contains(&node.as_str()), now);
         }
@@ -171,6 +175,7 @@ impl Injector {
                 seen,
                 ending,
                 when,
+                restarted_by: known.restarted_by,
             });
             known.restarts = replaced.unwrap_or_else(|| known.restarts.clone());
             known.reported = gone && (known.reported || exit.is_some());
@@ -223,6 +228,7 @@ impl Injector {
             seen: (self.clock)(),
             ending: self.ask(node, ending).unwrap_or_default(),
             when: Circumstance::Starting,
+            restarted_by: None,
         }));
     }
 

@@ -152,25 +152,19 @@ impl Artemis {
         within: Duration,
         runs: impl Fn() -> Result<(), Error>,
     ) -> Result<(), Error> {
-        let (mut patient, mut last) = (Patient::default(), None);
+        let mut patient = Patient::default();
         let healthy = || {
             let health = judge(&self.ask(&self.nodes));
             if let Some(cure) = patient.cure(&health, Instant::now()) {
                 let restarted = self.restart(cluster, cure);
-                restarted.map_err(|e| e.to_string())?;
+                restarted.map_err(|e| (self.nodes[0].clone(), e.to_string()))?;
             }
             match health {
                 Health::Whole => Ok(()),
-                Health::Ill { broker, why, .. } => Err(last.insert((broker, why)).1.clone()),
+                Health::Ill { broker, why, .. } => Err((self.nodes[broker].clone(), why)),
             }
         };
-        let mut awaited = kit::await_healthy("Artemis", &self.nodes[0], LOG, within, healthy, runs);
-        if let (Err(Error::Io { node, reason, .. }), Some((broker, why))) = (&mut awaited, last)
-            && *reason == why
-        {
-            node.clone_from(&self.nodes[broker].name);
-        }
-        awaited
+        kit::await_well("Artemis", LOG, within, healthy, runs)
     }
 }
 

@@ -169,17 +169,8 @@ impl System for Transmission {
     }
 
     fn await_healthy(&self, cluster: &Cluster, within: Duration) -> Result<(), Error> {
-        let mut last = None;
-        let healthy = || self.healthy().map_err(|ill| last.insert(ill).1.clone());
         let runs = || kit::all_run(cluster, self, &self.nodes);
-        let mut awaited =
-            kit::await_healthy("Transmission", &self.nodes[0], LOG, within, healthy, runs);
-        if let (Err(Error::Io { node, reason, .. }), Some((ill, why))) = (&mut awaited, last)
-            && *reason == why
-        {
-            *node = ill.name;
-        }
-        awaited
+        kit::await_well("Transmission", LOG, within, || self.healthy(), runs)
     }
 
     fn excuses(&self) -> Vec<Excuse> {

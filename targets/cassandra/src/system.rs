@@ -128,17 +128,7 @@ impl Cassandra {
         well: impl Fn() -> Result<(), (Node, String)>,
     ) -> Result<(), Error> {
         let runs = || kit::all_run(cluster, self, &self.nodes);
-        let mut blamed = None;
-        let well = || well().map_err(|fault| blamed.insert(fault).1.clone());
-        let waited = kit::await_healthy("Cassandra", &self.nodes[0], LOG, within, well, runs);
-        waited.map_err(|error| match (error, blamed) {
-            (Error::Io { what, reason, .. }, Some((node, why))) if reason == why => Error::Io {
-                node: node.name,
-                what,
-                reason,
-            },
-            (error, _) => error,
-        })
+        kit::await_well("Cassandra", LOG, within, well, runs)
     }
 }
 

@@ -164,18 +164,8 @@ impl System for Ethereum {
 
     fn await_healthy(&self, cluster: &Cluster, within: Duration) -> Result<(), Error> {
         let mut growth = Growth::new(self.options.confirmations.into());
-        let mut last = None;
-        let healthy = || {
-            self.healthy(&mut growth)
-                .map_err(|ill| last.insert(ill).1.clone())
-        };
         let runs = || kit::all_run(cluster, self, &self.nodes);
-        let mut awaited = kit::await_healthy("geth", &self.nodes[0], LOG, within, healthy, runs);
-        if let (Err(Error::Io { node, reason, .. }), Some((ill, why))) = (&mut awaited, last)
-            && *reason == why
-        {
-            *node = ill.name;
-        }
+        let awaited = kit::await_well("geth", LOG, within, || self.healthy(&mut growth), runs);
         self.replaced.read(cluster, &self.nodes, LOG);
         awaited
     }

@@ -1,8 +1,7 @@
 //! Checks the health of an HBase cluster through its REST servers: all region servers must be live, and all tables must work.
 
 use futures::future::join_all;
-use hdfs::Ill;
-use kit::Node;
+use kit::{Ill, Node};
 use serde_json::Value;
 
 use crate::{

@@ -7,8 +7,8 @@ use control::{
     Cluster, Command, Daemon, Daemons, DataFiles, Error, Excuse, Node, Primaries, Processes,
     Remote, RemoteExt as _, System,
 };
-use hdfs::{Hdfs, Ill};
-use kit::JavaServer;
+use hdfs::Hdfs;
+use kit::{Ill, JavaServer};
 
 use crate::{Options, configuration, configuration::REST, excuses, health, jars::JARS, rest::Rest};
 
@@ -77,7 +77,7 @@ impl Hbase {
         well: impl FnMut() -> Result<(), Ill>,
     ) -> Result<(), Error> {
         let runs = || kit::all_run(cluster, self, &self.nodes);
-        hdfs::await_well("HBase", &self.nodes[0], LOG, within, well, runs)
+        kit::await_well("HBase", LOG, within, well, runs)
     }
 
     /// Checks that the cluster has all its DataNodes and region servers.

@@ -1,53 +1,11 @@
 //! Checks whether all servers of an HDFS cluster are up and ready for clients, by asking the NameNode and the DataNodes.
 
-use std::time::Duration;
-
-use control::{Error, Node};
 use serde_json::{Map, Value};
 
 use crate::web::{Web, WebError};
 
 /// The number of files that are written to test a new cluster.
 const FILES: u32 = 12;
-
-/// The reason why a cluster is not healthy.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Ill {
-    /// The node at fault.
-    pub node: Node,
-    /// What is wrong with it.
-    pub why: String,
-}
-
-impl Ill {
-    /// Returns a function that blames `node` for a reason.
-    pub fn at(node: &Node) -> impl Fn(String) -> Self {
-        |why| Self {
-            node: node.clone(),
-            why,
-        }
-    }
-}
-
-/// Waits like [`kit::await_healthy`], but the error names the node that the last check blamed.
-pub fn await_well(
-    system: &str,
-    first: &Node,
-    log: &str,
-    within: Duration,
-    mut well: impl FnMut() -> Result<(), Ill>,
-    runs: impl Fn() -> Result<(), Error>,
-) -> Result<(), Error> {
-    let mut last = None;
-    let healthy = || well().map_err(|ill| last.insert(ill).why.clone());
-    let mut awaited = kit::await_healthy(system, first, log, within, healthy, runs);
-    if let (Err(Error::Io { node, reason, .. }), Some(ill)) = (&mut awaited, last)
-        && *reason == ill.why
-    {
-        *node = ill.node.name;
-    }
-    awaited
-}
 
 /// Checks that the NameNode answers and is not in safe mode. The error quotes the NameNode's reason for its safe mode.
 pub(crate) async fn of_safe_mode(web: &Web) -> Result<(), String> {
@@ -147,14 +105,6 @@ mod tests {
     use serde_json::json;
 
     use super::*;
-
-    #[test]
-    fn a_wait_in_vain_blames_the_node_that_is_ill() {
-        let (first, ill) = (Node::new("n1", "10.77.0.1"), Node::new("n3", "10.77.0.3"));
-        let well = || Err(Ill::at(&ill)("no answer".to_owned()));
-        let awaited = await_well("HDFS", &first, "log", Duration::ZERO, well, || Ok(()));
-        assert!(matches!(awaited, Err(Error::Io { node, .. }) if node == "n3"));
-    }
 
     #[test]
     fn a_cluster_is_whole_once_changes_are_accepted_and_all_datanodes_have_reported() {

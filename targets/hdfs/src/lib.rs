@@ -25,7 +25,6 @@ mod web;
 pub use above::{INTERRUPTIONS, SUPERVISE, forget_replaced, replaced};
 pub use client::{Clients, HdfsClient};
 pub use configuration::xml;
-pub use health::{Ill, await_well};
 pub use options::Options;
 pub use product::Product;
 pub use system::{Hdfs, LOGGING};

@@ -6,9 +6,9 @@ use control::{
     Cluster, Command, Daemon, Daemons, DataFiles, Digest, Error, Excuse, Excused, Node, Primaries,
     Processes, RemoteExt as _, Replicas, System,
 };
-use kit::{JavaServer, caveat::POWER_FAILURES};
+use kit::{Ill, JavaServer, caveat::POWER_FAILURES};
 
-use crate::{Clients, Ill, Options, blocks, configuration, health, jars::JARS, web::Web};
+use crate::{Clients, Options, blocks, configuration, health, jars::JARS, web::Web};
 
 /// The port at which the NameNode serves clients of WebHDFS.
 const NAMENODE: u16 = 9870;
@@ -129,7 +129,7 @@ impl Hdfs {
         well: impl FnMut() -> Result<(), Ill>,
     ) -> Result<(), Error> {
         let runs = || kit::all_run(cluster, self, &self.nodes);
-        health::await_well("HDFS", &self.nodes[0], LOG, within, well, runs)
+        kit::await_well("HDFS", LOG, within, well, runs)
     }
 
     /// Checks that the NameNode accepts changes, and that all DataNodes have registered and reported their blocks.

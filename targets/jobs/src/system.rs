@@ -8,8 +8,8 @@ use control::{
     Cluster, Command, Daemon, Daemons, DataFiles, Error, Excuse, Excused, Node, Primaries,
     Processes, Remote, RemoteExt as _, System,
 };
-use hdfs::{Hdfs, INTERRUPTIONS, Ill};
-use kit::JavaServer;
+use hdfs::{Hdfs, INTERRUPTIONS};
+use kit::{Ill, JavaServer};
 
 use crate::engine::{Engine, Place};
 
@@ -95,9 +95,9 @@ impl JobCluster {
         within: Duration,
         well: impl FnMut() -> Result<(), Ill>,
     ) -> Result<(), Error> {
-        let (system, first) = (self.engine.jars.system, &self.nodes[0]);
+        let system = self.engine.jars.system;
         let runs = || kit::all_run(cluster, self, &self.nodes);
-        hdfs::await_well(system, first, &self.log, within, well, runs)
+        kit::await_well(system, &self.log, within, well, runs)
     }
 
     /// Checks that HDFS is healthy, and that the master sees all workers. The master only counts its workers, so the first node is

@@ -146,21 +146,8 @@ impl System for Kafka {
     }
 
     fn await_healthy(&self, cluster: &Cluster, within: Duration) -> Result<(), Error> {
-        let mut blamed = None;
-        let healthy = || {
-            self.healthy()
-                .map_err(|fault| blamed.insert(fault).1.clone())
-        };
         let runs = || kit::all_run(cluster, self, &self.nodes);
-        let waited = kit::await_healthy("Kafka", &self.nodes[0], LOG, within, healthy, runs);
-        waited.map_err(|error| match (error, blamed) {
-            (Error::Io { what, reason, .. }, Some((node, why))) if reason == why => Error::Io {
-                node: node.name,
-                what,
-                reason,
-            },
-            (error, _) => error,
-        })
+        kit::await_well("Kafka", LOG, within, || self.healthy(), runs)
     }
 
     fn replicas(&self) -> Option<&dyn Replicas> {

@@ -81,7 +81,7 @@ pub use job::Job;
 pub use lock::Lock;
 pub use log::Log;
 pub use maven::{Jars, JavaServer};
-pub use nodes::{QUIETLY, all_run, await_healthy, clear, install};
+pub use nodes::{Ill, QUIETLY, all_run, await_healthy, await_well, clear, install};
 pub use product::Product;
 pub use queue::Queue;
 pub use register::{Register, Registers};

@@ -39,9 +39,41 @@ pub fn install(system: &str, program: &str, packages: &[&str]) -> Command {
 /// The number of failed health checks after which [`await_healthy`] checks again that the system's processes are still running.
 const LOOKS: u32 = 10;
 
-/// Waits until `healthy` succeeds. If this takes too long, the error has the last reason that `healthy` returned, and names the
-/// file `log` for more information. From time to time, the function calls `runs` to check that the system's processes are still
-/// running. An error from `runs` ends the wait early, and is returned.
+/// The reason why a cluster is not healthy.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Ill {
+    /// The node at fault.
+    pub node: Node,
+    /// What is wrong with it.
+    pub why: String,
+}
+
+impl Ill {
+    /// Returns a function that blames `node` for a reason.
+    pub fn at(node: &Node) -> impl Fn(String) -> Self {
+        |why| (node.clone(), why).into()
+    }
+
+    /// Returns a function that takes a reason of the form `NODE: WHY`, and blames that node. For other reasons, it blames the first
+    /// node.
+    pub fn among(nodes: &[Node]) -> impl Fn(String) -> Self {
+        |reason| {
+            let named = reason.split_once(": ").and_then(|(name, why)| {
+                Some((nodes.iter().find(|node| node.name == name)?, why.to_owned()))
+            });
+            let (node, why) = named.unwrap_or_else(|| (&nodes[0], reason.clone()));
+            Self::at(node)(why)
+        }
+    }
+}
+
+impl From<(Node, String)> for Ill {
+    fn from((node, why): (Node, String)) -> Self {
+        Self { node, why }
+    }
+}
+
+/// Waits like [`await_well`], for a health check that always blames `node`.
 pub fn await_healthy(
     system: &str,
     node: &Node,
@@ -50,9 +82,28 @@ pub fn await_healthy(
     mut healthy: impl FnMut() -> Result<(), String>,
     runs: impl Fn() -> Result<(), Error>,
 ) -> Result<(), Error> {
+    await_well(
+        system,
+        log,
+        within,
+        || healthy().map_err(Ill::at(node)),
+        runs,
+    )
+}
+
+/// Waits until `healthy` succeeds. If this takes too long, the error has the last node and reason that `healthy` returned, and names
+/// the file `log` for more information. From time to time, the function calls `runs` to check that the system's processes are still
+/// running. An error from `runs` ends the wait early, and is returned.
+pub fn await_well<E: Into<Ill>>(
+    system: &str,
+    log: &str,
+    within: Duration,
+    mut healthy: impl FnMut() -> Result<(), E>,
+    runs: impl Fn() -> Result<(), Error>,
+) -> Result<(), Error> {
     let deadline = Instant::now() + within;
     for look in 1.. {
-        let Err(reason) = healthy() else {
+        let Err(Ill { node, why: reason }) = healthy().map_err(Into::into) else {
             return Ok(());
         };
         if look % LOOKS == 0 {
@@ -60,8 +111,8 @@ pub fn await_healthy(
         }
         if Instant::now() >= deadline {
             return Err(Error::Io {
-                node: node.name.clone(),
-                what: format!("{system} did not become healthy within {within:?} (see {log})"),
+                node: node.name,
+                what: format!("{system} did not become healthy within {within:.0?} (see {log})"),
                 reason,
             });
         }
@@ -107,4 +158,23 @@ pub fn all_run(cluster: &Cluster, daemons: &impl Daemons, nodes: &[Node]) -> Res
         });
     }
     Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_wait_in_vain_blames_the_node_that_is_ill() {
+        let nodes = [Node::new("n1", "10.77.0.1"), Node::new("n3", "10.77.0.3")];
+        let blamed = |reason: &str| {
+            let well = || Err(Ill::among(&nodes)(reason.to_owned()));
+            match await_well("db", "log", Duration::ZERO, well, || Ok(())) {
+                Err(Error::Io { node, reason, .. }) => format!("{node}/{reason}"),
+                other => panic!("{other:?}"),
+            }
+        };
+        assert_eq!(blamed("n3: no answer"), "n3/no answer");
+        assert_eq!(blamed("error: no leader"), "n1/error: no leader");
+    }
 }

@@ -1,6 +1,6 @@
 //! Runs MariaDB on its nodes: one server, or a Galera cluster that the first node creates.
 
-use std::{cell::RefCell, sync::Arc, time::Duration};
+use std::{sync::Arc, time::Duration};
 
 use control::{
     Cluster, Command, Daemon, Daemons, DataFiles, Error, Excuse, Node, Password, Processes,
@@ -312,27 +312,19 @@ impl System for Mariadb {
             return kit::await_healthy("MariaDB", &self.nodes[0], LOG, within, healthy, runs);
         }
         let mut patient = Patient::default();
-        let blamed = RefCell::new(None);
         // The reason why the last repair failed, if it did.
         let mut unrepaired = String::new();
         let healthy = || {
             let Err((node, why)) = self.healthy(&self.nodes) else {
                 return Ok(());
             };
-            blamed.replace(Some(node.name));
             if let Some(repair) = patient.look(&self.access, &self.nodes) {
                 let failed = self.repair(cluster, repair).err();
                 unrepaired = failed.map(|e| format!("; {e}")).unwrap_or_default();
             }
-            Err(format!("{why}{unrepaired}"))
+            Err((node, format!("{why}{unrepaired}")))
         };
-        // An error of `revive` names its node already.
-        let runs = || self.revive(cluster).inspect_err(|_| drop(blamed.take()));
-        let waited = kit::await_healthy("MariaDB", &self.nodes[0], LOG, within, healthy, runs);
-        waited.map_err(|error| match (error, blamed.take()) {
-            (Error::Io { what, reason, .. }, Some(node)) => Error::Io { node, what, reason },
-            (error, _) => error,
-        })
+        kit::await_well("MariaDB", LOG, within, healthy, || self.revive(cluster))
     }
 
     fn replicas(&self) -> Option<&dyn Replicas> {

@@ -112,21 +112,9 @@ impl System for Mongodb {
     }
 
     fn await_healthy(&self, cluster: &Cluster, within: Duration) -> Result<(), Error> {
-        let mut blamed = None;
-        let healthy = || {
-            replica_set::healthy(&self.access, &self.nodes)
-                .map_err(|fault| blamed.insert(fault).1.clone())
-        };
+        let healthy = || replica_set::healthy(&self.access, &self.nodes);
         let runs = || kit::all_run(cluster, self, &self.nodes);
-        let waited = kit::await_healthy("MongoDB", &self.nodes[0], LOG, within, healthy, runs);
-        waited.map_err(|error| match (error, blamed) {
-            (Error::Io { what, reason, .. }, Some((node, why))) if reason == why => Error::Io {
-                node: node.name,
-                what,
-                reason,
-            },
-            (error, _) => error,
-        })
+        kit::await_well("MongoDB", LOG, within, healthy, runs)
     }
 
     fn replicas(&self) -> Option<&dyn Replicas> {

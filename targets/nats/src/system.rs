@@ -170,17 +170,9 @@ impl System for Nats {
     }
 
     fn await_healthy(&self, cluster: &Cluster, within: Duration) -> Result<(), Error> {
-        let healthy = || self.healthy();
+        let healthy = || self.healthy().map_err(kit::Ill::among(&self.nodes));
         let runs = || kit::all_run(cluster, self, &self.nodes);
-        let mut waited = kit::await_healthy("NATS", &self.nodes[0], LOG, within, healthy, runs);
-        // The reason of a failed health check begins with the name of the node at fault.
-        if let Err(Error::Io { node, reason, .. }) = &mut waited
-            && let Some((name, why)) = reason.split_once(": ")
-            && self.nodes.iter().any(|known| known.name == name)
-        {
-            (*node, *reason) = (name.to_owned(), why.to_owned());
-        }
-        waited
+        kit::await_well("NATS", LOG, within, healthy, runs)
     }
 
     fn replicas(&self) -> Option<&dyn Replicas> {

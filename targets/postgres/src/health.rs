@@ -1,9 +1,7 @@
 //! Tells a healthy PostgreSQL cluster from a broken one: names the node at fault, finds crashes that the server survived, and
 //! lists the failures that are part of PostgreSQL's design.
 
-use std::{cell::RefCell, time::Duration};
-
-use control::{Command, Error, Excuse, Excused, Node};
+use control::{Command, Excuse, Excused, Node};
 
 use crate::{caveats::RESTARTS, system::Position};
 
@@ -60,31 +58,6 @@ pub(crate) fn whole(positions: Vec<(Node, Result<Position, String>)>) -> Result<
         }
     }
     Ok(leader.clone())
-}
-
-/// Waits like [`kit::await_healthy`], but the error names the node that `healthy` last blamed.
-pub(crate) fn await_healthy(
-    system: &str,
-    first: &Node,
-    log: &str,
-    within: Duration,
-    healthy: impl Fn() -> Result<(), Ill>,
-    runs: impl Fn() -> Result<(), Error>,
-) -> Result<(), Error> {
-    let blamed = RefCell::new(None);
-    let healthy = || {
-        healthy().map_err(|(node, why)| {
-            blamed.replace(Some(node.name));
-            why
-        })
-    };
-    // An error of `runs` names its node already.
-    let runs = || runs().inspect_err(|_| drop(blamed.take()));
-    let waited = kit::await_healthy(system, first, log, within, healthy, runs);
-    waited.map_err(|error| match (error, blamed.take()) {
-        (Error::Io { what, reason, .. }, Some(node)) => Error::Io { node, what, reason },
-        (error, _) => error,
-    })
 }
 
 /// Returns the states from which a standby returns only if an operator copies the data anew. Patroni is such an operator, so

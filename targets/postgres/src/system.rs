@@ -276,7 +276,7 @@ impl System for Postgres {
     fn await_healthy(&self, cluster: &Cluster, within: Duration) -> Result<(), Error> {
         let healthy = || health::whole(positions(&self.access, &self.nodes)).map(drop);
         let runs = || kit::all_run(cluster, self, &self.nodes);
-        health::await_healthy("PostgreSQL", &self.nodes[0], LOG, within, healthy, runs)
+        kit::await_well("PostgreSQL", LOG, within, healthy, runs)
     }
 
     fn stop(&self, cluster: &Cluster) -> Result<(), Error> {

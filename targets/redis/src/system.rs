@@ -137,18 +137,11 @@ impl Redis {
         &self,
         cluster: &Cluster,
         within: Duration,
-        healthy: impl FnMut() -> Result<(), String>,
+        mut healthy: impl FnMut() -> Result<(), String>,
     ) -> Result<(), Error> {
         let runs = || kit::all_run(cluster, self, &self.nodes);
-        let mut waited = kit::await_healthy("Redis", &self.nodes[0], LOG, within, healthy, runs);
-        // The reason of a failed health check begins with the name of the node at fault.
-        if let Err(Error::Io { node, reason, .. }) = &mut waited
-            && let Some((name, why)) = reason.split_once(": ")
-            && self.nodes.iter().any(|known| known.name == name)
-        {
-            (*node, *reason) = (name.to_owned(), why.to_owned());
-        }
-        waited
+        let healthy = || healthy().map_err(kit::Ill::among(&self.nodes));
+        kit::await_well("Redis", LOG, within, healthy, runs)
     }
 }
 

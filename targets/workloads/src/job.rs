@@ -87,7 +87,10 @@ impl Workload for Jobs {
 
     fn load(settings: &JobSettings, conditions: &Conditions) -> Option<Load<Job>> {
         let progress = Shared::default();
-        let follower = |records| Follower { progress: progress.clone(), records };
+        let follower = |records| Follower {
+            progress: progress.clone(),
+            records,
+        };
         let calls = follower(Some(settings.records)).boxed();
         let wait = follower(None).rate(WAITING, conditions.seed.derive("job"));
         let wait = wait.time_limit(Self::waits_at_the_end(conditions));
@@ -104,7 +107,10 @@ impl Workload for Jobs {
 }
 
 fn call(job: i64, op: JobOp) -> JobCall {
-    JobCall { key: Some(Key::Int(job)), op }
+    JobCall {
+        key: Some(Key::Int(job)),
+        op,
+    }
 }
 
 /// The jobs of a run, as far as clients know them.
@@ -163,7 +169,11 @@ impl Generator<Job> for Follower {
             }
             Moment::Complete(outcome) => outcome,
         };
-        let Some(JobCall { key: Some(Key::Int(job)), op }) = progress.open.remove(&event.process) else {
+        let Some(JobCall {
+            key: Some(Key::Int(job)),
+            op,
+        }) = progress.open.remove(&event.process)
+        else {
             return;
         };
         match (op, outcome) {
@@ -171,7 +181,13 @@ impl Generator<Job> for Follower {
             (JobOp::Submit(_), _) => {
                 progress.unfinished.insert(job);
             }
-            (_, Outcome::Ok(JobReturn::Output(state, _))) if !matches!(state, JobState::Waiting | JobState::Running) => {
+            (_, Outcome::Ok(JobReturn::Output(state, _)))
+                if !matches!(state, JobState::Waiting | JobState::Running) =>
+            {
+                progress.unfinished.remove(&job);
+            }
+            // Garbage in the output stays there, and has failed the run already.
+            (_, Outcome::Fail(reason)) if reason.class() == history::CORRUPT_VALUE => {
                 progress.unfinished.remove(&job);
             }
             _ => {}

@@ -147,7 +147,7 @@ impl System for Patroni {
     fn await_healthy(&self, cluster: &Cluster, within: Duration) -> Result<(), Error> {
         let healthy = || self.healthy();
         let runs = || kit::all_run(cluster, self, &self.nodes);
-        health::await_healthy("Patroni", &self.nodes[0], LOG, within, healthy, runs)
+        kit::await_well("Patroni", LOG, within, healthy, runs)
     }
 
     fn stop(&self, cluster: &Cluster) -> Result<(), Error> {
