@@ -1,6 +1,8 @@
 //! The check `nodes`: no process ended by itself, and every node came back after the faults. Also decides which failures are
 //! excused, by a fault or by the system's design.
 
+use std::collections::BTreeSet;
+
 use checkers::{
     Cause, Evidence, Finding, Verdict,
     health::{CRASHED, NO_RECOVERY, NO_RESTART},
@@ -135,7 +137,19 @@ pub(super) fn judge(excuses: &Excuses<'_>, system: &str, judged: &mut Judged) {
         for node in &recovery.down {
             let series = final_series(&exits, node, recovery);
             exits.retain(|ended| !series.iter().any(|it| std::ptr::eq(*it, *ended)));
+            let known = outcome.findings.len();
             let excused = outcome.no_restart(excuses, system, &series);
+            if let (Some(found), Some(last)) = (outcome.findings.get_mut(known), series.last()) {
+                // The run ends at the first node that does not start. Others may have been failing in the same way.
+                let alike = |ended: &mut &Ended| {
+                    let is_judged = recovery.down.contains(&ended.exit.node);
+                    !is_judged && !last.said.quoted.is_empty() && same_words(last, ended)
+                };
+                let others: Vec<&Ended> = exits.extract_if(.., alike).collect();
+                found
+                    .explanation
+                    .push_str(&also(" Processes ended with the same words on", &others));
+            }
             if excused || !excuses.terms.fails_on(NO_RESTART) {
                 judged.may_be_down.push(node.clone());
             }
@@ -295,13 +309,11 @@ impl Outcome {
 /// Returns the exits that make up a node's failure to restart: those after the faults, and the ones right before them that came
 /// at a start or with the same last words. An earlier exit is a crash of its own.
 fn final_series<'a>(exits: &[&'a Ended], node: &str, recovery: &Recovery) -> Vec<&'a Ended> {
-    let words = |ended: &Ended| shape(&ended.said.quoted.concat());
     let mut series: Vec<&Ended> = Vec::new();
     for ended in exits.iter().rev().filter(|ended| ended.exit.node == node) {
-        let same_words = |later: &&Ended| words(later) == words(ended);
         let belongs = ended.exit.alive >= recovery.from
             || ended.exit.when == Circumstance::Starting
-            || series.last().is_some_and(same_words);
+            || series.last().is_some_and(|later| same_words(later, ended));
         if !belongs {
             break;
         }
@@ -335,13 +347,7 @@ fn crashed(system: &str, crashes: &[&Ended]) -> Option<Finding> {
             "lost a process between {alive} and {seen}, although no fault ended it, and started it again"
         ),
     };
-    let mut elsewhere: Vec<&str> = others.iter().map(|e| e.exit.node.as_str()).collect();
-    elsewhere.sort_unstable();
-    elsewhere.dedup();
-    let more = match elsewhere.is_empty() {
-        true => String::new(),
-        false => format!(" Later, processes also ended on {}.", elsewhere.join(", ")),
-    };
+    let more = also(" Later, processes also ended on", others);
     let explanation = format!("{system} on {node} {did}.{more} {}", said.sentence());
     let mut found = finding(
         (CRASHED, "running"),
@@ -351,6 +357,19 @@ fn crashed(system: &str, crashes: &[&Ended]) -> Option<Finding> {
     );
     found.more = others.len() as u64;
     Some(found)
+}
+
+fn same_words(one: &Ended, other: &Ended) -> bool {
+    shape(&one.said.quoted.concat()) == shape(&other.said.quoted.concat())
+}
+
+/// Returns a sentence that ends with the nodes of these exits, or nothing if there are none.
+fn also(beginning: &str, exits: &[&Ended]) -> String {
+    let nodes: BTreeSet<&str> = exits.iter().map(|ended| ended.exit.node.as_str()).collect();
+    match nodes.is_empty() {
+        true => String::new(),
+        false => format!("{beginning} {}.", Vec::from_iter(nodes).join(", ")),
+    }
 }
 
 /// Returns how a process ended, as the end of a sentence: ` by SIGABRT`.

@@ -200,6 +200,8 @@ fn failed_starts_are_one_finding_and_only_damage_excuses_them() {
     let after = |first| plain([vec![first], series()].concat());
     assert_eq!(plain(series()), ["no-restart"]);
     assert_eq!(after(abort("n1", 3)), ["no-restart", "crashed"]);
+    let alike = exit("n2", 30, Circumstance::Running, "1", "bad log");
+    assert_eq!(after(alike), ["no-restart"]);
     assert_eq!(after(allows(Excused::Exit, Lasts::Fault)), ["no-restart"]);
     assert_eq!(after(allows(Excused::Outage, Lasts::Run)), ["!excused"]);
 }

@@ -44,8 +44,8 @@ impl Daemon {
         format!("{ENVIRONMENTS}/{name}")
     }
 
-    /// Returns a command that starts the daemon, unless it is already running. The command exits with zero if the daemon is still
-    /// alive a moment after its start. Otherwise, the command prints the last lines of the daemon's log to standard error, and
+    /// Returns a command that starts the daemon, unless it is already running and was never asked to end. The command exits with
+    /// zero if the daemon is still alive a moment after its start. Otherwise, the command prints the last lines of the daemon's log to standard error, and
     /// exits with [`ENDED_AT_ONCE`](crate::ENDED_AT_ONCE).
     ///
     /// If two such commands run at the same time, one waits for the other. This can happen if a connection is lost and the

@@ -183,3 +183,45 @@ fn a_daemon_that_ends_at_once_is_reported_with_its_log() {
     assert_eq!(status, 1);
     assert!(complaint.contains("no such port"), "{complaint}");
 }
+
+#[test]
+fn a_daemon_tells_how_it_ended() {
+    let dir = tempfile::tempdir().unwrap();
+    let failing = sleeper(dir.path(), &["sh", "-c", "exit 7"]);
+    // On a busy machine, the first look may still find the process.
+    assert!([0, schism_control::ENDED_AT_ONCE].contains(&run(&failing.start()).0));
+    let ending = |daemon: &Daemon| {
+        let gone = (0..600).any(|_| {
+            std::thread::sleep(std::time::Duration::from_millis(50));
+            run(&daemon.state()).1 == "gone"
+        });
+        assert!(gone);
+        run(&daemon.ending()).1
+    };
+    assert_eq!(ending(&failing), "7");
+    let aborting = sleeper(
+        dir.path(),
+        &["sh", "-c", "ulimit -c 0; sleep 0.5; kill -ABRT $$"],
+    );
+    run(&aborting.start());
+    assert_eq!(ending(&aborting), "134");
+    let sleeping = sleeper(dir.path(), &["sleep", "60"]);
+    assert_eq!(run(&sleeping.start()).0, 0);
+    assert_eq!(run(&sleeping.kill()).0, 0);
+    assert_eq!(ending(&sleeping), schism_control::STOPPED);
+}
+
+#[test]
+fn a_daemon_that_was_asked_to_end_in_vain_is_replaced_by_the_next_start() {
+    let dir = tempfile::tempdir().unwrap();
+    let daemon = sleeper(dir.path(), &["sleep", "60"]);
+    let identity = || std::fs::read_to_string(&daemon.pid_file).unwrap();
+    assert_eq!(run(&daemon.start()).0, 0);
+    let first = identity();
+    // This is what `terminate` leaves behind if the process does not end.
+    std::fs::write(&daemon.pid_file, format!("{first}stopped\n")).unwrap();
+    assert_eq!(run(&daemon.start()).0, 0);
+    let second = identity();
+    run(&daemon.kill());
+    assert!(!second.starts_with(&first), "{second}");
+}

@@ -331,6 +331,12 @@ pub(super) const CODES: &[Code] = &[
     ),
     of(
         CALL,
+        "set-changed",
+        "a set changed between two pages of one read, so the read has no result",
+        "nothing to do, unless most reads end this way: then use smaller sets",
+    ),
+    of(
+        CALL,
         "strange-answer",
         "schism's client does not recognize this answer from the target, so the call may have taken effect",
         "read the error's text in the report's table of errors",

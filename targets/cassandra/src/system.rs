@@ -176,7 +176,7 @@ impl System for Cassandra {
     }
 
     fn excuses(&self) -> Vec<Excuse> {
-        vec![
+        let mut all = vec![
             Excuse::new(Excused::Exit, "a server that is not a seed ends if it reaches no other server while it starts")
                 .after(&["*"])
                 .saying("Unable to gossip with any peers"),
@@ -188,7 +188,12 @@ impl System for Cassandra {
             )
             .after(&["disk", "fill", "read-only", "descriptors"])
             .saying("failure policy is stop|Stopping (gossiper|native transport)"),
-        ]
+        ];
+        if self.options.consistency == crate::Consistency::One {
+            let why = "reads of one replica repair nothing, so a replica that missed a write may lack it until an operator runs a repair";
+            all.push(Excuse::new(Excused::Divergence, why).after(&["*"]));
+        }
+        all
     }
 
     fn leads(&self) -> Vec<String> {

@@ -5,7 +5,8 @@ dir=$1 environment=$2
 shift 2
 mkdir -p "$dir" "${pid_file%/*}" "${log%/*}" && cd "$dir" || exit 1
 lock "$dir" || { echo "another attempt to start it is still in progress" >&2; exit 1; }
-find && exit 0
+# A daemon that was asked to end and has not done so is killed and replaced, as a service manager would do.
+find && ! grep -qx stopped "$pid_file" && exit 0
 # Kill the processes that the previous daemon left behind, because they would still use its port and its files. `family STOP` finds
 # and stops them, and `end` kills them.
 family STOP
