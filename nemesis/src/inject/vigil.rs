@@ -152,7 +152,12 @@ impl Injector {
         let (gone, seen) = (state == "gone", (self.clock)());
         let restarts = self.ask(node, processes.restarted(node));
         let restarts = restarts.filter(|said| said.starts_with("restarted"));
-        let is_news = gone && !self.vigil.with(&node.name, |known| known.reported);
+        let is_news = self.vigil.with(&node.name, |known| {
+            let replaced = restarts
+                .as_ref()
+                .is_some_and(|said| *said != known.restarts);
+            (gone || replaced) && !known.reported
+        });
         let ending = self.ask(node, processes.ending(node).filter(|_| is_news));
         let ending = ending.unwrap_or_default();
         let (life, exit) = self.vigil.with(&node.name, |known| {

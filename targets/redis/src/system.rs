@@ -206,7 +206,7 @@ impl System for Redis {
         self.await_that(cluster, within, || {
             self.each(async |node| health::answers(access, node).await)?;
             self.each(async |node| health::follows(access, node).await)?;
-            self.each(&look)
+            self.each(look)
         })
     }
 
