@@ -323,8 +323,13 @@ impl Best {
         let judged = rejudge::run(&self.shown, terminal)?;
         let counts =
             |code: &String| self.replay.classes.is_empty() || self.replay.classes.contains(code);
-        let found = judged.report.findings.iter();
-        let found = found.clone().find(|view| counts(&view.finding.code));
+        // A finding about a node has no calls.
+        let mut found = judged
+            .report
+            .findings
+            .iter()
+            .filter(|view| !view.rows.is_empty());
+        let found = found.find(|view| counts(&view.finding.code));
         match found.map(|view| view.number) {
             Some(number) => minimal::minimal(&self.shown.id(), &judged, number, to, terminal),
             None => Ok(()),

@@ -148,3 +148,17 @@ fn stopping_on_a_full_disk_is_excused_and_a_lead_fails_only_on_request() {
     assert_eq!(findings(&shell), ["suspicious-log"]);
     root::assert_nothing_left(shell.path());
 }
+
+#[test]
+#[ignore = "long"]
+fn a_finding_without_calls_is_shrunk() {
+    let Some(_alone) = root::or_skip() else {
+        return;
+    };
+    let shell = Shell::new();
+    let script = format!("{{ at: 1s, inject: pause, for: 500ms }}, {KILL}");
+    run(&shell, "refuses", &script, &[]).code(1);
+    let shrunk = shell.schism(&["shrink", "latest/1", "--tries", "1"]);
+    shrunk.says("smallest: 1 fault").says("--class no-restart");
+    root::assert_nothing_left(shell.path());
+}
