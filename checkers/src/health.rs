@@ -43,7 +43,7 @@ impl<O: Codec> Checker<O> for Intact {
     }
 
     fn limits(&self) -> &'static str {
-        "relies on the client to tell a stored value from an error page; the workload's checkers judge well-formed values"
+        "sound if the client tells a stored value from an error page; the workload's checkers judge well-formed values"
     }
 
     fn check(&self, history: &History<O>, _: Budget) -> Verdict {

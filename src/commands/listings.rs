@@ -341,8 +341,8 @@ mod tests {
             .filter(|k| k.decides.iter().all(|(_, by)| by.is_empty()))
             .map(|k| k.name.as_str())
             .collect();
-        assert_eq!(general, ["coverage", "cap", "stats"]);
-        let last: Vec<&str> = all[all.len() - 3..]
+        assert_eq!(general, ["coverage", "cap", "stats", "values"]);
+        let last: Vec<&str> = all[all.len() - general.len()..]
             .iter()
             .map(|k| k.name.as_str())
             .collect();

@@ -108,18 +108,25 @@ fn a_node_that_does_not_restart_is_found_repeated_and_accepted() {
 
 #[test]
 #[ignore = "long"]
-fn a_node_that_does_not_serve_fails_the_run_unless_that_is_only_a_warning() {
+fn a_node_that_does_not_serve_fails_the_run_unless_the_user_or_the_load_excuses_it() {
     let Some(_alone) = root::or_skip() else {
         return;
     };
     let shell = Shell::new();
-    run(&shell, "hangs", KILL, &[])
+    run(&shell, "hangs-at-load-0", KILL, &[])
         .code(1)
         .says("waiting for a lock");
     assert_eq!(findings(&shell), ["no-recovery"]);
     let lenient = ["--set", "run.warn_only=all", "--on-unknown", "pass"];
-    run(&shell, "hangs", KILL, &lenient).code(0);
+    run(&shell, "hangs-at-load-0", KILL, &lenient).code(0);
     assert_eq!(findings(&shell), [""; 0]);
+    let busy = run(
+        &shell,
+        "hangs-at-load-9999",
+        KILL,
+        &["--on-unknown", "pass"],
+    );
+    busy.code(0).says("machine/overloaded");
     root::assert_nothing_left(shell.path());
 }
 

@@ -47,8 +47,9 @@ pub(crate) fn run(row: &Row, condition: Condition, loud: bool) -> Result<(), Fai
 
 fn judge(row: &Row, condition: Condition, place: &Place, story: &mut String) -> Result<(), Failed> {
     let mut code = execute(row, condition, place, story)?;
-    // On a busy machine, a healthy run may complete too few calls for a verdict. Only such a run is repeated.
-    if condition == Condition::Healthy && code == Some(3) {
+    // On a busy machine, a healthy run may complete too few calls for a verdict, and a system may not start in time. Only a run
+    // without a verdict is repeated.
+    if code == Some(4) || condition == Condition::Healthy && code == Some(3) {
         place.is_clean()?;
         code = execute(row, condition, place, story)?;
     }

@@ -151,6 +151,7 @@ fn yaml_examples_in_the_documents_are_accepted() {
         ("docs/first-hour.md", 2),
         ("docs/workloads.md", 1),
         ("docs/faults.md", 6),
+        ("docs/nodes.md", 1),
         ("docs/campaigns.md", 1),
         ("docs/hosts.md", 1),
         ("docs/containers.md", 1),

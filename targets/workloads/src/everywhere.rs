@@ -1,7 +1,7 @@
 //! Extends the final reads of a workload to every node, and repeats them while the nodes disagree.
 //!
 //! 1. The workload makes its own final calls, which read each key on some node.
-//! 2. Each of these reads is also sent to the nodes that have not answered it. A node gets [`SWEEP`] for this. If that is too short,
+//! 2. Each of these reads is also sent to the nodes that have not answered it. A node gets `SWEEP` for this. If that is too short,
 //!    the keys that it has answered are a sample, which is spread evenly over all keys.
 //! 3. A read whose answers differ is repeated on all nodes, until they agree or no answer has changed for the recovery time.
 //! 4. If they still differ, the node that has the most data is read last. So the finding does not depend on the order of the reads.

@@ -7,6 +7,7 @@ import http.server
 import json
 import os
 import pathlib
+import subprocess
 import sys
 import time
 
@@ -15,7 +16,11 @@ journal = pathlib.Path(data, "journal")
 restarted = journal.exists()
 if restarted and flaw == "refuses":
     sys.exit("cannot read the journal")
-if restarted and flaw == "hangs":
+if restarted and flaw.startswith("hangs-at-load-"):
+    # The verdict depends on the load of the machine, so this node shows the load that the test has chosen.
+    load = pathlib.Path(data, "loadavg")
+    load.write_text(flaw.removeprefix("hangs-at-load-"))
+    subprocess.run(["mount", "--bind", load, "/proc/loadavg"], check=True)
     print("waiting for a lock", flush=True)
     time.sleep(600)
 journal.parent.mkdir(parents=True, exist_ok=True)
