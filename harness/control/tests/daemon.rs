@@ -180,7 +180,7 @@ fn a_daemon_that_ends_at_once_is_reported_with_its_log() {
     let dir = tempfile::tempdir().unwrap();
     let d = sleeper(dir.path(), &["sh", "-c", "echo no such port; exit 3"]);
     let (status, _, complaint) = run(&d.start());
-    assert_eq!(status, 1);
+    assert_eq!(status, schism_control::ENDED_AT_ONCE);
     assert!(complaint.contains("no such port"), "{complaint}");
 }
 
