@@ -1,63 +1,40 @@
 //! The library behind the program `schism`. It combines all other crates of the workspace. You need this library only if you
 //! build a version of the program with additional targets or workloads.
 
-mod access;
-mod adapter_copy;
 mod args;
-mod baseline;
-mod broken_run;
-mod bug_report;
 mod campaign;
-mod ci;
-#[cfg(test)]
-mod circles;
-mod clients;
+mod cluster;
 mod commands;
-mod complaints;
 mod config;
 mod containers;
-mod delta_debugging;
 mod exit;
-#[cfg(test)]
-mod generated;
 mod health;
-mod index;
-mod judge;
-mod logs;
-mod needs;
-mod nodes;
-mod ourselves;
-mod owner;
-mod pages;
-mod rate;
-mod record;
+mod output;
+mod process;
 mod registry;
-mod rejudge;
-mod replay;
-mod revisions;
+mod repeat;
+mod results;
 mod run;
-mod settings;
-mod signals;
-mod sinks;
-mod spaces;
-mod ssh_config;
-mod style;
+mod runs;
+#[cfg(test)]
+mod selftests;
 mod subject;
-mod terminal;
-mod tested_adapters;
-mod track_record;
-mod ui;
 
 use std::process::ExitCode;
 
-use clap::Parser;
 // Everything that a crate needs to add a target or a workload.
-pub use {checkers, control, generator, history, kit, workloads};
+pub use checkers;
+use clap::Parser;
+pub use control;
+pub use generator;
+pub use history;
+pub use kit;
+pub use workloads;
 
 use crate::{
     args::{Cli, Command},
     exit::{Exit, Failure},
-    terminal::Terminal,
+    output::terminal::Terminal,
 };
 
 /// A builder that adds targets and workloads from other crates to the program `schism`, and then runs the program.
@@ -101,7 +78,7 @@ impl Registry {
 
 /// Runs the program.
 pub fn main() -> ExitCode {
-    std::panic::set_hook(Box::new(bug_report::report));
+    std::panic::set_hook(Box::new(process::bug_report::report));
     match std::panic::catch_unwind(program) {
         Ok(code) => code,
         Err(_) => Exit::Bug.into(),
@@ -118,7 +95,7 @@ fn program() -> ExitCode {
             let told_json = error.use_stderr() && args::words().any(|arg| arg == "--json");
             if told_json && args::words().nth(1).is_some_and(|arg| arg == "run") {
                 let failure = Failure::usage("invalid arguments");
-                ui::last_words(&failure, |line| {
+                output::ui::last_words(&failure, |line| {
                     let _ = std::io::Write::write_all(&mut std::io::stdout(), line.as_bytes());
                 });
             }
@@ -168,7 +145,7 @@ fn program() -> ExitCode {
     // Under `sudo`, the files of the runs belong to root. Make the user who called `sudo` their owner. `schism case` skips this
     // step: it runs only one case of a campaign, and the command that runs the whole campaign changes the owner at the end.
     if !matches!(cli.command, Command::Case(_)) {
-        owner::give_back(terminal.runs());
+        process::owner::give_back(terminal.runs());
     }
     exit.into()
 }

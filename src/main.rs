@@ -2,6 +2,7 @@
 
 use std::process::ExitCode;
 
+#[path = "process/memory.rs"]
 mod memory;
 
 #[global_allocator]

@@ -189,13 +189,13 @@ const OPTIONAL: &[fn() -> Entry] = &[
     #[cfg(feature = "mariadb")]
     Entry::of::<mariadb::Product>,
     #[cfg(feature = "mongodb")]
-    Entry::of::<mongodb_target::Product>,
+    Entry::of::<mongodb::Product>,
     #[cfg(feature = "rabbitmq")]
     Entry::of::<rabbitmq::Product>,
     #[cfg(feature = "nats")]
     Entry::of::<nats::Product>,
     #[cfg(feature = "redis")]
-    Entry::of::<redis_target::Product>,
+    Entry::of::<redis::Product>,
     #[cfg(feature = "mapreduce")]
     Entry::of::<jobs::MapReduce>,
     #[cfg(feature = "spark")]

@@ -112,7 +112,7 @@ fn parts() -> [Part; 9] {
         ),
         (
             "Nodes",
-            "Every run also judges the nodes themselves, whatever its workload: see [nodes](../nodes.md).",
+            "Every run also judges the nodes themselves, whatever its workload: see [nodes](../guides/nodes.md).",
             nodes::rows(),
         ),
     ]
@@ -184,7 +184,7 @@ pub fn markdown() -> String {
     let mut page = String::from(
         "# Anomalies\n\nEvery code that a finding can have: what it means, three operations that show it, which \
          properties or levels exclude it, and what usually causes it. `schism explain CODE` prints the same \
-         information.\n\n<!-- Generated: UPDATE_DOCS=1 cargo test -p schism-checkers --test catalogue -->\n",
+         information.\n\n<!-- Generated: UPDATE_DOCS=1 cargo test -p schism-checkers --test main catalogue -->\n",
     );
     let mut line = |text: String| {
         page.push_str(&text);

@@ -185,6 +185,6 @@ fn the_reference_page_is_what_the_catalogue_says() {
     let there = fs::read_to_string(&path).unwrap_or_default();
     assert!(
         there == page,
-        "docs/reference/anomalies.md is out of date; regenerate it with UPDATE_DOCS=1 cargo test -p schism-checkers --test catalogue"
+        "docs/reference/anomalies.md is out of date; regenerate it with UPDATE_DOCS=1 cargo test -p schism-checkers --test main catalogue"
     );
 }

@@ -10,7 +10,9 @@ use std::{fs, path::PathBuf};
 
 use history::{
     Codec, Txn,
-    foreign::{self, Assumptions, Imported, Keys, Nil, Start},
+    foreign::{
+        Assumptions, Imported, Keys, Nil, Start, {self},
+    },
 };
 use schism_checkers::{
     Budget, Checker, Finding, Isolation, Linearizable, Verdict,
@@ -149,7 +151,7 @@ fn transactions(text: &[u8]) -> (Imported<Txn>, Start) {
 
 /// Checks the recorded transactions for serializability, because their rows in the table name no level. Elle's default is strict
 /// serializability, but at that level the table's verdict for `rw-register` is wrong: see [`RW_REGISTER`], and
-/// `docs/decisions/0007-what-was-there-first.md`.
+/// `docs/design/decisions/0007-what-was-there-first.md`.
 #[test]
 fn recorded_transactions_get_the_verdicts_of_their_sources() {
     let Some((root, table)) = corpora() else {

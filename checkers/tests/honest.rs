@@ -2,11 +2,10 @@
 //! hold at any concurrency and with any share of lost calls (calls whose outcome is unknown). Users stop trusting a checker that
 //! raises false alarms.
 
-#[path = "support/honest.rs"]
-mod honest;
-
 use honest::{Case, history};
 use schism_checkers::{Budget, Checker, Linearizable, Verdict};
+
+use crate::support::honest;
 
 /// Returns the number of histories to test: the larger of `usual` and `SCHISM_PROPERTY_CASES / 50`.
 fn cases(usual: u64) -> u64 {

@@ -1,13 +1,12 @@
 //! Tests the linearizability checker with a million calls on one key: the stack does not overflow, memory use is
 //! proportional to the number of calls, and the verdict is right.
 
-#[path = "support/honest.rs"]
-mod honest;
-
 use std::thread;
 
 use honest::{Case, history};
 use schism_checkers::{Budget, Checker, Linearizable, Verdict};
+
+use crate::support::honest;
 
 /// Returns the largest amount of memory that this process has used so far, in bytes, as Linux counts it.
 fn most_memory() -> u64 {
@@ -57,7 +56,7 @@ fn a_million_calls_on_one_key() {
     let codes: Vec<&str> = findings.iter().map(|f| f.code.as_str()).collect();
     assert_eq!(codes, ["stale-read", "non-monotonic-read"], "{findings:#?}");
 
-    // Here values repeat, so the checker must search for an order. There are five clients, as in `docs/performance.md`.
+    // Here values repeat, so the checker must search for an order. There are five clients, as in `docs/design/performance.md`.
     let few = Case {
         clients: 5,
         values: Some(5),

@@ -4,7 +4,7 @@
 //! The files are `tests/textbook/CODE.txt`, where CODE is the code of the anomaly. Each file begins with a comment that explains
 //! and draws the events. The history comes next, then a line `---`, then the findings.
 //!
-//! `UPDATE_DOCS=1 cargo test -p schism-checkers --test textbook` replaces the findings with the checker's current output. Review
+//! `UPDATE_DOCS=1 cargo test -p schism-checkers --test main textbook` replaces the findings with the checker's current output. Review
 //! the changes before you commit them.
 #![expect(
     clippy::disallowed_methods,

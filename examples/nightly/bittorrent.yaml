@@ -12,7 +12,7 @@ cases:
   - name: saved-later
     faults: crash
     target: { save: later }
-    published: documented (docs/bittorrent.md)
+    published: documented (docs/targets/bittorrent.md)
   - name: saved-at-once
     faults: crash
     target: { save: at-once }

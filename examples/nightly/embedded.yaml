@@ -1,5 +1,5 @@
 # Nightly tests of the embedded store, schism's built-in target. Each replication mode should keep its promises. Where theory
-# predicts a violation for a mode, the test should find that violation. docs/theory.md explains the modes.
+# predicts a violation for a mode, the test should find that violation. docs/guides/theory.md explains the modes.
 #   schism run examples/nightly/embedded.yaml --repeat 20
 target: embedded
 run: { time: 12s, op_timeout: 2s, rate: 100/s }
@@ -16,7 +16,7 @@ cases:
     faults: partition
     target: { reads: local }
     expect: { register: linearizable }
-    published: documented (docs/theory.md)
+    published: documented (docs/guides/theory.md)
   - name: consensus-local-reads-lose-nothing
     workload: set
     faults: partition
@@ -34,7 +34,7 @@ cases:
       script:
         - { at: 1s, inject: { clock: { at: leader, how: back, by: 1m } }, for: 10s }
         - { at: 3s, inject: partition@leader, for: 8s }
-    published: documented (docs/theory.md)
+    published: documented (docs/guides/theory.md)
   - name: lock-fenced
     workload: lock
     faults: none
@@ -52,12 +52,12 @@ cases:
     faults: together
     target: { delivery: at-least-once }
     expect: { queue: exactly-once }
-    published: documented (docs/theory.md)
+    published: documented (docs/guides/theory.md)
   - name: queue-at-most-once
     workload: queue
     faults: kill
     target: { delivery: at-most-once }
-    published: documented (docs/theory.md)
+    published: documented (docs/guides/theory.md)
   - name: queue-at-most-once-without-faults
     workload: queue
     faults: none
@@ -73,7 +73,7 @@ cases:
     workload: set
     faults: kill@leader
     target: { mode: primary }
-    published: documented (docs/theory.md)
+    published: documented (docs/guides/theory.md)
   - name: primary-bank
     workload: bank
     faults: partition+kill
@@ -87,7 +87,7 @@ cases:
     faults: long-cut
     target: { mode: primary, commits: synchronous }
     expect: { register: linearizable }
-    published: documented (docs/theory.md)
+    published: documented (docs/guides/theory.md)
   - name: multi-primary
     workload: register
     faults: partition+kill
@@ -96,7 +96,7 @@ cases:
     workload: list-append
     faults: none
     target: { mode: multi-primary }
-    published: documented (docs/theory.md)
+    published: documented (docs/guides/theory.md)
   - name: quorum-that-overlaps
     workload: register
     faults: partition
@@ -105,12 +105,12 @@ cases:
     workload: register
     faults: partition
     target: { mode: quorum }
-    published: documented (docs/theory.md)
+    published: documented (docs/guides/theory.md)
   - name: quorum-last-write-wins
     workload: set
     faults: none
     target: { mode: quorum }
-    published: documented (docs/theory.md)
+    published: documented (docs/guides/theory.md)
   - name: quorum-that-keeps-conflicts
     workload: set
     faults: together
@@ -119,7 +119,7 @@ cases:
     workload: register
     faults: partition
     target: { mode: quorum, quorums: sloppy, read_quorum: 2, write_quorum: 2 }
-    published: documented (docs/theory.md)
+    published: documented (docs/guides/theory.md)
   - name: quorum-sloppy-that-keeps-conflicts
     workload: set
     faults: partition
@@ -128,7 +128,7 @@ cases:
     workload: bank
     faults: none
     target: { mode: sharded }
-    published: documented (docs/theory.md)
+    published: documented (docs/guides/theory.md)
   - name: sharded-two-phase
     workload: bank
     faults: none
@@ -149,7 +149,7 @@ cases:
     faults: none
     target: { mode: sharded, reshard: careless }
     run: { rate: 1000/s }
-    published: documented (docs/theory.md)
+    published: documented (docs/guides/theory.md)
   - name: sharded-careful
     workload: register
     faults: together
@@ -170,4 +170,4 @@ cases:
     workload: election
     faults: halves
     target: { mode: gossip, nodes: 4 }
-    published: documented (docs/theory.md)
+    published: documented (docs/guides/theory.md)

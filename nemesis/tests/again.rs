@@ -5,8 +5,6 @@
     reason = "a panic is the right way to fail a test"
 )]
 
-mod support;
-
 use std::sync::{
     Arc,
     atomic::{AtomicU64, Ordering},
@@ -15,6 +13,8 @@ use std::sync::{
 use history::{Outcome, fault::FaultId};
 use schism_nemesis::{Among, Awaited, Carried, DeadMan, FaultSpec, Injector, Order, TrackSpec};
 use support::{Steps, Toy, injector};
+
+use crate::support;
 
 struct Bench {
     _dir: tempfile::TempDir,

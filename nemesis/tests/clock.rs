@@ -5,8 +5,6 @@
     reason = "a panic is the right way to fail a test"
 )]
 
-mod support;
-
 use std::{
     collections::{BTreeMap, BTreeSet},
     path::Path,
@@ -22,6 +20,8 @@ use schism_nemesis::{
     Kind, Leaders, Ledger, Plan, Role, Skip, Sole, TimeRange, View, Wrong, WrongClock, preflight,
 };
 use support::nodes;
+
+use crate::support;
 
 /// A mock database. It may be able to set its own clocks, and it may have pid files that identify its processes.
 struct Db {

@@ -5,8 +5,6 @@
     reason = "a panic is the right way to fail a test"
 )]
 
-mod support;
-
 use std::collections::{BTreeMap, BTreeSet};
 
 use control::{Cluster, Command, DataFiles, Node, Processes, System};
@@ -16,6 +14,8 @@ use schism_nemesis::{
     Trouble, View, preflight,
 };
 use support::nodes;
+
+use crate::support;
 
 /// A fake database. The flag says whether it reports its data directories to schism.
 struct Db(bool);

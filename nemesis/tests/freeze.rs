@@ -8,8 +8,6 @@
     reason = "a panic is the right way to fail a test"
 )]
 
-mod support;
-
 use std::{
     fs,
     io::Write,
@@ -21,6 +19,8 @@ use control::{Daemon, Daemons, Node, Processes, RemoteExt, System};
 use history::{Outcome, fault::FaultId};
 use schism_nemesis::{Capabilities, Carried, DeadMan, Faults, Injector, Ledger, Order, preflight};
 use support::{Steps, cluster, eventually, limits, nodes};
+
+use crate::support;
 
 /// Processes that use the processor all the time. Each has a child that does the same.
 struct Busy(PathBuf);

@@ -5,8 +5,6 @@
     reason = "a panic is the right way to fail a test"
 )]
 
-mod support;
-
 use std::{sync::Arc, time::Duration};
 
 use history::{
@@ -20,6 +18,8 @@ use schism_nemesis::{
     Carried, DeadMan, FaultSpec, Injector, Ledger, Order, TrackSpec, heal_ledger,
 };
 use support::{Steps, Toy, cluster, eventually, injector};
+
+use crate::support;
 
 fn inject(fault: u32, spec: &str) -> Order {
     inject_seeded(fault, spec, 7)

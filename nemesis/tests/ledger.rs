@@ -5,8 +5,6 @@
     reason = "a panic is the right way to fail a test"
 )]
 
-mod support;
-
 use std::{fs, io::Write};
 
 use control::Command;
@@ -14,6 +12,8 @@ use history::fault::FaultId;
 use schism_nemesis::{
     Action, Ask, Expect, FaultSpec, Kill, Kind, Ledger, LedgerError, Order, Plan, Probe, Role,
 };
+
+use crate::support;
 
 fn plan(nodes: &[&str]) -> Plan {
     let actions = nodes.iter().map(|node| Action {

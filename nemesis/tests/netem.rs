@@ -8,8 +8,6 @@
     reason = "a panic is the right way to fail a test"
 )]
 
-mod support;
-
 use control::Command;
 use schism_nemesis::{Ask, FaultSpec, Means, TrackSpec};
 use support::{
@@ -17,6 +15,8 @@ use support::{
     shaping::{planned, shaping},
     world::{World, four, six},
 };
+
+use crate::support;
 
 /// Replaces netem with a token bucket filter in the `tc` commands, so that the test also works on kernels without netem. The
 /// bucket is smaller than any packet, so the filter drops every packet that it gets. These losses show which packets netem would

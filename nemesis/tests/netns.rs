@@ -9,8 +9,6 @@
     reason = "a panic is the right way to fail a test"
 )]
 
-mod support;
-
 use std::{path::Path, sync::Arc, time::Duration};
 
 use control::{Command, Manner, Net, Node, Peer, Remote, System};
@@ -23,6 +21,8 @@ use support::{
     Local, Steps, Toy, eventually, limits,
     world::{Space, World, four, six},
 };
+
+use crate::support;
 
 const FILTERS: [Filter; 2] = [Filter::Nftables, Filter::Iptables];
 

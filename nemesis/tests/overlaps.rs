@@ -9,8 +9,6 @@
     reason = "a panic is the right way to fail a test"
 )]
 
-mod support;
-
 use std::{
     cell::Cell,
     collections::{BTreeMap, BTreeSet},
@@ -30,6 +28,8 @@ use schism_nemesis::{
     Ledger, Limits, Means, Order, PacketFilter, Role, Shaper, Trouble,
 };
 use support::{Steps, nodes};
+
+use crate::support;
 
 /// The node that both faults affect.
 const NODE: &str = "n2";

@@ -5,8 +5,6 @@
     reason = "a panic is the right way to fail a test"
 )]
 
-mod support;
-
 use std::{collections::BTreeSet, path::Path};
 
 use control::Node;
@@ -16,6 +14,8 @@ use support::{
     shaping::{planned, shaping},
     world::four,
 };
+
+use crate::support;
 
 #[test]
 fn a_seed_decides_the_effect_and_every_effect_is_measured() {

@@ -8,8 +8,6 @@
     reason = "a panic is the right way to fail a test"
 )]
 
-mod support;
-
 use std::{
     path::{Path, PathBuf},
     sync::{Arc, OnceLock},
@@ -26,6 +24,8 @@ use support::{
     world::{World, four, six},
 };
 use tempfile::TempDir;
+
+use crate::support;
 
 /// Returns the path of `schism-node`, the helper program that faults start on the nodes. The first call builds it.
 fn helper() -> &'static Path {

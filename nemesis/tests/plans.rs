@@ -5,8 +5,6 @@
     reason = "a panic is the right way to fail a test"
 )]
 
-mod support;
-
 use std::collections::{BTreeMap, BTreeSet};
 
 use control::{Command, Net, Node, Peer, Processes, System};
@@ -17,6 +15,8 @@ use schism_nemesis::{
     PacketFilter, Partition, Pause, Plan, Role, Shape, Skip, View,
 };
 use support::nodes;
+
+use crate::support;
 
 struct Db;
 

@@ -4,13 +4,13 @@
     reason = "a panic is the right way to fail a test"
 )]
 
-mod support;
-
 use std::{path::Path, sync::Arc};
 
 use control::{Cluster, Command, Error, Node, Output, Remote};
 use schism_nemesis::{Faults, Kind, preflight};
 use support::{Toy, cluster, nodes};
+
+use crate::support;
 
 /// A node that gives the same answer to all commands that need root. All other commands succeed.
 struct Answers {

@@ -9,8 +9,6 @@
     reason = "a panic is the right way to fail a test"
 )]
 
-mod support;
-
 use std::{sync::Arc, time::Duration};
 
 use control::{Command, Net, System};
@@ -22,6 +20,8 @@ use support::{
     Steps, Toy, eventually, limits,
     world::{World, four, six},
 };
+
+use crate::support;
 
 /// Echoes UDP datagrams on two ports for the duration of a test.
 const ECHO: &str = r#"

@@ -156,7 +156,7 @@ pub(crate) struct ReportArgs {
 /// The arguments of `schism index`.
 #[derive(Debug, Args)]
 #[command(after_help = "Example:
-    schism index --track-record docs/track-record.md examples/nightly/*.yaml")]
+    schism index --track-record docs/reference/track-record.md examples/nightly/*.yaml")]
 pub(crate) struct IndexArgs {
     /// First rebuild runs/index.jsonl from the run directories.
     #[arg(long)]

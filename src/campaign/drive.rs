@@ -34,8 +34,8 @@ use super::{
 use crate::{
     args::{Loudness, OnUnknown, Progress},
     exit::{Exit, Failure},
-    ourselves::ourselves,
-    terminal::Terminal,
+    output::terminal::Terminal,
+    process::current_exe::ourselves,
 };
 
 /// How long to keep reading the output of a process after it has exited. There must be a limit, because children of the process

@@ -4,7 +4,7 @@
 use reports::escape::inert;
 
 use super::suite::{Planned, State, Suite};
-use crate::{exit::Exit, terminal::Terminal};
+use crate::{exit::Exit, output::terminal::Terminal};
 
 /// The largest number of passed runs that the table lists.
 const QUIET_ROWS: usize = 20;

@@ -10,10 +10,9 @@ use reports::{
 
 use crate::{
     args::AcceptArgs,
-    baseline,
     exit::{Exit, Failure},
-    index, rejudge,
-    terminal::Terminal,
+    output::terminal::Terminal,
+    results::{baseline, index, rejudge},
 };
 
 /// Accepts the given findings, or removes one entry from the baseline. With `--review`, asks the user what to accept and remove.

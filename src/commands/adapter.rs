@@ -5,8 +5,12 @@ use std::{path::Path, sync::Arc, time::Duration};
 
 use adapter::{
     AdapterFile, AdapterTarget, Address,
-    conformance::{self, Checked, Mark, Trial},
-    spoken::{self, Spoken},
+    conformance::{
+        Checked, Mark, Trial, {self},
+    },
+    spoken::{
+        Spoken, {self},
+    },
 };
 use control::Node;
 use history::{Key, Outcome};
@@ -17,9 +21,9 @@ use serde_json::{Value, json};
 use crate::{
     args::{AdapterCommand, AdapterTestArgs, AdapterTryArgs},
     exit::{Exit, Failure},
+    output::terminal::Terminal,
     run::reach::read_adapter,
-    terminal::Terminal,
-    tested_adapters,
+    runs::tested_adapters,
 };
 
 /// The most characters that are printed of any text that comes from the database or from the adapter's program.

@@ -6,14 +6,14 @@ use serde_json::json;
 use super::campaign_report;
 use crate::{
     args::{Loudness, RunArgs},
-    baseline,
-    campaign::{self, Case, Expr, Flags, Manner, Options, Planned, Shard, State, Suite},
-    ci::Ci,
+    campaign::{
+        Case, Expr, Flags, Manner, Options, Planned, Shard, State, Suite, {self},
+    },
     config::{Config, Layers, Sources},
     exit::{Exit, Failure},
-    index,
+    output::terminal::Terminal,
+    results::{baseline, ci::Ci, index},
     run::{choose, random},
-    terminal::Terminal,
 };
 
 /// Returns true if a flag or the configuration asks for a campaign, not for a single run.

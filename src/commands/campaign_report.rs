@@ -3,7 +3,9 @@
 
 use reports::{
     Broken, Packed, Report, Told,
-    junit::{self, Suite as Document},
+    junit::{
+        Suite as Document, {self},
+    },
     summary,
 };
 use runner::store::{HISTORY, RunDir, Store};
@@ -12,10 +14,14 @@ use super::report;
 use crate::{
     args::OnUnknown,
     campaign::{Planned, Rerun, Suite},
-    ci::{Ci, CiRun},
     exit::{Exit, Failure},
-    pages::{self, PAGE},
-    terminal::Terminal,
+    output::terminal::Terminal,
+    results::{
+        ci::{Ci, CiRun},
+        pages::{
+            PAGE, {self},
+        },
+    },
 };
 
 /// How a run ended. A run that was checked has a report. The report omits the calls, because only the run's own page shows them.

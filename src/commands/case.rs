@@ -6,11 +6,11 @@ use rustix::process::{Pid, Signal, getppid, set_parent_process_death_signal};
 use crate::{
     args::{CaseArgs, Loudness},
     campaign::Suite,
-    ci::Ci,
     config::{Config, Layers, SeedChoice},
     exit::{Exit, Failure},
+    output::terminal::Terminal,
+    results::ci::Ci,
     run::{Called, Order, Strict, execute},
-    terminal::Terminal,
 };
 
 /// Runs the case.

@@ -8,9 +8,8 @@ use checkers::{Budget, linear::Certificate};
 use crate::{
     commands::check,
     exit::{Exit, Failure},
-    judge::Circumstances,
-    subject::{Ask, Judged, Reading, Subject},
-    terminal::Terminal,
+    output::terminal::Terminal,
+    subject::{Ask, Judged, Reading, Subject, judge::Circumstances},
 };
 
 fn asking(subject: &Subject, reading: &Reading) -> Result<Ask, Failure> {

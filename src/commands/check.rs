@@ -11,14 +11,20 @@ use serde_json::json;
 
 use crate::{
     args::{CheckArgs, Loudness, OnUnknown, Progress},
-    baseline,
     commands::{certificate, minimal},
     exit::{Exit, Failure},
-    judge::Circumstances,
-    rejudge::{self, no_finding},
-    subject::{self, Ask, Judged, Reading, Subject},
-    terminal::Terminal,
-    ui::Ui,
+    output::{terminal::Terminal, ui::Ui},
+    results::{
+        baseline,
+        rejudge::{
+            no_finding, {self},
+        },
+    },
+    subject::{
+        Ask, Judged, Reading, Subject,
+        judge::Circumstances,
+        {self},
+    },
 };
 
 /// Checks the given runs and files.

@@ -8,9 +8,9 @@ use runner::store::Store;
 use crate::{
     args::CompareArgs,
     exit::{Exit, Failure},
-    index,
-    record::numbers,
-    terminal::Terminal,
+    output::terminal::Terminal,
+    results::index,
+    runs::record::numbers,
 };
 
 /// Compares two runs and checks the limits of `--gate`.

@@ -18,8 +18,8 @@ use crate::{
     commands::list::{age, word_of},
     config::{DEFAULT_FILE, Sources, usual_file},
     exit::{Exit, Failure},
+    output::terminal::Terminal,
     registry,
-    terminal::Terminal,
 };
 
 /// The environment variable that the script sets to ask for completions. Its value names the shell.

@@ -4,8 +4,8 @@ use crate::{
     args::{ConfigCommand, RunArgs},
     config::Config,
     exit::{Exit, Failure},
+    output::terminal::Terminal,
     run::seed_text,
-    terminal::Terminal,
 };
 
 /// Prints the configuration.

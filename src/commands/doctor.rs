@@ -5,18 +5,18 @@ use control::{Cluster, Command, Node, Remote, RemoteExt};
 use reports::escape::inert;
 
 use crate::{
-    access::Reached,
     args::{DoctorArgs, Loudness, Progress, RunArgs},
-    broken_run,
+    cluster::{access::Reached, needs},
     config::Config,
     containers,
     exit::{Exit, Failure},
-    needs,
-    ourselves::ourselves,
-    registry::{self, Entry, Target},
+    output::{terminal::Terminal, ui::Ui},
+    process::current_exe::ourselves,
+    registry::{
+        Entry, Target, {self},
+    },
+    results::broken_run,
     run::reach,
-    terminal::Terminal,
-    ui::Ui,
 };
 
 /// The largest number of characters in a line that quotes the output of a node.

@@ -2,7 +2,9 @@
 
 use std::{
     fs,
-    io::{self, BufWriter, Write},
+    io::{
+        BufWriter, Write, {self},
+    },
     path::{Path, PathBuf},
 };
 
@@ -12,9 +14,11 @@ use crate::{
     args::{ExportArgs, ExportTo, ReadingArgs},
     commands::check,
     exit::{Exit, Failure},
-    record::Record,
-    subject::{self, Notation, Reading, Subject, Typed},
-    terminal::Terminal,
+    output::terminal::Terminal,
+    runs::record::Record,
+    subject::{
+        Notation, Reading, Subject, Typed, {self},
+    },
 };
 
 /// Runs `schism export`: reads the history from a file or from a stored run, and writes it in the requested format.

@@ -8,10 +8,9 @@ use crate::{
     args::{ListArgs, Loudness, Progress, RunArgs},
     config::Config,
     exit::{Exit, Failure},
+    output::{terminal::Terminal, ui::Ui},
     registry,
     run::refuse::possible,
-    terminal::Terminal,
-    ui::Ui,
 };
 
 /// A target, with its supported and unsupported faults.

@@ -9,10 +9,10 @@ use runner::store::{RunEntry, RunState};
 
 use crate::{
     args::GcArgs,
-    baseline, campaign,
+    campaign,
     exit::{Exit, Failure},
-    index,
-    terminal::Terminal,
+    output::terminal::Terminal,
+    results::{baseline, index},
 };
 
 /// Deletes old runs. With `--dry-run`, or outside a terminal without `--yes`, it lists these runs instead of deleting them.

@@ -7,13 +7,12 @@ use nemesis::{HealReport, Ledger, heal_ledger};
 use runner::store::{RunDir, RunState};
 
 use crate::{
-    access::Access,
     args::HealArgs,
+    cluster::{access::Access, namespaces},
     exit::{Exit, Failure},
-    record::{ACCESS, LEDGER},
+    output::terminal::Terminal,
     run::reach::PLACE,
-    spaces,
-    terminal::Terminal,
+    runs::record::{ACCESS, LEDGER},
 };
 
 /// The time limit for healing the nodes of a run.
@@ -83,7 +82,7 @@ fn sweep() -> bool {
 fn heal_run(run: &RunDir, terminal: &Terminal) -> Result<Option<Exit>, Failure> {
     // Undo the faults before removing the run's data from the servers, because a server with an active fault may not answer.
     let healed = heal_faults(run, terminal)?;
-    let Some(what) = spaces::clear(run.path())? else {
+    let Some(what) = namespaces::clear(run.path())? else {
         return Ok(healed);
     };
     terminal.print(&format!("{}: removed {what}\n", run.id()));

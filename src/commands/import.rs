@@ -6,8 +6,8 @@ use super::export;
 use crate::{
     args::ImportArgs,
     exit::{Exit, Failure},
+    output::terminal::Terminal,
     subject::Notation,
-    terminal::Terminal,
 };
 
 /// Writes the journal.

@@ -4,10 +4,9 @@ use reports::across::Board;
 
 use crate::{
     args::IndexArgs,
-    baseline,
     exit::{Exit, Failure},
-    index,
-    terminal::Terminal,
+    output::terminal::Terminal,
+    results::{baseline, index},
 };
 
 /// Writes the page and prints its path. With `--track-record`, instead writes a table of what each test case has found.

@@ -7,8 +7,8 @@ use lab::{Lab, LabConfig, NodeState, Storage};
 use crate::{
     args::LabCommand,
     exit::{Exit, Failure},
-    ourselves::ourselves,
-    terminal::Terminal,
+    output::terminal::Terminal,
+    process::current_exe::ourselves,
 };
 
 /// Creates, shows, enters or destroys a lab.

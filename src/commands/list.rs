@@ -8,7 +8,7 @@ use crate::{
     args::{Age, ListArgs, Listed},
     campaign::is_called,
     exit::{Exit, Failure},
-    terminal::Terminal,
+    output::terminal::Terminal,
 };
 
 /// Lists what the arguments ask for.

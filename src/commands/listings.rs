@@ -5,12 +5,14 @@ use serde_json::{Value, json};
 
 use crate::{
     args::{ListArgs, RunArgs},
-    campaign::{self, Case, Flags},
+    campaign::{
+        Case, Flags, {self},
+    },
     config::{DEFAULT_FILE, Sources},
     exit::{Exit, Failure},
-    judge::About,
+    output::terminal::Terminal,
     registry, subject,
-    terminal::Terminal,
+    subject::judge::About,
 };
 
 /// Lists the workloads that can be checked, and says which of them can also be run.

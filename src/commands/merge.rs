@@ -9,12 +9,12 @@ use runner::store::{RunState, Store, safe_name};
 use super::campaign_report;
 use crate::{
     args::{MergeArgs, OnUnknown},
-    baseline,
-    campaign::{self, Suite},
-    ci::Ci,
+    campaign::{
+        Suite, {self},
+    },
     exit::{Exit, Failure},
-    index,
-    terminal::Terminal,
+    output::terminal::Terminal,
+    results::{baseline, ci::Ci, index},
 };
 
 /// Copies the runs that the destination does not have yet, and prints how many were copied.

@@ -9,10 +9,13 @@ use reports::RunMeta;
 use crate::{
     commands::{check, export},
     exit::{Exit, Failure},
-    judge::Circumstances,
-    rejudge::no_finding,
-    subject::{self, Ask, Judged, Notation},
-    terminal::Terminal,
+    output::terminal::Terminal,
+    results::rejudge::no_finding,
+    subject::{
+        Ask, Judged, Notation,
+        judge::Circumstances,
+        {self},
+    },
 };
 
 /// Writes the calls of finding `number` to the file `to`, reads them back, and checks them as if they were a whole history.

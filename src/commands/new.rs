@@ -8,8 +8,8 @@ use adapter::{AdapterFile, Address, spoken::Spoken};
 use crate::{
     args::{ModelIn, NewArgs, NodeIn},
     exit::{Exit, Failure},
+    output::terminal::Terminal,
     subject,
-    terminal::Terminal,
 };
 
 /// A GitHub Actions workflow that runs the test every night.

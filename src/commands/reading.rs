@@ -5,7 +5,9 @@ use history::foreign::{Keys, Nil};
 use crate::{
     args::{KeysAre, NilMeans, ReadingArgs},
     exit::Failure,
-    subject::{self, Reading, Subject},
+    subject::{
+        Reading, Subject, {self},
+    },
 };
 
 impl ReadingArgs {

@@ -7,13 +7,16 @@ use serde_json::Value;
 
 use crate::{
     args::{Loudness, OnUnknown, Progress, ReportArgs},
-    broken_run,
     exit::{Exit, Failure},
-    pages::{self, PAGE},
-    rejudge,
+    output::{terminal::Terminal, ui::Ui},
+    results::{
+        broken_run,
+        pages::{
+            PAGE, {self},
+        },
+        rejudge,
+    },
     subject::Judged,
-    terminal::Terminal,
-    ui::Ui,
 };
 
 /// Writes the pages and prints their paths.

@@ -5,9 +5,11 @@ use serde_json::json;
 use crate::{
     args::ReproArgs,
     exit::{Exit, Failure},
-    rate::Rate,
-    replay::{Interrupts, Replay, Tried},
-    terminal::Terminal,
+    output::terminal::Terminal,
+    repeat::{
+        rate::Rate,
+        replay::{Interrupts, Replay, Tried},
+    },
 };
 
 /// Repeats the run.

@@ -6,14 +6,19 @@ use reports::Told;
 
 use super::campaign;
 use crate::{
-    args::{self, Loudness, RunArgs},
-    ci::{self, Ci, CiRun},
+    args::{
+        Loudness, RunArgs, {self},
+    },
     config::{Config, Layers, Sources},
     exit::{Exit, Failure},
-    pages,
+    output::{terminal::Terminal, ui::last_words},
+    results::{
+        ci::{
+            Ci, CiRun, {self},
+        },
+        pages,
+    },
     run::{Order, Strict, choose, execute},
-    terminal::Terminal,
-    ui::last_words,
 };
 
 /// Runs what the arguments ask for.

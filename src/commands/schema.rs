@@ -3,7 +3,7 @@
 use crate::{
     args::SchemaArgs,
     exit::{Exit, Failure},
-    terminal::Terminal,
+    output::terminal::Terminal,
 };
 
 /// The name and the text of each schema. A test checks that real output matches the schemas.

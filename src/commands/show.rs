@@ -8,8 +8,9 @@ use runner::store::{RunDir, VERDICT};
 use crate::{
     args::ShowArgs,
     exit::{Exit, Failure},
-    rejudge, revisions,
-    terminal::Terminal,
+    output::terminal::Terminal,
+    results::rejudge,
+    runs::revisions,
 };
 
 /// The part of a run to show.

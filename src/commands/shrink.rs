@@ -19,16 +19,16 @@ use runner::store::RunDir;
 use super::minimal;
 use crate::{
     args::ShrinkArgs,
-    baseline,
     config::Config,
-    delta_debugging::smallest,
     exit::{Exit, Failure},
-    index,
-    rate::Rate,
-    rejudge,
-    replay::{Interrupts, Replay, Tried, lines_text},
+    output::terminal::Terminal,
+    repeat::{
+        delta_debugging::smallest,
+        rate::Rate,
+        replay::{Interrupts, Replay, Tried, lines_text},
+    },
+    results::{baseline, index, rejudge},
     subject,
-    terminal::Terminal,
 };
 
 /// How long a run continues after its last fault is healed.

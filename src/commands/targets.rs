@@ -9,12 +9,13 @@ use crate::{
     args::{ListArgs, Loudness, Progress, RunArgs},
     config::Config,
     exit::{Exit, Failure},
-    registry::{self, Entry, Target},
+    output::{terminal::Terminal, ui::Ui},
+    registry::{
+        Entry, Target, {self},
+    },
     run::reach::reach,
+    runs::track_record::{TrackRecord, Tried},
     subject,
-    terminal::Terminal,
-    track_record::{TrackRecord, Tried},
-    ui::Ui,
 };
 
 /// A target and its description.
@@ -164,7 +165,7 @@ fn as_text(known: &[Known]) -> String {
     page.push_str(
         "\nIn parentheses: the consistency level that the target promises with default settings. It is checked unless --expect \
          names another.\n\
-         Tried: the runs against the real system that docs/track-record.md lists.\n\
+         Tried: the runs against the real system that docs/reference/track-record.md lists.\n\
          To test your own system: schism new. To list all faults of a target: schism list faults TARGET --lab 3\n",
     );
     page

@@ -19,12 +19,14 @@ use serde::Serialize;
 
 use crate::{
     args::RunArgs,
-    campaign::{self, Case, Flags},
+    campaign::{
+        Case, Flags, {self},
+    },
     config::{Mode, Sources},
     exit::{Exit, Failure},
+    output::terminal::Terminal,
     registry,
-    terminal::Terminal,
-    track_record::TrackRecord,
+    runs::track_record::TrackRecord,
 };
 
 /// Updates the table in `file`. The cases come from the configuration files `configs`, and their runs come from `index`.

@@ -6,12 +6,14 @@ use std::{collections::BTreeMap, fmt};
 
 use serde::{
     Deserialize, Deserializer,
-    de::{self, DeserializeSeed, Error as _, MapAccess, Visitor},
+    de::{
+        DeserializeSeed, Error as _, MapAccess, Visitor, {self},
+    },
 };
 use serde_yaml::{Mapping, Value};
 
 use super::{Mode, TargetConfig, listed::Listed};
-use crate::{registry, settings::Settings, subject};
+use crate::{registry, subject, subject::settings::Settings};
 
 /// A deserializer for a name that must be in the given list.
 struct OneOf(&'static [&'static str], Sort);

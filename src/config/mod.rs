@@ -12,6 +12,7 @@ mod keyed;
 mod layers;
 mod listed;
 mod names;
+pub(crate) mod nodes;
 mod oracles;
 mod overlays;
 mod sources;
@@ -39,8 +40,8 @@ pub(crate) use self::{
 };
 use crate::{
     args::RunArgs,
+    config::nodes::{NodeSpec, PodsSpec},
     exit::Failure,
-    nodes::{NodeSpec, PodsSpec},
     registry,
 };
 

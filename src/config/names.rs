@@ -5,7 +5,9 @@ use runner::store::safe_name;
 use super::{Config, Layers, Origin};
 use crate::{
     exit::Failure,
-    registry::{self, Entry},
+    registry::{
+        Entry, {self},
+    },
 };
 
 impl Config {

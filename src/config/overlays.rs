@@ -8,7 +8,9 @@ use serde_yaml::{Mapping, Value};
 
 use super::{
     Layers, Origin,
-    cases::{self, OWN},
+    cases::{
+        OWN, {self},
+    },
     layers::relocate,
     sources::EntryOf,
 };

@@ -8,7 +8,7 @@ use std::{
 
 use control::{Command, Local, Node, Output, Remote};
 
-use crate::{access::EngineHost, config::ClusterConfig, exit::Failure};
+use crate::{cluster::access::EngineHost, config::ClusterConfig, exit::Failure};
 
 /// The machine on which an engine runs. The engine's programs and paths are looked up on that machine.
 #[derive(Clone)]

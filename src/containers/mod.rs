@@ -22,7 +22,7 @@ use self::{
 use crate::{
     config::{ClusterConfig, Config},
     exit::Failure,
-    ui::Ui,
+    output::ui::Ui,
 };
 
 /// The containers of a run.

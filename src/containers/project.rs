@@ -11,7 +11,7 @@ use control::{Command, Engine};
 use serde::Deserialize;
 
 use super::{engine, inspect::Found, machine::Machine};
-use crate::{exit::Failure, ui::Ui};
+use crate::{exit::Failure, output::ui::Ui};
 
 /// The time within which all containers must start or stop.
 const PATIENCE: Duration = Duration::from_secs(180);

@@ -22,7 +22,7 @@ pub(crate) use self::{
     replicas::{differing, is_settled},
     words::LastWords,
 };
-use crate::{exit::Failure, judge::Circumstances, record};
+use crate::{exit::Failure, runs::record, subject::judge::Circumstances};
 
 /// The file in a run directory with one [`Entry`] on each line.
 pub(crate) const HEALTH: &str = "health.jsonl";

@@ -28,24 +28,25 @@ use super::{
     heal::{heal, recover},
     judge::judge,
     nemesis::FaultTarget,
-    silence::{self, FirstFault},
+    silence::{
+        FirstFault, {self},
+    },
     watch::Watch,
 };
 use crate::{
-    bug_report,
-    clients::Setup,
+    cluster::namespaces::Space,
     config::Config,
     exit::{Exit, Failure},
     health::{Entry, Health, Terms},
-    judge::Circumstances,
-    logs,
-    record::{FAULTS, LEDGER, Record},
-    settings::Settings,
-    signals::Signals,
-    sinks::{Notices, Orders},
-    spaces::Space,
+    output::ui::Ui,
+    process::{bug_report, signals::Signals},
+    runs::{
+        logs,
+        record::{FAULTS, LEDGER, Record},
+        sinks::{Notices, Orders},
+    },
     subject,
-    ui::Ui,
+    subject::{clients::Setup, judge::Circumstances, settings::Settings},
 };
 
 /// The extra time that a phase gets beyond its planned duration. After that time, the phase is stopped.

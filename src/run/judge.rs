@@ -5,7 +5,13 @@ use std::{sync::mpsc::RecvTimeoutError, time::Duration};
 use reports::Report;
 use runner::store::RunDir;
 
-use crate::{bug_report, exit::Failure, judge::Circumstances, pages, signals::Signals, subject};
+use crate::{
+    exit::Failure,
+    process::{bug_report, signals::Signals},
+    results::pages,
+    subject,
+    subject::judge::Circumstances,
+};
 
 /// Checks the recorded history, and returns the report. Also returns a message if some results could not be written to disk.
 /// Returns an error if the user skips the check with a second Ctrl-C or SIGTERM.

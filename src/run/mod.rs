@@ -42,21 +42,24 @@ use self::{
     reach::Reached,
 };
 use crate::{
-    access, adapter_copy,
     args::OnUnknown,
-    baseline, broken_run, bug_report,
-    ci::CiRun,
+    cluster::{access, namespaces},
     config::{Config, SeedChoice},
     exit::{Exit, Failure},
-    index,
-    pages::{self, PAGE},
-    record::ACCESS,
-    registry::{self, Entry, Target},
-    signals::Signals,
-    spaces,
-    terminal::Terminal,
-    tested_adapters,
-    ui::Ui,
+    output::{terminal::Terminal, ui::Ui},
+    process::{bug_report, signals::Signals},
+    registry::{
+        Entry, Target, {self},
+    },
+    results::{
+        baseline, broken_run,
+        ci::CiRun,
+        index,
+        pages::{
+            PAGE, {self},
+        },
+    },
+    runs::{adapter_copy, record::ACCESS, tested_adapters},
 };
 
 /// A finished run.
@@ -269,7 +272,7 @@ fn attempt(
         }
     }
     if config.is_attached() {
-        spaces::sweep(&terminal.store()?, &config.target, ui)?;
+        namespaces::sweep(&terminal.store()?, &config.target, ui)?;
     }
     let began = Instant::now();
     ui.phase("deploy", Duration::ZERO);

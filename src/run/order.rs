@@ -8,13 +8,13 @@ use runner::store::{META, RunDir, run_suffix, safe_name};
 
 use crate::{
     args::{Loudness, OnUnknown, Progress},
-    ci::Ci,
     config::{Config, Layers, SeedChoice},
     exit::Failure,
-    record::Record,
-    registry, subject,
-    terminal::Terminal,
-    ui::Ui,
+    output::{terminal::Terminal, ui::Ui},
+    registry,
+    results::ci::Ci,
+    runs::record::Record,
+    subject,
 };
 
 /// A request for a run, with everything that it needs.

@@ -9,15 +9,17 @@ use kit::Service;
 use lab::{Lab, LabConfig, LabError};
 
 use crate::{
-    access::{Access, EngineHost},
+    cluster::{
+        access::{Access, EngineHost},
+        namespaces::Space,
+        needs,
+    },
     config::{At, Config, LabChoice, SeedChoice, TlsChoice},
     containers,
     exit::Failure,
-    needs,
-    ourselves::ourselves,
+    output::ui::Ui,
+    process::current_exe::ourselves,
     registry::{Entry, Target},
-    spaces::Space,
-    ui::Ui,
 };
 
 /// The name prefix of the temporary directories for nodes on this machine. The process id of the run follows the prefix.

@@ -10,7 +10,8 @@ use nemesis::{Arrangement, Capabilities, Faults, Kind, Refusal, TimeRange, prefl
 
 use super::reach::{Reached, reach};
 use crate::{
-    config::Config, exit::Failure, ourselves::ourselves, registry::Entry, subject, ui::Ui,
+    config::Config, exit::Failure, output::ui::Ui, process::current_exe::ourselves,
+    registry::Entry, subject,
 };
 
 /// Refuses a target whose excuses name a kind of fault that does not exist. Such an excuse would silently never apply.

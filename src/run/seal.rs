@@ -9,13 +9,16 @@ use serde_json::json;
 
 use crate::{
     args::OnUnknown,
-    baseline, broken_run, bug_report,
     exit::{Exit, Failure},
-    index,
-    pages::{self, PAGE},
-    rejudge,
-    terminal::Terminal,
-    ui::Ui,
+    output::{terminal::Terminal, ui::Ui},
+    process::bug_report,
+    results::{
+        baseline, broken_run, index,
+        pages::{
+            PAGE, {self},
+        },
+        rejudge,
+    },
 };
 
 /// Completes a run that was stopped before its first call. Such a run has no calls to check, so its verdict can be written at

@@ -9,7 +9,7 @@ use std::{
 use history::Nanos;
 use runner::{Counters, RunClock, StopToken};
 
-use crate::ui::Ui;
+use crate::output::ui::Ui;
 
 /// How long the run waits for its first successful call. If the system's recovery time is longer, that time is used instead.
 const ENOUGH: Duration = Duration::from_secs(10);

@@ -7,17 +7,17 @@ use control::{Cluster, System};
 use nemesis::{Disks, Environments, Ledger, heal_ledger};
 use runner::store::META;
 
-use super::drive::{self, Concluded, Ready};
+use super::drive::{
+    Concluded, Ready, {self},
+};
 use crate::{
     args::Loudness,
-    bug_report,
-    complaints::Complaints,
+    cluster::namespaces,
     exit::{Exit, Failure},
-    logs,
-    record::LEDGER,
-    signals::Signals,
-    spaces, subject,
-    ui::Ui,
+    output::{complaints::Complaints, ui::Ui},
+    process::{bug_report, signals::Signals},
+    runs::{logs, record::LEDGER},
+    subject,
 };
 
 /// The folder in which adapter programs write their errors, inside the run's directory.
@@ -54,7 +54,7 @@ pub(super) fn serve(ready: Ready, ui: &Arc<Ui>) -> Result<Concluded, Failure> {
     let unmounted = disks.unmount();
     let stopped = system.stop(&cluster);
     if stopped.is_ok() {
-        spaces::settle(dir.path());
+        namespaces::settle(dir.path());
     }
     let removed = environments.remove();
     if unmounted.is_ok() && removed.is_ok() {

@@ -10,9 +10,11 @@ use nemesis::{Injector, OnSighting, Sighting};
 use runner::{RunClock, StopToken, blocking, store::RunDir};
 
 use crate::{
-    health::{self, Digests, Ended, Entry, Excuses, FaultExcuses, HEALTH, Health, LastWords},
-    record::Record,
-    ui::Ui,
+    health::{
+        Digests, Ended, Entry, Excuses, FaultExcuses, HEALTH, Health, LastWords, {self},
+    },
+    output::ui::Ui,
+    runs::record::Record,
 };
 
 /// The shortest and the longest time between two looks at a process.
@@ -94,7 +96,7 @@ impl Watch {
             Some(String::from_utf8_lossy(&bytes).into_owned())
         };
         let logs = self.system.log_files(remote.node());
-        let logs = logs.iter().filter(|log| crate::logs::is_log(log));
+        let logs = logs.iter().filter(|log| crate::runs::logs::is_log(log));
         LastWords::of(&logs.filter_map(fetch).collect::<Vec<_>>())
     }
 

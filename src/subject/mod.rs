@@ -1,8 +1,11 @@
 //! Lists the subjects: the kinds of history that schism can check. A subject is a workload (`--workload`) or a model (`--model`).
 //! The operations of different subjects have different types. [`Typed`] hides these types from the rest of the program.
 
+pub(crate) mod clients;
+pub(crate) mod judge;
 mod models;
 mod own;
+pub(crate) mod settings;
 mod typed;
 
 use std::{path::Path, sync::OnceLock};
@@ -20,10 +23,16 @@ use self::{
     typed::{From, Opening, typed},
 };
 use crate::{
-    clients::{self, Driven},
     exit::Failure,
-    judge::{About, Circumstances},
-    settings::{self, ReadsSettings},
+    subject::{
+        clients::{
+            Driven, {self},
+        },
+        judge::{About, Circumstances},
+        settings::{
+            ReadsSettings, {self},
+        },
+    },
 };
 
 /// A kind of history, with all consistency levels that it can be checked against.

@@ -1,7 +1,9 @@
 //! Hides the operation type of a history behind a trait, so that other code can check and write any history.
 
 use std::{
-    io::{self, Write},
+    io::{
+        Write, {self},
+    },
     path::Path,
 };
 
@@ -16,14 +18,20 @@ use reports::{
 };
 use workloads::{
     Checks, LINEARIZABLE, MakesJudge, Workload,
-    reading::{self, Assumed, Import, Read, Reading},
+    reading::{
+        Assumed, Import, Read, Reading, {self},
+    },
 };
 
 use super::Ask;
 use crate::{
-    clients::FinalReads,
     exit::Failure,
-    judge::{self, About, Looks},
+    subject::{
+        clients::FinalReads,
+        judge::{
+            About, Looks, {self},
+        },
+    },
 };
 
 /// A format that schism can write.

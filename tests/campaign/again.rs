@@ -9,7 +9,7 @@ use rustix::process::{Pid, Signal, kill_process};
 use serde_json::Value;
 
 use crate::{
-    begun, conforms, run, shell, states, suite,
+    campaign::{begun, conforms, run, shell, states, suite},
     support::{Shell, ended, eventually},
 };
 

@@ -6,7 +6,7 @@ use std::{path::Path, process::Command};
 use serde::Deserialize;
 use serde_yaml::Value;
 
-use crate::{index, support::Shell};
+use crate::{campaign::index, support::Shell};
 
 /// A configuration with two cases and six runs in all.
 const CONFIG: &str = "

@@ -303,7 +303,7 @@ fn after_a_panic_schism_heals_writes_a_dump_and_exits_with_70() {
         "wants a panic at workload",
         "schism-recorder",
         "\"--json\"",
-        "src/bug_report.rs",
+        "src/process/bug_report.rs",
     ] {
         assert!(dump.contains(part), "{part}\n{dump}");
     }

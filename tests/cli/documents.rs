@@ -18,7 +18,7 @@ fn pages() -> Vec<PathBuf> {
     let folders = [
         "",
         "docs",
-        "docs/decisions",
+        "docs/design/decisions",
         "docs/reference",
         "examples/target",
     ];
@@ -125,7 +125,7 @@ fn the_table_of_systems_is_what_the_program_lists() {
         Some(_) => fs::write(&path, wanted).expect("writable"),
         None => assert!(
             readme == wanted,
-            "the table is outdated: UPDATE_DOCS=1 cargo test --test cli documents"
+            "the table is outdated: UPDATE_DOCS=1 cargo test --test main cli::documents"
         ),
     }
 }

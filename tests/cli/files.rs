@@ -10,7 +10,7 @@ use std::{
 };
 
 use crate::{
-    STALE,
+    cli::STALE,
     support::{Shell, ended, have},
 };
 

@@ -2,7 +2,10 @@
 
 use std::{process::Stdio, thread, time::Duration};
 
-use crate::{Members, crash, in_project, support::eventually};
+use crate::{
+    containers::{Members, crash, in_project},
+    support::eventually,
+};
 
 /// The longest time that a test waits. Most waits are much shorter, except on a busy machine.
 const PATIENCE: Duration = Duration::from_secs(120);

@@ -11,9 +11,11 @@ use std::{
 };
 
 use crate::{
-    crash,
-    pods::{ADDRESSES, Pods},
-    root,
+    containers::{
+        crash,
+        pods::{ADDRESSES, Pods},
+        root,
+    },
     support::{eventually, have},
 };
 

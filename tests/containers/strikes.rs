@@ -12,7 +12,7 @@ use std::{
 use serde_json::Value;
 
 use crate::{
-    Members,
+    containers::Members,
     support::{Shell, ended},
 };
 

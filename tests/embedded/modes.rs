@@ -1,9 +1,9 @@
 //! Tests each replication mode of the embedded store. A mode must show the violations that theory predicts for it, and must keep
-//! the guarantees that it promises. `docs/theory.md` lists similar `schism run embedded` commands, and what they find.
+//! the guarantees that it promises. `docs/guides/theory.md` lists similar `schism run embedded` commands, and what they find.
 
 use crate::{
+    embedded::verdict,
     support::{Ended, Shell},
-    verdict,
 };
 
 /// Runs a workload on the store, with `args` as additional arguments.

@@ -5,7 +5,7 @@ use std::sync::{Mutex, PoisonError};
 
 use serde_json::Value;
 
-use crate::{support::Shell, verdict};
+use crate::{embedded::verdict, support::Shell};
 
 /// A lock that lets only one `consensus` test run at a time, because five nodes and their clients load the machine heavily.
 /// The remaining tests do not take this lock.

@@ -13,7 +13,7 @@ use history::{
     ops::{Set, SetCall, SetOp, SetReturn},
 };
 
-use crate::space::{Space, eventually};
+use crate::faults::space::{Space, eventually};
 
 /// A sequence of four power losses. Each entry is a value of `--survive`, which says which unsynced writes survive the power loss.
 /// Real disks may behave in all of these ways.

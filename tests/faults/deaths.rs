@@ -8,7 +8,7 @@ use std::{
 };
 
 use crate::{
-    Lab, root,
+    faults::{Lab, root},
     support::{Shell, eventually},
 };
 

@@ -3,7 +3,7 @@
 use std::process::Command;
 
 use crate::{
-    PROGRAM, root,
+    faults::{PROGRAM, root},
     support::{Shell, ended},
 };
 

@@ -5,7 +5,7 @@ use base64::prelude::{BASE64_STANDARD, Engine as _};
 use serde_json::Value;
 
 use crate::{
-    root,
+    faults::root,
     support::{Ended, Shell},
 };
 

@@ -4,7 +4,7 @@
 
 use control::{Processes, RemoteExt, System, quote};
 
-use crate::nodes::{World, soon};
+use crate::faults::nodes::{World, soon};
 
 /// A script that creates a fake `apt-get`. The fake installs a program and enables its service, as a real package would. It also
 /// records the exit code of `policy-rc.d`, where 101 means that the service is not allowed to start.

@@ -8,7 +8,7 @@ use control::{Cluster, Command, Daemon, Daemons, Error, Node, Processes, RemoteE
 use etcd::Etcd;
 use nemesis::{Faults, preflight};
 
-use crate::{
+use crate::faults::{
     nodes::{World, apart, program, soon},
     root,
 };

@@ -5,7 +5,7 @@ use std::time::Instant;
 
 use etcd::Etcd;
 
-use crate::{
+use crate::faults::{
     nodes::{World, apart},
     root,
 };

@@ -17,7 +17,7 @@ use nemesis::{
 };
 use rustix::thread::{LinkNameSpaceType, move_into_link_name_space};
 
-use crate::{root, support::eventually};
+use crate::{faults::root, support::eventually};
 
 /// A lab with a running system, and an injector for faults.
 pub(crate) struct World<S = Etcd> {

@@ -3,8 +3,10 @@
 //! which are independent of the injecting code.
 
 use crate::{
-    nodes::{World, apart, soon},
-    root,
+    faults::{
+        nodes::{World, apart, soon},
+        root,
+    },
     support::Shell,
 };
 

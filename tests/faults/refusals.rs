@@ -4,7 +4,7 @@
 use std::process::Command;
 
 use crate::{
-    Lab, root,
+    faults::{Lab, root},
     support::{Ended, Shell, ended},
 };
 

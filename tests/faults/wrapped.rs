@@ -11,7 +11,7 @@ use std::{
 use control::{Cluster, Command, Daemon, Daemons, Error, Node, Processes, RemoteExt, System};
 use nemesis::Faults;
 
-use crate::{
+use crate::faults::{
     nodes::{NODES, World, apart, soon},
     root,
 };
@@ -164,6 +164,6 @@ fn faults_strike_the_server_however_it_was_started_in_a_lab() {
         world.healthy();
     }
     soon("n3 is reached again", || reaches("n1") && reaches("n2"));
-    crate::installs::leave_nothing(&world);
+    crate::faults::installs::leave_nothing(&world);
     world.lab.down().expect("the lab is removed");
 }

@@ -1,7 +1,9 @@
 //! One trial: runs a system, breaks it if the trial says so, and checks the verdict.
 
 use std::{
-    fs::{self, File},
+    fs::{
+        File, {self},
+    },
     io::{BufRead, BufReader},
     path::Path,
     process::Child,

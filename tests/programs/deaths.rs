@@ -2,7 +2,7 @@
 
 use std::{fs, time::Duration};
 
-use crate::{shell, support::eventually};
+use crate::{programs::shell, support::eventually};
 
 /// Returns the number of processes whose command line contains this text.
 fn processes(text: &str) -> usize {

@@ -1,4 +1,4 @@
-//! Tests that the programs and commands of `docs/own-node.md` do what the page says.
+//! Tests that the programs and commands of `docs/guides/own-node.md` do what the page says.
 
 use std::path::Path;
 
@@ -6,7 +6,7 @@ use crate::support::{Ended, Shell};
 
 /// Returns the code blocks of the page, each with its language.
 fn blocks() -> Vec<(String, String)> {
-    let page = Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/own-node.md");
+    let page = Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/guides/own-node.md");
     let page = std::fs::read_to_string(page).expect("a page");
     let parts = page.split("```").skip(1).step_by(2);
     let block = |part: &str| {

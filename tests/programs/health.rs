@@ -1,6 +1,9 @@
 //! Tests that a run fails if a node program is broken, even if no answer to a client breaks the workload's promise.
 
-use crate::{run, shell, support::Ended};
+use crate::{
+    programs::{run, shell},
+    support::Ended,
+};
 
 /// Runs the correct program for `lin-kv` with `mistake` added. The mistake can use the node and the handlers of that program.
 fn with(mistake: &str, faults: &str) -> Ended {

@@ -3,7 +3,7 @@
 use std::process::Command;
 
 use crate::{
-    arguments, copied,
+    programs::{arguments, copied},
     support::{Shell, ended},
 };
 

@@ -2,7 +2,10 @@
 //! a node, which the target `program` runs. For each mistake, schism's error message must say what is wrong. If the program printed
 //! something wrong, the message must quote that output.
 
-use crate::{run, shell, support::Shell};
+use crate::{
+    programs::{run, shell},
+    support::Shell,
+};
 
 /// Runs `workload` without faults against a Python program whose source is `text`.
 fn written(text: &str, workload: &str) -> crate::support::Ended {

@@ -3,7 +3,7 @@
 
 use std::path::Path;
 
-use crate::{run, shell};
+use crate::programs::{run, shell};
 
 macro_rules! passes {
     ($($test:ident: $program:literal, $workload:literal, $fault:literal;)*) => {$(

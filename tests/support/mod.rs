@@ -1,6 +1,10 @@
 //! Helpers for integration tests, which run schism as its users do. Each test binary uses only a part of this module.
 #![allow(dead_code, unreachable_pub, reason = "shared by several test binaries")]
 
+pub mod page;
+pub mod root;
+pub mod schemas;
+
 use std::{
     path::Path,
     process::{Command, Output, Stdio},

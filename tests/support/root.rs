@@ -10,7 +10,7 @@ use std::{
     time::Duration,
 };
 
-use super::support::eventually;
+use super::eventually;
 
 static ALONE: Mutex<()> = Mutex::new(());
 

@@ -1,7 +1,7 @@
 //! Tests a Cassandra cluster in a lab. A lab is a set of nodes that schism creates on this machine. Creating a lab needs root.
 //! Schism downloads the software that Cassandra needs.
 
-use crate::{root, support::Shell};
+use crate::{support::Shell, targets::root};
 
 #[test]
 #[ignore = "long"]

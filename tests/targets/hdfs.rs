@@ -1,7 +1,7 @@
 //! Tests an HDFS cluster in a lab, which is a set of nodes that schism creates on this machine. Schism downloads what HDFS needs.
 //! Creating the lab requires root.
 
-use crate::{root, support::Shell};
+use crate::{support::Shell, targets::root};
 
 /// A configuration in which the power of all DataNodes fails at once.
 const POWER: &str = "

@@ -1,7 +1,7 @@
 //! Tests the default settings of Spark, MapReduce and Storm, and runs Spark jobs in a lab. A lab is a cluster that schism creates
 //! on this machine. Creating a lab needs root. Schism downloads what Spark needs.
 
-use crate::{root, support::Shell};
+use crate::{support::Shell, targets::root};
 
 #[test]
 fn a_system_for_jobs_has_its_own_defaults() {

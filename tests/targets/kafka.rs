@@ -1,7 +1,7 @@
 //! Tests a Kafka cluster in a lab, which is a set of nodes that schism creates on this machine. Schism downloads what Kafka
 //! needs. The lab needs root.
 
-use crate::{root, support::Shell};
+use crate::{support::Shell, targets::root};
 
 #[test]
 #[ignore = "long"]

@@ -10,8 +10,8 @@ use std::{
 };
 
 use crate::{
-    root,
     support::{Ended, Shell, eventually, have},
+    targets::root,
 };
 
 fn run(shell: &Shell, args: &[&str]) -> Ended {

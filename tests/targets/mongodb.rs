@@ -3,7 +3,7 @@
 
 use std::process::Command;
 
-use crate::{root, support::Shell};
+use crate::{support::Shell, targets::root};
 
 /// Downloads the server if it is missing, and returns whether it is available. If `SCHISM_REQUIRE_MONGODB` is set, as in CI,
 /// panics instead of returning false.

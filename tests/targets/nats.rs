@@ -8,8 +8,8 @@ use std::{
 };
 
 use crate::{
-    root,
     support::{Shell, ended, eventually},
+    targets::root,
 };
 
 /// A configuration with three faults, which all hit the current leader. The time between the faults is enough to elect a new

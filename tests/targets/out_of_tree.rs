@@ -5,8 +5,8 @@
 use std::{fs, path::Path, process::Command};
 
 use crate::{
-    root,
     support::{Shell, ended},
+    targets::root,
 };
 
 /// Checks that cargo can resolve the dependencies of `examples/target` with this workspace's `Cargo.lock`.

@@ -1,7 +1,7 @@
 //! Tests RabbitMQ with quorum queues and with mirrored queues. The tests run in a lab, which is a cluster that schism creates on
 //! this machine. They need root and Debian's package `rabbitmq-server`.
 
-use crate::{root, support::Shell};
+use crate::{support::Shell, targets::root};
 
 /// A configuration that cuts the leader off from all other nodes. The partition lasts long enough for the nodes to notice it.
 const CUT: &str = "

@@ -9,8 +9,8 @@ use std::{
 };
 
 use crate::{
-    root,
     support::{Shell, ended, eventually},
+    targets::root,
 };
 
 #[test]

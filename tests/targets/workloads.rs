@@ -1,6 +1,6 @@
 //! Tests etcd's workloads. Each run uses a cluster in a lab, and most inject partitions, kills or pauses.
 
-use crate::{root, support::Shell};
+use crate::{support::Shell, targets::root};
 
 fn run(shell: &Shell, workload: &str, more: &[&str]) -> crate::support::Ended {
     let args = ["run", "etcd", "--lab", "5", "--workload", workload];

@@ -11,7 +11,7 @@ pub(super) fn rows() -> Vec<Row> {
         example,
         excluded_by: vec![property],
         causes,
-        source: "docs/nodes.md",
+        source: "docs/guides/nodes.md",
     };
     vec![
         row(

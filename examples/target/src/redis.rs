@@ -8,7 +8,7 @@ use std::{
 
 use schism::{
     control::{Cluster, Command, Daemon, Daemons, Error, Node, Processes, RemoteExt as _, System},
-    kit::{self, Certainty, Counter, Key, Service, Session, Speaks, Via},
+    kit::{self, AsClient, Certainty, Counter, Key, Service, Session, WorkloadClient},
     workloads::Counters,
 };
 use serde::{Deserialize, Serialize};
@@ -49,7 +49,7 @@ impl kit::Product for Product {
             .map_or_else(String::new, |node| node.address.clone());
         let connect = move |_: Node| {
             let first = first.clone();
-            async move { Client::open(&first).await.map(Via) }
+            async move { Client::open(&first).await.map(AsClient) }
         };
         let redis = Redis {
             nodes,
@@ -164,7 +164,7 @@ impl Counter for Client {
 
 /// Lets the client run the workload `tickets`. The body is empty, because that workload needs no setup, and no calls
 /// other than those of a counter.
-impl Speaks<Tickets> for Via<Client> {}
+impl WorkloadClient<Tickets> for AsClient<Client> {}
 
 /// The Redis servers, one on each node. Clients only use the first one.
 struct Redis {

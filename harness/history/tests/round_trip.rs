@@ -6,7 +6,9 @@ use schism_history::{
     Codec, Event, History, Index, Key, Moment, Nanos, NodeId, Nodes, Outcome, Process, Reason,
     Register, RegisterCall, RegisterOp, RegisterReturn, Seen, Txn, TxnCall, TxnOp, TxnReturn,
     TxnStep, edn,
-    foreign::{self, Format, Imported, Keys, Notes, Reader},
+    foreign::{
+        Format, Imported, Keys, Notes, Reader, {self},
+    },
     journal,
     ops::{
         Bank, BankCall, BankReturn, Consensus, ConsensusCall, ConsensusOp, ConsensusReturn,

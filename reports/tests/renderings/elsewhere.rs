@@ -9,7 +9,9 @@ use history::{
 };
 use schism_reports::{
     Conclusion, Report, RunMeta, VerdictFile, html, summary,
-    text::{self, Style},
+    text::{
+        Style, {self},
+    },
 };
 
 use super::{elements, page_elements, renderings};

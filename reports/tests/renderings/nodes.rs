@@ -3,7 +3,9 @@
 
 use schism_reports::{
     LogKind, LogRow, NodeLog, RunMeta,
-    broken::{self, Aftermath},
+    broken::{
+        Aftermath, {self},
+    },
     html,
 };
 

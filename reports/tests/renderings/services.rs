@@ -11,14 +11,20 @@ use checkers::{Check, Finding, Verdict};
 use schism_reports::{
     Broken, Report, RunMeta, Told,
     across::Ending,
-    github::{self, Kind, Mark, Place},
-    junit::{self, OnUnknown, Rerun, Suite},
+    github::{
+        Kind, Mark, Place, {self},
+    },
+    junit::{
+        OnUnknown, Rerun, Suite, {self},
+    },
     summary,
 };
 
 use super::{
     elements, fixture,
-    hostile::{self, attacks},
+    hostile::{
+        attacks, {self},
+    },
 };
 
 const SCHEMAS: [&str; 2] = ["ant.xsd", "jenkins.xsd"];

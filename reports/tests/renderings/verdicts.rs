@@ -4,9 +4,13 @@ use checkers::Verdict;
 use history::{Key, Nanos, Outcome, Reason, RegisterOp};
 use schism_reports::{
     Conclusion, OpView, Report, RunMeta, VerdictFile, html,
-    junit::{self, OnUnknown},
+    junit::{
+        OnUnknown, {self},
+    },
     summary,
-    text::{self, Style},
+    text::{
+        Style, {self},
+    },
 };
 
 use super::{elements, fixture, page_elements, renderings};

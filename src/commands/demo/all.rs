@@ -9,7 +9,9 @@ use checkers::{
 };
 use reports::{
     Conclusion,
-    promises::{self, Promise, Promises},
+    promises::{
+        Promise, Promises, {self},
+    },
     text,
 };
 
@@ -21,7 +23,7 @@ use super::{
 use crate::{
     args::RunArgs,
     exit::{Exit, Failure},
-    pages::{PAGE, from_here},
+    results::pages::{PAGE, from_here},
 };
 
 /// The name of the HTML file that shows the table of designs and promises. The file is written to the folder of runs.

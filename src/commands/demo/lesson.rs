@@ -8,7 +8,7 @@ use super::stage::{Played, Stage};
 use crate::{
     args::RunArgs,
     exit::{Exit, Failure},
-    pages::PAGE,
+    results::pages::PAGE,
 };
 
 /// An idea, with the runs that show it.

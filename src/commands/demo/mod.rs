@@ -19,7 +19,7 @@ use self::stage::Stage;
 use crate::{
     args::{DemoArgs, Topic},
     exit::{Exit, Failure},
-    terminal::Terminal,
+    output::terminal::Terminal,
 };
 
 /// Runs the demo that the arguments select. Returns `Exit::Pass` if all its runs ended as expected.

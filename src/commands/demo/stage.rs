@@ -9,12 +9,14 @@ use runner::store::HISTORY;
 use workloads::{LINEARIZABLE, Registers, Workload as _, reading};
 
 use crate::{
-    args::{self, DemoArgs, Loudness, OnUnknown, Progress, RunArgs},
-    ci::Ci,
+    args::{
+        DemoArgs, Loudness, OnUnknown, Progress, RunArgs, {self},
+    },
     config::Config,
     exit::{Exit, Failure},
+    output::terminal::Terminal,
+    results::ci::Ci,
     run::{Done, Order, choose, execute},
-    terminal::Terminal,
 };
 
 /// Everything that the runs of the demo share: the arguments of the demo, and the terminal.

@@ -10,7 +10,7 @@ use self::codes::{CODES, Code};
 use crate::{
     args::ExplainArgs,
     exit::{Exit, Failure},
-    terminal::Terminal,
+    output::terminal::Terminal,
 };
 
 /// Explains a code, or lists all codes.
@@ -122,7 +122,7 @@ mod tests {
         let root = Path::new(env!("CARGO_MANIFEST_DIR"));
         let mut all = Vec::new();
         for folder in [
-            "targets/kit/src",
+            "harness/kit/src",
             "targets/embedded/src",
             "targets/etcd/src",
             "targets/program/src",

@@ -277,6 +277,6 @@ mod tests {
                     .map(|(word, meaning)| format!("| {word} | {meaning} |\n")),
             );
         }
-        crate::generated::assert_page("glossary.md", "Glossary", &page);
+        crate::selftests::generated::assert_page("glossary.md", "Glossary", &page);
     }
 }

@@ -7,7 +7,9 @@ mod documents;
 mod file;
 
 use std::{
-    io::{self, IsTerminal as _, Write as _},
+    io::{
+        IsTerminal as _, Write as _, {self},
+    },
     process::{Command, Stdio},
 };
 
@@ -16,7 +18,7 @@ use clap::CommandFactory;
 use crate::{
     args::{Cli, ManArgs},
     exit::{Exit, Failure},
-    terminal::Terminal,
+    output::terminal::Terminal,
 };
 
 /// The name of the manual page about the configuration file.
@@ -123,7 +125,7 @@ mod tests {
 
     #[test]
     fn the_reference_page_is_what_help_says() {
-        crate::generated::assert_page("cli.md", "The command line", &reference());
+        crate::selftests::generated::assert_page("cli.md", "The command line", &reference());
     }
 
     #[test]

@@ -9,7 +9,7 @@ use self::overview::AllRuns;
 use crate::{
     args::ServeArgs,
     exit::{Exit, Failure},
-    terminal::Terminal,
+    output::terminal::Terminal,
 };
 
 /// Serves the folder until the user interrupts the server. An interrupt counts as a successful exit.

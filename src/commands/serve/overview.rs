@@ -10,13 +10,18 @@ use std::{
 };
 
 use reports::{
-    across::{self, Accepted, Baseline, Entry, Index, Row},
+    across::{
+        Accepted, Baseline, Entry, Index, Row, {self},
+    },
     escape::{VALUE, inert},
 };
 use runner::store::{RunEntry, RunState, Store, VERDICT};
 use serve::Overview;
 
-use crate::{baseline, exit::Failure, index};
+use crate::{
+    exit::Failure,
+    results::{baseline, index},
+};
 
 /// The greatest number of unindexed runs to read during a single request for the page. Later requests read the remaining runs.
 const UNINDEXED: usize = 200;

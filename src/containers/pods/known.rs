@@ -10,7 +10,9 @@ use std::{
 
 use super::{
     kubectl::Kubectl,
-    listing::{self, Pod},
+    listing::{
+        Pod, {self},
+    },
 };
 
 /// How long the list of pods is cached while every pod answers at its address.

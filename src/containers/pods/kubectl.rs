@@ -6,7 +6,7 @@ use std::time::Duration;
 use control::{Command, Output};
 use reports::escape::inert;
 
-use crate::{containers::machine::Machine, exit::Failure, nodes::PodsSpec};
+use crate::{config::nodes::PodsSpec, containers::machine::Machine, exit::Failure};
 
 /// The timeout of one call.
 const PATIENCE: Duration = Duration::from_secs(20);

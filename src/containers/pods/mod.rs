@@ -31,7 +31,11 @@ use self::{
     relay::Relays,
 };
 use super::Nodes;
-use crate::{config::Config, exit::Failure, nodes::PodsSpec, ui::Ui};
+use crate::{
+    config::{Config, nodes::PodsSpec},
+    exit::Failure,
+    output::ui::Ui,
+};
 
 /// The timeout of the first connection to a pod.
 const CONNECT: Duration = Duration::from_secs(3);

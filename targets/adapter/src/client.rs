@@ -10,7 +10,7 @@ use std::{
 
 use control::{Node, System};
 use history::{Codec, Key, Outcome, RegisterCall, RegisterReturn};
-use kit::{Client, Lacks, Service, Speaks, Target};
+use kit::{Client, Lacks, Service, Target, WorkloadClient};
 use workloads::Workload;
 
 use crate::{
@@ -286,7 +286,7 @@ impl<O: Codec> Client<O> for AdapterClient {
     }
 }
 
-impl<W: Workload> Speaks<W> for AdapterClient {
+impl<W: Workload> WorkloadClient<W> for AdapterClient {
     async fn prepare(&mut self, settings: &W::Settings) -> Result<Lacks, String> {
         let settings = serde_json::to_value(settings).map_err(|e| e.to_string())?;
         match &mut self.asks {

@@ -5,7 +5,7 @@ use std::sync::OnceLock;
 
 use futures::future::{BoxFuture, FutureExt as _};
 use history::{Codec, Key, Outcome};
-use kit::{Lacks, Speaks};
+use kit::{Lacks, WorkloadClient};
 use serde_json::Value;
 use workloads::Workload;
 
@@ -147,7 +147,7 @@ fn prepare<W: Workload>(
 ) -> BoxFuture<'_, Result<Lacks, String>> {
     async move {
         let settings: W::Settings = serde_json::from_value(settings).map_err(|e| e.to_string())?;
-        Speaks::<W>::prepare(client, &settings).await
+        WorkloadClient::<W>::prepare(client, &settings).await
     }
     .boxed()
 }

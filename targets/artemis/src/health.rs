@@ -34,7 +34,7 @@ pub(crate) enum Health {
     /// The primary serves, and its backup has all messages.
     Whole,
     /// The brokers are not healthy, but may still recover.
-    Ill {
+    Unhealthy {
         /// The position of the broker at fault.
         broker: usize,
         /// A description of the problem.
@@ -79,7 +79,7 @@ pub(crate) fn judge(answers: &[(Node, Result<Active, String>)]) -> Health {
                 (why, PRIMARY, COPYING)
             }
             (Err(why), Err(_)) => {
-                return Health::Ill {
+                return Health::Unhealthy {
                     broker: PRIMARY,
                     why: format!("{NEITHER}; {first}: {why}"),
                     cure: None,
@@ -92,7 +92,7 @@ pub(crate) fn judge(answers: &[(Node, Result<Active, String>)]) -> Health {
             forgot,
             after,
         };
-        return Health::Ill {
+        return Health::Unhealthy {
             broker,
             why,
             cure: Some(cure),
@@ -109,7 +109,7 @@ fn judge_each(answers: &[(Node, Result<Active, String>)]) -> Health {
         _ => None,
     });
     match silent.next() {
-        Some((broker, why)) => Health::Ill {
+        Some((broker, why)) => Health::Unhealthy {
             broker,
             why,
             cure: None,
@@ -127,7 +127,7 @@ pub(crate) struct Patient {
 impl Patient {
     /// Returns the restart if it has been necessary for long enough.
     pub(crate) fn cure(&mut self, health: &Health, now: Instant) -> Option<Cure> {
-        let Health::Ill {
+        let Health::Unhealthy {
             cure: Some(cure), ..
         } = health
         else {
@@ -192,7 +192,7 @@ mod tests {
                 Some(0),
             ),
         ] {
-            let Health::Ill { why, cure, .. } = health(answers) else {
+            let Health::Unhealthy { why, cure, .. } = health(answers) else {
                 panic!("{answers:?}");
             };
             assert_eq!(why, expected);
@@ -206,7 +206,7 @@ mod tests {
     fn a_silent_voter_is_blamed_and_not_the_primary() {
         let health = health(&[Some(("a", true)), None, Some(("c", false)), None]);
         assert!(
-            matches!(health, Health::Ill { broker: 3, .. }),
+            matches!(health, Health::Unhealthy { broker: 3, .. }),
             "{health:?}"
         );
     }

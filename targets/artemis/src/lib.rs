@@ -5,6 +5,7 @@
 //! - [`ArtemisClient`] makes the calls of the workload `queue` over AMQP 1.0.
 //! - [`errors`] says what each error means for the affected queue message.
 
+mod attached;
 mod client;
 mod configuration;
 mod connection;
@@ -14,7 +15,6 @@ mod health;
 mod jars;
 mod management;
 mod options;
-mod others;
 mod product;
 mod queue;
 mod settings;

@@ -4,17 +4,17 @@ use std::{sync::Arc, time::Duration};
 
 use control::{Node, System};
 use kit::{
-    Attached, Caveat, Servers, Service, Via,
+    AsClient, Attached, Caveat, Servers, Service,
     caveat::{CRASHES, LOSS, POWER_FAILURES},
 };
 use workloads::Queues;
 
 use crate::{
     Artemis, Options,
+    attached::RunningServers,
     client::Clients,
     connection::Access,
     excuses::{SILENCES, STOPS},
-    others::Others,
     settings,
 };
 
@@ -83,7 +83,7 @@ impl kit::Product for Product {
         if !options.durable {
             caveats.push(Caveat::new(NOT_DURABLE).explains(LOSS));
         }
-        let others = Others {
+        let others = RunningServers {
             access,
             space: servers.space,
         };
@@ -157,7 +157,7 @@ fn clients(access: Arc<Access>, options: &Options, space: &str) -> Clients {
 fn serving(system: impl System + 'static, clients: Clients) -> Service {
     let open = move |node| {
         let opening = clients.clone().open(node);
-        async { opening.await.map(Via) }
+        async { opening.await.map(AsClient) }
     };
     Service::new(system)
         .connecting_within(CONNECTS)

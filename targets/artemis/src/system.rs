@@ -161,10 +161,10 @@ impl Artemis {
             }
             match health {
                 Health::Whole => Ok(()),
-                Health::Ill { broker, why, .. } => Err((self.nodes[broker].clone(), why)),
+                Health::Unhealthy { broker, why, .. } => Err((self.nodes[broker].clone(), why)),
             }
         };
-        kit::await_well("Artemis", LOG, within, healthy, runs)
+        kit::await_all_healthy("Artemis", LOG, within, healthy, runs)
     }
 }
 

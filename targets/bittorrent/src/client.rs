@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use kit::{Broadcast, CallError, Certainty, Key, Node, Session, Set, Via};
+use kit::{AsClient, Broadcast, CallError, Certainty, Key, Node, Session, Set};
 
 use crate::{connection::Link, contents, errors::of_addition, publishing::publish, swarm::Swarm};
 
@@ -14,10 +14,13 @@ pub struct TransmissionClient {
 }
 
 /// Connects a new client to the daemon on `node`.
-pub(crate) async fn open(swarm: Arc<Swarm>, node: Node) -> Result<Via<TransmissionClient>, String> {
+pub(crate) async fn open(
+    swarm: Arc<Swarm>,
+    node: Node,
+) -> Result<AsClient<TransmissionClient>, String> {
     let link = swarm.access.open(&node).await?;
     swarm.tend(&node);
-    Ok(Via(TransmissionClient { swarm, node, link }))
+    Ok(AsClient(TransmissionClient { swarm, node, link }))
 }
 
 impl Session for TransmissionClient {

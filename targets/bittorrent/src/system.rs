@@ -170,7 +170,7 @@ impl System for Transmission {
 
     fn await_healthy(&self, cluster: &Cluster, within: Duration) -> Result<(), Error> {
         let runs = || kit::all_run(cluster, self, &self.nodes);
-        kit::await_well("Transmission", LOG, within, || self.healthy(), runs)
+        kit::await_all_healthy("Transmission", LOG, within, || self.healthy(), runs)
     }
 
     fn excuses(&self) -> Vec<Excuse> {

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use kit::{CallError, Certainty, Key, Node, Session, Via};
+use kit::{AsClient, CallError, Certainty, Key, Node, Session};
 use scylla::{
     client::caching_session::CachingSession,
     deserialize::row::DeserializeRow,
@@ -42,8 +42,8 @@ pub struct CassandraClient {
 
 impl Clients {
     /// Opens a client.
-    pub(crate) async fn open(self, node: Node) -> Result<Via<CassandraClient>, String> {
-        Ok(Via(CassandraClient {
+    pub(crate) async fn open(self, node: Node) -> Result<AsClient<CassandraClient>, String> {
+        Ok(AsClient(CassandraClient {
             session: self.access.open(&node).await?,
             clients: self,
         }))

@@ -5,6 +5,7 @@
 //! - [`CassandraClient`] makes the calls. The calls of each workload are in a file with the name of the workload.
 //! - [`errors`] says for each error whether the failed call may have taken effect.
 
+mod attached;
 mod client;
 mod configuration;
 mod connection;
@@ -13,7 +14,6 @@ pub mod errors;
 mod jars;
 mod keyspace;
 mod options;
-mod others;
 mod product;
 mod registers;
 mod set;

@@ -10,8 +10,8 @@ use kit::{
 use workloads::{Counters, Registers, Sets};
 
 use crate::{
-    Cassandra, CommitlogSync, Consistency, Options, PaxosVariant, client::Clients,
-    connection::Access, others::Others, registers::Plain, settings::Settings, system::SPACE,
+    Cassandra, CommitlogSync, Consistency, Options, PaxosVariant, attached::RunningServers,
+    client::Clients, connection::Access, registers::Plain, settings::Settings, system::SPACE,
 };
 
 /// The time within which a client must connect. It is generous, because a server that has just started is slow.
@@ -77,7 +77,7 @@ impl kit::Product for Product {
             .map(|server| server.node.clone())
             .collect();
         let settings = Settings::ask(&access, &nodes);
-        let others = Others {
+        let others = RunningServers {
             access: Arc::clone(&access),
             space: servers.space.clone(),
         };

@@ -1,7 +1,7 @@
 //! The register workload on Cassandra, with one row for each register.
 
 use history::{Outcome, Register, RegisterCall, RegisterReturn};
-use kit::{CallError, Client, Key, Lacks, Registers, Speaks, Via};
+use kit::{AsClient, CallError, Client, Key, Lacks, Registers, WorkloadClient};
 use workloads::{Registers as Workload, register::RegisterSettings};
 
 use crate::CassandraClient;
@@ -31,7 +31,7 @@ impl Registers for CassandraClient {
 
 /// A register client that offers reads and writes, but no compare-and-set. A compare-and-set would need a lightweight transaction.
 /// Cassandra does not order lightweight transactions relative to plain writes of the same row, so the two must not be mixed.
-pub(crate) struct Plain(pub(crate) Via<CassandraClient>);
+pub(crate) struct Plain(pub(crate) AsClient<CassandraClient>);
 
 impl Client<Register> for Plain {
     async fn invoke(&mut self, call: &RegisterCall) -> Outcome<RegisterReturn> {
@@ -39,9 +39,9 @@ impl Client<Register> for Plain {
     }
 }
 
-impl Speaks<Workload> for Plain {
+impl WorkloadClient<Workload> for Plain {
     async fn prepare(&mut self, settings: &RegisterSettings) -> Result<Lacks, String> {
-        Speaks::<Workload>::prepare(&mut self.0, settings).await?;
+        WorkloadClient::<Workload>::prepare(&mut self.0, settings).await?;
         Ok(Lacks::these(["cas"]))
     }
 }

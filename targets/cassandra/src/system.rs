@@ -128,7 +128,7 @@ impl Cassandra {
         well: impl Fn() -> Result<(), (Node, String)>,
     ) -> Result<(), Error> {
         let runs = || kit::all_run(cluster, self, &self.nodes);
-        kit::await_well("Cassandra", LOG, within, well, runs)
+        kit::await_all_healthy("Cassandra", LOG, within, well, runs)
     }
 }
 

@@ -4,7 +4,7 @@
 use std::{collections::BTreeMap, net::Ipv4Addr, pin::Pin, time::Duration};
 
 use control::{Node, System};
-use kit::{Service, Target, Via};
+use kit::{AsClient, Service, Target};
 use tokio::{net::TcpStream, time::timeout};
 use workloads::{
     Banks, Broadcasts, Counters, Elections, ListAppend, Locks, Logs, Queues, Registers, RwRegister,
@@ -96,7 +96,7 @@ fn reading(service: Service, reads: Reads) -> Service {
     }
 }
 
-type Opening<C> = Pin<Box<dyn Future<Output = Result<Via<C>, String>> + Send>>;
+type Opening<C> = Pin<Box<dyn Future<Output = Result<AsClient<C>, String>> + Send>>;
 
 impl EmbeddedTarget {
     /// Serves the workloads whose calls the store executes as atomic commands. For each workload, promises the guarantees of a
@@ -130,8 +130,8 @@ impl EmbeddedTarget {
                 let opens = move |node| {
                     let (client, group) = (target.opens::<Client>()(node), group.clone());
                     async move {
-                        let Via(client) = client.await?;
-                        Ok(Via(Fetching::new(client, group)))
+                        let AsClient(client) = client.await?;
+                        Ok(AsClient(Fetching::new(client, group)))
                     }
                 };
                 service.serves::<Queues, _, _>(opens)
@@ -170,20 +170,20 @@ impl EmbeddedTarget {
         move |node| {
             let target = target.clone();
             Box::pin(async move {
-                let Via(client) = target.connect(&node).await?;
-                Ok(Via(C::from(client)))
+                let AsClient(client) = target.connect(&node).await?;
+                Ok(AsClient(C::from(client)))
             })
         }
     }
 }
 
 impl Target<history::Register> for EmbeddedTarget {
-    type Client = Via<Client>;
-    async fn connect(&self, node: &Node) -> Result<Via<Client>, String> {
+    type Client = AsClient<Client>;
+    async fn connect(&self, node: &Node) -> Result<AsClient<Client>, String> {
         let port = *self.ports.get(&node.name).ok_or("no such node")?;
         // Connect now, so that a missing server is reported here and not at the first call.
         match timeout(CONNECT, TcpStream::connect((Ipv4Addr::LOCALHOST, port))).await {
-            Ok(Ok(_)) => Ok(Via(Client::new(port))),
+            Ok(Ok(_)) => Ok(AsClient(Client::new(port))),
             Ok(Err(e)) => Err(e.to_string()),
             Err(_) => Err(format!("connection not accepted within {CONNECT:?}")),
         }

@@ -1,6 +1,6 @@
 //! A client of one etcd member. The calls of each workload are in a separate file.
 
-use kit::{Certainty, Node, Session, Target, Via};
+use kit::{AsClient, Certainty, Node, Session, Target};
 use serde_json::Value;
 use workloads::{Registers, Workload};
 
@@ -24,15 +24,15 @@ pub struct EtcdTarget {
 
 impl EtcdTarget {
     /// Opens a client for a workload. Each workload has its own prefix for keys, so workloads do not share keys.
-    pub async fn open<W: Workload>(self, node: Node) -> Result<Via<EtcdClient>, String> {
+    pub async fn open<W: Workload>(self, node: Node) -> Result<AsClient<EtcdClient>, String> {
         EtcdClient::open::<W>(Access::default(), self.serializable, node).await
     }
 }
 
 /// Opens clients for registers.
 impl Target<history::Register> for EtcdTarget {
-    type Client = Via<EtcdClient>;
-    async fn connect(&self, node: &Node) -> Result<Via<EtcdClient>, String> {
+    type Client = AsClient<EtcdClient>;
+    async fn connect(&self, node: &Node) -> Result<AsClient<EtcdClient>, String> {
         self.open::<Registers>(node.clone()).await
     }
 }
@@ -75,11 +75,11 @@ impl EtcdClient {
         access: Access,
         serializable: bool,
         node: Node,
-    ) -> Result<Via<Self>, String> {
+    ) -> Result<AsClient<Self>, String> {
         // If the member does not accept connections, fail now rather than at the first call.
         let tcp = tokio::net::TcpStream::connect((node.address.as_str(), access.port(&node)));
         tcp.await.map_err(|e| e.to_string())?;
-        Ok(Via(Self {
+        Ok(AsClient(Self {
             gateway: access.gateway(&node).map_err(|e| e.to_string())?,
             space: match W::NAME {
                 Registers::NAME => access.space.to_string(),

@@ -8,6 +8,7 @@
 
 mod access;
 mod administration;
+mod attached;
 pub mod client;
 mod compaction;
 mod election;
@@ -16,7 +17,6 @@ pub mod gateway;
 mod lease;
 mod lock;
 mod membership;
-mod others;
 mod product;
 mod registers;
 mod replicas;

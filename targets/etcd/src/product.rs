@@ -7,7 +7,7 @@ use kit::{Attached, Caveat, Servers, Service, Tls, caveat::STALENESS};
 use serde::{Deserialize, Serialize};
 use workloads::{Elections, ListAppend, Locks, Registers, RwRegister, Sets, Watches};
 
-use crate::{Etcd, EtcdClient, access::Access, others::Others, watch::Watching};
+use crate::{Etcd, EtcdClient, access::Access, attached::RunningServers, watch::Watching};
 
 /// The target for etcd.
 #[derive(Debug)]
@@ -85,7 +85,7 @@ impl kit::Product for Product {
             );
         }
         let access = Access::new(at.clone(), &space);
-        let others = Others {
+        let others = RunningServers {
             access: access.clone(),
             nodes: at.iter().map(|server| server.node.clone()).collect(),
         };

@@ -6,7 +6,7 @@ use std::{
     time::Duration,
 };
 
-use kit::{CallError, Certainty, Node, Session, Via};
+use kit::{AsClient, CallError, Certainty, Node, Session};
 use serde_json::{Value, json};
 
 use crate::{
@@ -49,12 +49,12 @@ pub struct EthereumClient {
 
 impl Clients {
     /// Opens a client of `node`. Reads the node's chain before it returns.
-    pub(crate) async fn open(self, node: Node) -> Result<Via<EthereumClient>, String> {
+    pub(crate) async fn open(self, node: Node) -> Result<AsClient<EthereumClient>, String> {
         let rpc = self.access.rpc(&node)?.clone();
         let payer = self.access.payer(&node)?;
         let mut chain = Chain::new(self.known);
         chain.follow(&rpc).await.map_err(|e| e.to_string())?;
-        Ok(Via(EthereumClient {
+        Ok(AsClient(EthereumClient {
             node: rpc,
             payer,
             confirmations: self.confirmations,

@@ -165,7 +165,8 @@ impl System for Ethereum {
     fn await_healthy(&self, cluster: &Cluster, within: Duration) -> Result<(), Error> {
         let mut growth = Growth::new(self.options.confirmations.into());
         let runs = || kit::all_run(cluster, self, &self.nodes);
-        let awaited = kit::await_well("geth", LOG, within, || self.healthy(&mut growth), runs);
+        let awaited =
+            kit::await_all_healthy("geth", LOG, within, || self.healthy(&mut growth), runs);
         self.replaced.read(cluster, &self.nodes, LOG);
         awaited
     }

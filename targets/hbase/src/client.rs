@@ -1,6 +1,6 @@
 //! A client of HBase. It makes its calls to the REST server of one node. The calls of each workload are in a separate file.
 
-use kit::{CallError, Certainty, Node, Session, Via};
+use kit::{AsClient, CallError, Certainty, Node, Session};
 
 use crate::{
     errors::before_change,
@@ -19,11 +19,11 @@ pub struct HbaseClient {
 
 impl HbaseClient {
     /// Opens a client, and checks that the REST server of this node answers.
-    pub(crate) async fn open(rest: Rest, node: Node) -> Result<Via<Self>, String> {
+    pub(crate) async fn open(rest: Rest, node: Node) -> Result<AsClient<Self>, String> {
         let rest = rest.at(&node);
         let ready = rest.get("/version").await.and_then(|answer| answer.done());
         ready.map_err(|e| e.to_string())?;
-        Ok(Via(Self { rest }))
+        Ok(AsClient(Self { rest }))
     }
 
     /// Reads a row.

@@ -1,7 +1,7 @@
 //! Checks the health of an HBase cluster through its REST servers: all region servers must be live, and all tables must work.
 
 use futures::future::join_all;
-use kit::{Ill, Node};
+use kit::{Node, Unhealthy};
 use serde_json::Value;
 
 use crate::{
@@ -18,9 +18,11 @@ pub(crate) async fn status(rest: &Rest) -> Result<Value, String> {
 
 /// Checks that the master's status lists a live region server on each of these nodes. The check can miss a server that has just
 /// died, because the master keeps listing a dead server for a few seconds.
-pub(crate) fn of_region_servers(status: &Value, nodes: &[Node]) -> Result<(), Ill> {
+pub(crate) fn of_region_servers(status: &Value, nodes: &[Node]) -> Result<(), Unhealthy> {
     match nodes.iter().find(|node| !is_live(status, node)) {
-        Some(node) => Err(Ill::at(node)("its region server is not live".to_owned())),
+        Some(node) => Err(Unhealthy::at(node)(
+            "its region server is not live".to_owned(),
+        )),
         None => Ok(()),
     }
 }

@@ -1,5 +1,5 @@
 # Defines how to run the HBase servers of a node. The script supervise.sh of the HDFS target is appended to this file, and starts
-# the servers. Code from targets/kit/src/maven.rs is put before this file, and sets `$jars` to the class path of HBase.
+# the servers. Code from harness/kit/src/maven.rs is put before this file, and sets `$jars` to the class path of HBase.
 # The arguments are: $1 the directory of the jars, $2 the directory of HBase, $3 the directory of HDFS, and $4 the names of the
 # HBase servers. The remaining arguments are the command that runs the HDFS server.
 home=$2 hdfs=$3 servers=$4

@@ -8,7 +8,7 @@ use control::{
     Remote, RemoteExt as _, System,
 };
 use hdfs::Hdfs;
-use kit::{Ill, JavaServer};
+use kit::{JavaServer, Unhealthy};
 
 use crate::{Options, configuration, configuration::REST, excuses, health, jars::JARS, rest::Rest};
 
@@ -74,26 +74,29 @@ impl Hbase {
         &self,
         cluster: &Cluster,
         within: Duration,
-        well: impl FnMut() -> Result<(), Ill>,
+        well: impl FnMut() -> Result<(), Unhealthy>,
     ) -> Result<(), Error> {
         let runs = || kit::all_run(cluster, self, &self.nodes);
-        kit::await_well("HBase", LOG, within, well, runs)
+        kit::await_all_healthy("HBase", LOG, within, well, runs)
     }
 
     /// Checks that the cluster has all its DataNodes and region servers.
-    fn complete(&self) -> Result<(), Ill> {
+    fn complete(&self) -> Result<(), Unhealthy> {
         self.hdfs.well()?;
         let rest = self.rest.at(&self.nodes[0]);
         let status = kit::block_on(kit::within(TOLD, health::status(&rest)));
-        health::of_region_servers(&status.map_err(Ill::at(&self.nodes[0]))?, &self.nodes[1..])
+        health::of_region_servers(
+            &status.map_err(Unhealthy::at(&self.nodes[0]))?,
+            &self.nodes[1..],
+        )
     }
 
     /// Checks that all REST servers can read and write all tables.
-    fn healthy(&self) -> Result<(), Ill> {
+    fn healthy(&self) -> Result<(), Unhealthy> {
         self.complete()?;
         let ask = async |node: &Node| health::of_tables(&self.rest.at(node)).await;
         let mut answers = kit::ask_all(&self.nodes, TOLD, ask).into_iter();
-        answers.try_for_each(|(node, answer)| answer.map_err(Ill::at(&node)))
+        answers.try_for_each(|(node, answer)| answer.map_err(Unhealthy::at(&node)))
     }
 }
 
@@ -111,7 +114,8 @@ impl System for Hbase {
         self.await_that(cluster, STARTED, || self.complete())?;
         let first = self.rest.at(&self.nodes[0]);
         let create = || {
-            kit::block_on(first.create_tables()).map_err(|e| Ill::at(&self.nodes[0])(e.to_string()))
+            kit::block_on(first.create_tables())
+                .map_err(|e| Unhealthy::at(&self.nodes[0])(e.to_string()))
         };
         self.await_that(cluster, STARTED, create)?;
         self.await_healthy(cluster, STARTED)?;

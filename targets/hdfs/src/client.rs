@@ -10,7 +10,7 @@ use std::{
     },
 };
 
-use kit::{CallError, Certainty, Key, Session, Via};
+use kit::{AsClient, CallError, Certainty, Key, Session};
 
 use crate::{
     errors::{before_change, of_change},
@@ -53,7 +53,7 @@ impl Clients {
     }
 
     /// Opens a client, and checks that the NameNode answers.
-    pub async fn open(self) -> Result<Via<HdfsClient>, String> {
+    pub async fn open(self) -> Result<AsClient<HdfsClient>, String> {
         let mut client = HdfsClient {
             web: self.web,
             files: self.files,
@@ -64,7 +64,7 @@ impl Clients {
         };
         let ready = client.ensure(&path("new")).await;
         ready.map_err(|e| e.to_string())?;
-        Ok(Via(client))
+        Ok(AsClient(client))
     }
 }
 

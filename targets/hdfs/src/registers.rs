@@ -2,7 +2,7 @@
 //! or the whole new one.
 
 use history::{Outcome, Register, RegisterCall, RegisterReturn};
-use kit::{CallError, Client, Key, Lacks, Registers, Speaks, Via};
+use kit::{AsClient, CallError, Client, Key, Lacks, Registers, WorkloadClient};
 use workloads::{Registers as Workload, register::RegisterSettings};
 
 use crate::{
@@ -32,7 +32,7 @@ impl Registers for HdfsClient {
 
 /// A register client that offers reads and writes, but no compare-and-set. The reason is that HDFS cannot replace a file on the
 /// condition that the file has a certain content.
-pub(crate) struct Plain(pub(crate) Via<HdfsClient>);
+pub(crate) struct Plain(pub(crate) AsClient<HdfsClient>);
 
 impl Client<Register> for Plain {
     async fn invoke(&mut self, call: &RegisterCall) -> Outcome<RegisterReturn> {
@@ -40,9 +40,9 @@ impl Client<Register> for Plain {
     }
 }
 
-impl Speaks<Workload> for Plain {
+impl WorkloadClient<Workload> for Plain {
     async fn prepare(&mut self, settings: &RegisterSettings) -> Result<Lacks, String> {
-        Speaks::<Workload>::prepare(&mut self.0, settings).await?;
+        WorkloadClient::<Workload>::prepare(&mut self.0, settings).await?;
         Ok(Lacks::these(["cas"]))
     }
 }

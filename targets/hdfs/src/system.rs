@@ -6,7 +6,7 @@ use control::{
     Cluster, Command, Daemon, Daemons, DataFiles, Digest, Error, Excuse, Excused, Node, Primaries,
     Processes, RemoteExt as _, Replicas, System,
 };
-use kit::{Ill, JavaServer, caveat::POWER_FAILURES};
+use kit::{JavaServer, Unhealthy, caveat::POWER_FAILURES};
 
 use crate::{Clients, Options, blocks, configuration, health, jars::JARS, web::Web};
 
@@ -126,10 +126,10 @@ impl Hdfs {
         &self,
         cluster: &Cluster,
         within: Duration,
-        well: impl FnMut() -> Result<(), Ill>,
+        well: impl FnMut() -> Result<(), Unhealthy>,
     ) -> Result<(), Error> {
         let runs = || kit::all_run(cluster, self, &self.nodes);
-        kit::await_well("HDFS", LOG, within, well, runs)
+        kit::await_all_healthy("HDFS", LOG, within, well, runs)
     }
 
     /// Checks that the NameNode accepts changes, and that all DataNodes have registered and reported their blocks.
@@ -139,27 +139,28 @@ impl Hdfs {
     }
 
     /// Checks the same as [`healthy`](Self::healthy), and names the node at fault.
-    pub fn well(&self) -> Result<(), Ill> {
+    pub fn well(&self) -> Result<(), Unhealthy> {
         let Some((namenode, datanodes)) = self.nodes.split_first() else {
             return Ok(());
         };
         // Both a NameNode that is down and a DataNode that is down make the other kind of server look ill. So first ask
         // whether the NameNode answers, then ask the DataNodes, and only then believe what the NameNode says about them.
-        kit::block_on(kit::within(TOLD, health::leads(&self.web))).map_err(Ill::at(namenode))?;
+        kit::block_on(kit::within(TOLD, health::leads(&self.web)))
+            .map_err(Unhealthy::at(namenode))?;
         let ask = async |node: &Node| {
             let at = format!("{}:{DATANODE}", node.address);
             health::of_datanode(&self.web, &at).await
         };
         let mut storing = 0;
         for (node, stores) in kit::ask_all(datanodes, TOLD, ask) {
-            storing += usize::from(stores.map_err(Ill::at(&node))?);
+            storing += usize::from(stores.map_err(Unhealthy::at(&node))?);
         }
         let whole = async {
             kit::within(TOLD, health::of_safe_mode(&self.web)).await?;
             kit::within(TOLD, health::of_namenode(&self.web, datanodes.len())).await?;
             kit::within(TOLD, health::of_block_reports(&self.web, storing)).await
         };
-        kit::block_on(whole).map_err(Ill::at(namenode))
+        kit::block_on(whole).map_err(Unhealthy::at(namenode))
     }
 }
 
@@ -185,7 +186,7 @@ impl System for Hdfs {
         self.await_healthy(cluster, STARTED)?;
         let mut trials = self.trials();
         self.await_that(cluster, STARTED, || {
-            trials().map_err(Ill::at(&self.nodes[0]))
+            trials().map_err(Unhealthy::at(&self.nodes[0]))
         })?;
         self.sync(cluster)
     }

@@ -15,14 +15,14 @@
 use std::num::NonZeroU8;
 
 use hdfs::{Clients, HdfsClient};
-use kit::{CallError, Certainty, Job, JobState, Key, Session, Via};
+use kit::{AsClient, CallError, Certainty, Job, JobState, Key, Session};
 
 /// A client for the job workload.
 pub(crate) struct JobClient(HdfsClient);
 
 impl JobClient {
-    pub(crate) async fn open(clients: Clients) -> Result<Via<Self>, String> {
-        Ok(Via(Self(clients.open().await?.0)))
+    pub(crate) async fn open(clients: Clients) -> Result<AsClient<Self>, String> {
+        Ok(AsClient(Self(clients.open().await?.0)))
     }
 }
 

@@ -9,7 +9,7 @@ use control::{
     Processes, Remote, RemoteExt as _, System,
 };
 use hdfs::{Hdfs, INTERRUPTIONS};
-use kit::{Ill, JavaServer};
+use kit::{JavaServer, Unhealthy};
 
 use crate::engine::{Engine, Place};
 
@@ -93,19 +93,19 @@ impl JobCluster {
         &self,
         cluster: &Cluster,
         within: Duration,
-        well: impl FnMut() -> Result<(), Ill>,
+        well: impl FnMut() -> Result<(), Unhealthy>,
     ) -> Result<(), Error> {
         let system = self.engine.jars.system;
         let runs = || kit::all_run(cluster, self, &self.nodes);
-        kit::await_well(system, &self.log, within, well, runs)
+        kit::await_all_healthy(system, &self.log, within, well, runs)
     }
 
     /// Checks that HDFS is healthy, and that the master sees all workers. The master only counts its workers, so the first node is
     /// blamed if one is missing.
-    fn healthy(&self, cluster: &Cluster) -> Result<(), Ill> {
+    fn healthy(&self, cluster: &Cluster) -> Result<(), Unhealthy> {
         let workers = self.has_workers(cluster);
         self.hdfs.well()?;
-        workers.map_err(Ill::at(&self.nodes[0]))
+        workers.map_err(Unhealthy::at(&self.nodes[0]))
     }
 
     /// Checks that the master sees a live worker on each node except the first.
@@ -137,7 +137,7 @@ impl System for JobCluster {
         self.await_healthy(cluster, PATIENCE)?;
         let mut trials = self.hdfs.trials();
         self.await_that(cluster, PATIENCE, || {
-            trials().map_err(Ill::at(&self.nodes[0]))
+            trials().map_err(Unhealthy::at(&self.nodes[0]))
         })?;
         hdfs::forget_replaced(cluster, &self.home)?;
         self.hdfs.sync(cluster)

@@ -6,7 +6,7 @@ use std::{
     time::Duration,
 };
 
-use kit::{CallError, Certainty, Key, Node, Session, Via};
+use kit::{AsClient, CallError, Certainty, Key, Node, Session};
 use krafka::{
     Kafka as Connection, Record,
     producer::{Acks as Acknowledged, Producer, TransactionalProducer},
@@ -62,8 +62,8 @@ pub struct KafkaClient {
 
 impl Clients {
     /// Opens a client.
-    pub(crate) async fn open(self, node: Node) -> Result<Via<KafkaClient>, String> {
-        Ok(Via(KafkaClient {
+    pub(crate) async fn open(self, node: Node) -> Result<AsClient<KafkaClient>, String> {
+        Ok(AsClient(KafkaClient {
             connection: self.access.open(&node).await?,
             reader: Reader::new(self.options.isolation_level.into()),
             clients: self,

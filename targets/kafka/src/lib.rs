@@ -6,6 +6,7 @@
 //! - [`KafkaClient`] makes the calls. The calls of each workload are in a file named after the workload.
 //! - [`errors`] says for each error whether the failed call may have taken effect.
 
+mod attached;
 mod caveats;
 mod client;
 mod configuration;
@@ -17,7 +18,6 @@ mod jars;
 mod log;
 mod member;
 mod options;
-mod others;
 mod product;
 mod queue;
 mod reader;

@@ -6,7 +6,7 @@ use history::{
     Outcome,
     ops::{self, LogCall, LogReturn, LogSeen, LogStep, Record},
 };
-use kit::{CallError, Client, Key, Lacks, Log, Speaks, Via};
+use kit::{AsClient, CallError, Client, Key, Lacks, Log, WorkloadClient};
 use krafka::ConsumerRecord;
 use workloads::{Logs, Workload};
 
@@ -165,7 +165,7 @@ pub(crate) fn number(record: &ConsumerRecord) -> Result<i64, CallError> {
 
 /// A client for the log workload. This wrapper reports at run time whether the settings allow transactions. [`Log::LACKS`]
 /// cannot report that, because it is a constant.
-pub(crate) struct LogClient(pub(crate) Via<KafkaClient>);
+pub(crate) struct LogClient(pub(crate) AsClient<KafkaClient>);
 
 impl Client<ops::Log> for LogClient {
     async fn invoke(&mut self, call: &LogCall) -> Outcome<LogReturn> {
@@ -177,9 +177,9 @@ impl Client<ops::Log> for LogClient {
     }
 }
 
-impl Speaks<Logs> for LogClient {
+impl WorkloadClient<Logs> for LogClient {
     async fn prepare(&mut self, settings: &<Logs as Workload>::Settings) -> Result<Lacks, String> {
-        let lacks = Speaks::<Logs>::prepare(&mut self.0, settings).await?;
+        let lacks = WorkloadClient::<Logs>::prepare(&mut self.0, settings).await?;
         Ok(match self.0.0.transacts() {
             true => lacks,
             false => Lacks::these(["txn"]),

@@ -7,8 +7,8 @@ use kit::{Attached, Caveat, Servers, Service};
 use workloads::{Logs, Queues, Sets, UniqueIds};
 
 use crate::{
-    Acks, Isolation, Kafka, Mechanism, Options, caveats, client::Clients, connection::Access,
-    others::Others, settings::Settings,
+    Acks, Isolation, Kafka, Mechanism, Options, attached::RunningServers, caveats, client::Clients,
+    connection::Access, settings::Settings,
 };
 
 /// The prefix of all topic names on servers that schism started.
@@ -97,7 +97,7 @@ impl kit::Product for Product {
         let settings = first.map(|first| Settings::ask(&access, &first.node));
         // The operators of these servers may cause faults that schism does not know of.
         let caveats = caveats::of(&options, &settings.unwrap_or_default(), &[]);
-        let others = Others {
+        let others = RunningServers {
             access: Arc::clone(&access),
             space: servers.space.clone(),
         };

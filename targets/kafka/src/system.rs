@@ -147,7 +147,7 @@ impl System for Kafka {
 
     fn await_healthy(&self, cluster: &Cluster, within: Duration) -> Result<(), Error> {
         let runs = || kit::all_run(cluster, self, &self.nodes);
-        kit::await_well("Kafka", LOG, within, || self.healthy(), runs)
+        kit::await_all_healthy("Kafka", LOG, within, || self.healthy(), runs)
     }
 
     fn replicas(&self) -> Option<&dyn Replicas> {

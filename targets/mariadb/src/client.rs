@@ -5,7 +5,7 @@
 
 use std::sync::Arc;
 
-use kit::{CallError, Certainty, Key, NO_CONNECTION, Node, Session, Via};
+use kit::{AsClient, CallError, Certainty, Key, NO_CONNECTION, Node, Session};
 use mysql_async::{
     Conn, FromRowError, Row, Value,
     prelude::{FromRow, Queryable as _},
@@ -42,8 +42,11 @@ pub struct MariadbClient {
 
 impl Clients {
     /// Opens a client for a workload.
-    pub(crate) async fn open<W: Workload>(self, node: Node) -> Result<Via<MariadbClient>, String> {
-        Ok(Via(MariadbClient {
+    pub(crate) async fn open<W: Workload>(
+        self,
+        node: Node,
+    ) -> Result<AsClient<MariadbClient>, String> {
+        Ok(AsClient(MariadbClient {
             connection: Some(self.access.session(&node, &self.options).await?),
             options: self.options,
             workload: W::NAME,

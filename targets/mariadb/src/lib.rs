@@ -6,6 +6,7 @@
 //! - [`MariadbClient`] makes the calls to one server. The calls of each workload are in a file named after the workload.
 //! - [`errors`] says, for each error, whether the failed call may have taken effect.
 
+mod attached;
 mod bank;
 mod caveats;
 mod client;
@@ -15,7 +16,6 @@ pub mod errors;
 mod groups;
 mod health;
 mod options;
-mod others;
 mod product;
 mod queue;
 mod registers;

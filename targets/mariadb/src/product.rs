@@ -10,11 +10,12 @@ use workloads::{
 };
 
 use crate::{
-    Isolation, Mariadb, Options, Writes, caveats,
+    Isolation, Mariadb, Options, Writes,
+    attached::RunningServers,
+    caveats,
     client::Clients,
     connection::Access,
     options::Flush,
-    others::Others,
     replicas::Copies,
     settings::{Settings, Tidb},
 };
@@ -97,7 +98,7 @@ impl kit::Product for Product {
                 options.isolation.word()
             ));
         }
-        let others = Others {
+        let others = RunningServers {
             copies: Copies {
                 access: Arc::clone(&access),
                 nodes,

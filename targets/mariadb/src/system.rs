@@ -324,7 +324,7 @@ impl System for Mariadb {
             }
             Err((node, format!("{why}{unrepaired}")))
         };
-        kit::await_well("MariaDB", LOG, within, healthy, || self.revive(cluster))
+        kit::await_all_healthy("MariaDB", LOG, within, healthy, || self.revive(cluster))
     }
 
     fn replicas(&self) -> Option<&dyn Replicas> {

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use kit::{CallError, Certainty, Key, Node, Session, Via};
+use kit::{AsClient, CallError, Certainty, Key, Node, Session};
 use mongodb::{
     ClientSession, Collection, Database,
     bson::{Bson, Document, doc},
@@ -41,13 +41,16 @@ pub struct MongodbClient {
 
 impl Clients {
     /// Opens a client for a workload.
-    pub(crate) async fn open<W: Workload>(self, node: Node) -> Result<Via<MongodbClient>, String> {
+    pub(crate) async fn open<W: Workload>(
+        self,
+        node: Node,
+    ) -> Result<AsClient<MongodbClient>, String> {
         let database = self.access.open(&node, &self.space, &self.options)?;
         // Causal consistency makes a client see its own writes. Linearizable reads already give this guarantee, and the server
         // refuses to combine them with causal consistency.
         let causal = self.options.read_concern != ReadConcern::Linearizable;
         let session = database.client().start_session();
-        Ok(Via(MongodbClient {
+        Ok(AsClient(MongodbClient {
             session: session
                 .causal_consistency(causal)
                 .await

@@ -5,6 +5,7 @@
 //! - [`MongodbClient`] makes the calls. The calls of each workload are in a file named after that workload.
 //! - [`errors`] says for each error whether the failed call may have taken effect.
 
+mod attached;
 mod bank;
 mod client;
 mod connection;
@@ -12,7 +13,6 @@ mod counter;
 mod digests;
 pub mod errors;
 mod options;
-mod others;
 mod product;
 mod promises;
 mod queue;

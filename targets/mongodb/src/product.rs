@@ -7,8 +7,8 @@ use kit::{Attached, Caveat, Servers, Service};
 use workloads::{Banks, Counters, ListAppend, Queues, Registers, RwRegister, Sets, UniqueIds};
 
 use crate::{
-    Mongodb, Options, ReadConcern, ReadPreference, WriteConcern, client::Clients,
-    connection::Access, others::Others, promises, system::SPACE,
+    Mongodb, Options, ReadConcern, ReadPreference, WriteConcern, attached::RunningServers,
+    client::Clients, connection::Access, promises, system::SPACE,
 };
 
 /// The target for MongoDB.
@@ -65,7 +65,7 @@ impl kit::Product for Product {
             return Err("binaries: cannot be set for a server that is already running".to_owned());
         }
         let access = Arc::new(Access::to_others(servers.at.clone(), servers.login));
-        let others = Others {
+        let others = RunningServers {
             access: Arc::clone(&access),
             space: servers.space.clone(),
             nodes: servers

@@ -114,7 +114,7 @@ impl System for Mongodb {
     fn await_healthy(&self, cluster: &Cluster, within: Duration) -> Result<(), Error> {
         let healthy = || replica_set::healthy(&self.access, &self.nodes);
         let runs = || kit::all_run(cluster, self, &self.nodes);
-        kit::await_well("MongoDB", LOG, within, healthy, runs)
+        kit::await_all_healthy("MongoDB", LOG, within, healthy, runs)
     }
 
     fn replicas(&self) -> Option<&dyn Replicas> {

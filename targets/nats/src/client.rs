@@ -2,7 +2,7 @@
 
 use std::{collections::BTreeSet, sync::Arc, time::Duration};
 
-use kit::{CallError, Certainty, Key, NO_CONNECTION, Node, Session, Via};
+use kit::{AsClient, CallError, Certainty, Key, NO_CONNECTION, Node, Session};
 use tokio::time::timeout;
 use workloads::Workload;
 
@@ -43,8 +43,11 @@ pub struct NatsClient {
 
 impl Clients {
     /// Opens a client for a workload.
-    pub(crate) async fn open<W: Workload>(self, node: Node) -> Result<Via<NatsClient>, String> {
-        Ok(Via(NatsClient {
+    pub(crate) async fn open<W: Workload>(
+        self,
+        node: Node,
+    ) -> Result<AsClient<NatsClient>, String> {
+        Ok(AsClient(NatsClient {
             link: self.access.open(&node).await?,
             access: self.access,
             node,

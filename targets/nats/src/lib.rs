@@ -6,6 +6,7 @@
 //! - [`NatsClient`] makes the calls to one server. The calls of each workload are in a file with the name of the workload.
 //! - [`errors`] says for each error whether the failed call may have taken effect.
 
+mod attached;
 mod caveats;
 mod client;
 mod configuration;
@@ -16,7 +17,6 @@ mod jetstream;
 mod log;
 mod monitoring;
 mod options;
-mod others;
 mod product;
 mod queue;
 mod registers;

@@ -7,7 +7,8 @@ use kit::{Attached, Login, Servers, Service};
 use workloads::{Logs, Queues, Registers, Sets, UniqueIds};
 
 use crate::{
-    Nats, Options, caveats, client::Clients, connection::Access, health::SPACE, others::Others,
+    Nats, Options, attached::RunningServers, caveats, client::Clients, connection::Access,
+    health::SPACE,
 };
 
 /// The target `nats`.
@@ -67,7 +68,7 @@ impl kit::Product for Product {
         };
         let replicas = options.replicas_on(servers.at.len());
         let access = Arc::new(Access::new(servers.at.clone(), login));
-        let others = Others {
+        let others = RunningServers {
             access: Arc::clone(&access),
             space: servers.space.clone(),
         };

@@ -3,7 +3,7 @@
 
 use std::sync::Arc;
 
-use kit::{Certainty, Key, NO_CONNECTION, Node, Session, Via};
+use kit::{AsClient, Certainty, Key, NO_CONNECTION, Node, Session};
 use tokio_postgres::{
     Row,
     types::{ToSql, Type},
@@ -45,7 +45,10 @@ pub struct PostgresClient {
 
 impl Clients {
     /// Opens a client for a workload.
-    pub(crate) async fn open<W: Workload>(self, node: Node) -> Result<Via<PostgresClient>, String> {
+    pub(crate) async fn open<W: Workload>(
+        self,
+        node: Node,
+    ) -> Result<AsClient<PostgresClient>, String> {
         let mut client = PostgresClient {
             options: self.options,
             workload: W::NAME,
@@ -61,7 +64,7 @@ impl Clients {
             false => client.primary().await.map(drop),
         };
         opened.map_err(|e| e.text)?;
-        Ok(Via(client))
+        Ok(AsClient(client))
     }
 }
 

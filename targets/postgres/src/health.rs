@@ -6,7 +6,7 @@ use control::{Command, Excuse, Excused, Node};
 use crate::{caveats::RESTARTS, system::Position};
 
 /// The node that keeps a cluster from being healthy, and the reason.
-pub(crate) type Ill = (Node, String);
+pub(crate) type Unhealthy = (Node, String);
 
 /// Saves the kernel's count of kills for lack of memory in the directory `$1`, for [`REPLACED`].
 pub(crate) const COUNT_STARVED: &str = r#"grep '^oom_kill ' /proc/vmstat >"$1/starved" || :
@@ -33,7 +33,7 @@ pub(crate) fn replaced(home: &str, log: &str) -> Command {
 }
 
 /// Returns the primary if all other nodes follow it.
-pub(crate) fn whole(positions: Vec<(Node, Result<Position, String>)>) -> Result<Node, Ill> {
+pub(crate) fn whole(positions: Vec<(Node, Result<Position, String>)>) -> Result<Node, Unhealthy> {
     let mut all = Vec::new();
     for (node, position) in positions {
         match position {

@@ -8,6 +8,7 @@
 //! - [`errors`] says for each error whether the failed call may have taken effect.
 
 mod administration;
+mod attached;
 mod bank;
 mod caveats;
 mod client;
@@ -18,7 +19,6 @@ mod failover;
 mod groups;
 mod health;
 mod options;
-mod others;
 pub mod patroni;
 mod product;
 mod queue;

@@ -10,8 +10,8 @@ use workloads::{
 };
 
 use crate::{
-    Isolation, Options, Postgres, Replication, Writes, caveats, client::Clients,
-    connection::Access, others::Others, replicas::Copies, settings::Settings,
+    Isolation, Options, Postgres, Replication, Writes, attached::RunningServers, caveats,
+    client::Clients, connection::Access, replicas::Copies, settings::Settings,
 };
 
 /// The time within which a client must connect. It is generous, because a server forks a process for each client, and many
@@ -125,7 +125,7 @@ impl kit::Product for Product {
         if options.standby_reads {
             known.extend(caveats::standby_reads());
         }
-        let others = Others {
+        let others = RunningServers {
             access: Arc::clone(&access),
             space: servers.space.clone(),
             copies: Copies {

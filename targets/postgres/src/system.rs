@@ -276,7 +276,7 @@ impl System for Postgres {
     fn await_healthy(&self, cluster: &Cluster, within: Duration) -> Result<(), Error> {
         let healthy = || health::whole(positions(&self.access, &self.nodes)).map(drop);
         let runs = || kit::all_run(cluster, self, &self.nodes);
-        kit::await_well("PostgreSQL", LOG, within, healthy, runs)
+        kit::await_all_healthy("PostgreSQL", LOG, within, healthy, runs)
     }
 
     fn stop(&self, cluster: &Cluster) -> Result<(), Error> {

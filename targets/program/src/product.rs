@@ -7,7 +7,7 @@ use std::{
     pin::Pin,
 };
 
-use kit::{Node, Service, Via};
+use kit::{AsClient, Node, Service};
 use nemesis::Time;
 use serde::{Deserialize, Serialize};
 use workloads::{
@@ -196,7 +196,7 @@ fn find(program: &str) -> Result<PathBuf, String> {
         })
 }
 
-type Opening<C> = Pin<Box<dyn Future<Output = Result<Via<C>, String>> + Send>>;
+type Opening<C> = Pin<Box<dyn Future<Output = Result<AsClient<C>, String>> + Send>>;
 
 impl Program {
     /// Returns this cluster as a service, with all workloads that a node program can serve.
@@ -207,7 +207,7 @@ impl Program {
             let dir = dir.to_owned();
             move |node| {
                 let dir = dir.clone();
-                Box::pin(async move { Ok(Via(C::from(Client::open(&dir, &node.name)?))) })
+                Box::pin(async move { Ok(AsClient(C::from(Client::open(&dir, &node.name)?))) })
             }
         }
         let dir = self.dir().to_owned();

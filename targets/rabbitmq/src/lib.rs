@@ -5,6 +5,7 @@
 //! - [`RabbitmqClient`] makes the calls to one server. The calls of each workload are in a file with the name of the workload.
 //! - [`errors`] decides whether a call that returned an error may still have put its message in a queue.
 
+mod attached;
 mod caveats;
 mod client;
 mod configuration;
@@ -13,7 +14,6 @@ pub mod errors;
 mod expressions;
 mod log;
 mod options;
-mod others;
 mod product;
 mod queue;
 mod system;

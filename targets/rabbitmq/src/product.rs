@@ -3,15 +3,16 @@
 use std::{sync::Arc, time::Duration};
 
 use control::{Node, System};
-use kit::{Attached, Servers, Service, Via};
+use kit::{AsClient, Attached, Servers, Service};
 use workloads::{Logs, Queues as QueueWorkload};
 
 use crate::{
-    Options, PartitionHandling, Queues, Rabbitmq, caveats,
+    Options, PartitionHandling, Queues, Rabbitmq,
+    attached::RunningServers,
+    caveats,
     client::{Clients, Declared},
     connection::Access,
     log::Reader,
-    others::Others,
 };
 
 /// The time within which a client must log in. A busy server checks passwords slowly.
@@ -65,7 +66,7 @@ impl kit::Product for Product {
         }
         let access = Arc::new(Access::new(servers.at.clone(), servers.login));
         let declared = Arc::<Declared>::default();
-        let others = Others {
+        let others = RunningServers {
             access: Arc::clone(&access),
             declared: Arc::clone(&declared),
             space: servers.space.clone(),
@@ -106,11 +107,11 @@ fn serving(
     let readers = clients.clone();
     let open = move |node| {
         let opening = clients.clone().open(node);
-        async { opening.await.map(Via) }
+        async { opening.await.map(AsClient) }
     };
     let read = move |node| {
         let opening = Reader::open(readers.clone(), node);
-        async { opening.await.map(Via) }
+        async { opening.await.map(AsClient) }
     };
     Service::new(system)
         .connecting_within(CONNECTS)

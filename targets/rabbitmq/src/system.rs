@@ -196,9 +196,12 @@ impl System for Rabbitmq {
     }
 
     fn await_healthy(&self, cluster: &Cluster, within: Duration) -> Result<(), Error> {
-        let healthy = || self.healthy(cluster).map_err(kit::Ill::among(&self.nodes));
+        let healthy = || {
+            self.healthy(cluster)
+                .map_err(kit::Unhealthy::among(&self.nodes))
+        };
         let runs = || kit::all_run(cluster, self, &self.nodes);
-        kit::await_well("RabbitMQ", LOG, within, healthy, runs)
+        kit::await_all_healthy("RabbitMQ", LOG, within, healthy, runs)
     }
 
     fn replicas(&self) -> Option<&dyn Replicas> {

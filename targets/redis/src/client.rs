@@ -2,7 +2,7 @@
 
 use std::{collections::BTreeMap, sync::Arc};
 
-use kit::{CallError, Certainty, Key, Node, Session, Via};
+use kit::{AsClient, CallError, Certainty, Key, Node, Session};
 use redis::{Cmd, FromRedisValue, Pipeline, cmd};
 use workloads::Workload;
 
@@ -42,8 +42,11 @@ pub struct RedisClient {
 
 impl Clients {
     /// Opens a client for a workload.
-    pub(crate) async fn open<W: Workload>(self, node: Node) -> Result<Via<RedisClient>, String> {
-        self.connect::<W>(node).await.map(Via)
+    pub(crate) async fn open<W: Workload>(
+        self,
+        node: Node,
+    ) -> Result<AsClient<RedisClient>, String> {
+        self.connect::<W>(node).await.map(AsClient)
     }
 
     /// Opens a client that becomes a part of another client, as in [`Redlock`](crate::redlock::Redlock).

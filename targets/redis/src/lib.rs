@@ -6,6 +6,7 @@
 //! - [`RedisClient`] makes the calls. The calls of each workload are in a file with the name of the workload.
 //! - [`errors`] says for each error whether the failed call may have taken effect.
 
+mod attached;
 mod bank;
 mod client;
 mod configuration;
@@ -19,7 +20,6 @@ mod lines;
 mod lock;
 mod log;
 mod options;
-mod others;
 mod product;
 mod queue;
 mod redlock;

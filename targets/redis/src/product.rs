@@ -3,16 +3,16 @@
 use std::sync::Arc;
 
 use control::{Node, Password, System};
-use kit::{Attached, Login, Servers, Service, Via};
+use kit::{AsClient, Attached, Login, Servers, Service};
 use workloads::{
     Banks, Counters, ListAppend, Locks, Logs, Queues, Registers, RwRegister, Sets, UniqueIds,
 };
 
 use crate::{
     Flush, Options, Redis, Topology,
+    attached::RunningServers,
     client::Clients,
     connection::{Access, Guide},
-    others::Others,
     redlock::Redlock,
     settings::Settings,
     system::SPACE,
@@ -96,7 +96,7 @@ impl kit::Product for Product {
         let nodes = servers.at.iter().map(|server| server.node.clone());
         let nodes: Vec<Node> = nodes.collect();
         let settings = Settings::read(&access, &nodes);
-        let others = Others {
+        let others = RunningServers {
             access: Arc::clone(&access),
             nodes: nodes.clone(),
             space: servers.space.clone(),
@@ -148,7 +148,7 @@ fn serving(
     if options.topology == Topology::Redlock {
         let open = move |_| {
             let redlock = Redlock::new(clients.clone(), &nodes);
-            async { Ok(Via(redlock)) }
+            async { Ok(AsClient(redlock)) }
         };
         return Service::new(system)
             .serves::<Locks, _, _>(open)

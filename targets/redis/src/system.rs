@@ -140,8 +140,8 @@ impl Redis {
         mut healthy: impl FnMut() -> Result<(), String>,
     ) -> Result<(), Error> {
         let runs = || kit::all_run(cluster, self, &self.nodes);
-        let healthy = || healthy().map_err(kit::Ill::among(&self.nodes));
-        kit::await_well("Redis", LOG, within, healthy, runs)
+        let healthy = || healthy().map_err(kit::Unhealthy::among(&self.nodes));
+        kit::await_all_healthy("Redis", LOG, within, healthy, runs)
     }
 }
 

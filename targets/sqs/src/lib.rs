@@ -5,6 +5,7 @@
 //! - [`SqsClient`] makes the calls of the workload `queue`.
 //! - [`errors`] says for each error whether the failed call may have taken effect.
 
+mod attached;
 mod client;
 mod configuration;
 mod connection;
@@ -12,7 +13,6 @@ mod credentials;
 pub mod errors;
 mod jars;
 mod options;
-mod others;
 mod product;
 mod queue;
 mod queues;

@@ -4,14 +4,14 @@ use std::{sync::Arc, time::Duration};
 
 use control::{Node, System};
 use kit::{
-    Attached, Caveat, Servers, Service, Via,
+    AsClient, Attached, Caveat, Servers, Service,
     caveat::{CRASHES, LOSS, POWER_FAILURES},
 };
 use workloads::Queues as Workload;
 
 use crate::{
-    Acknowledge, Elasticmq, Options, Storage, client::Clients, connection::Access, credentials,
-    others::Others, queue::Prepared, queues::Queues,
+    Acknowledge, Elasticmq, Options, Storage, attached::RunningServers, client::Clients,
+    connection::Access, credentials, queue::Prepared, queues::Queues,
 };
 
 /// The time within which a client must connect.
@@ -86,7 +86,7 @@ impl kit::Product for Product {
         let estimated = credentials::is_amazon(host);
         let access = Access::new(servers.at.clone(), &servers.login, signer)?;
         let queues = Arc::new(Queues::new(&servers.space, &options, estimated));
-        let others = Others {
+        let others = RunningServers {
             access: access.clone(),
             queues: Arc::clone(&queues),
         };
@@ -154,7 +154,7 @@ fn serving(
     };
     let open = move |node| {
         let opening = clients.clone().open(node);
-        async { opening.await.map(|client| Prepared(Via(client))) }
+        async { opening.await.map(|client| Prepared(AsClient(client))) }
     };
     // The source for these promises is the Amazon SQS Developer Guide: "Amazon SQS queue types" and "Exactly-once processing".
     let promise = match (options.fifo, options.acknowledge) {

@@ -7,7 +7,7 @@ use history::{
     Outcome,
     ops::{self, QueueCall, QueueReturn},
 };
-use kit::{CallError, Client, Key, Lacks, Queue, Speaks, Via};
+use kit::{AsClient, CallError, Client, Key, Lacks, Queue, WorkloadClient};
 use serde_json::{Value, json};
 use workloads::{Queues as Workload, queue::QueueSettings};
 
@@ -36,7 +36,7 @@ const COUNTS: [&str; 3] = [
 
 /// A client that creates all queues before the first call. Creating them later is unsafe: if a queue is created while a
 /// restarting ElasticMQ server is restoring its queues, the server fails to start.
-pub(crate) struct Prepared(pub(crate) Via<SqsClient>);
+pub(crate) struct Prepared(pub(crate) AsClient<SqsClient>);
 
 impl Client<ops::Queue> for Prepared {
     async fn invoke(&mut self, call: &QueueCall) -> Outcome<QueueReturn> {
@@ -44,7 +44,7 @@ impl Client<ops::Queue> for Prepared {
     }
 }
 
-impl Speaks<Workload> for Prepared {
+impl WorkloadClient<Workload> for Prepared {
     async fn prepare(&mut self, settings: &QueueSettings) -> Result<Lacks, String> {
         for queue in 0..settings.keys {
             let made = self.0.0.create(Key::Int(queue.into())).await;

@@ -76,7 +76,7 @@ impl Elasticmq {
         let attempt = self.queues.attempt();
         let asked = async {
             let mut link = self.access.open(&self.nodes[0]).await?;
-            let there = others::queues_of(&mut link, SPACE).await;
+            let there = attached::queues_of(&mut link, SPACE).await;
             there.map_err(|e| e.to_string())
         };
         let there = kit::block_on(kit::within(TOLD, asked))?;

@@ -2,7 +2,7 @@
 
 use std::{collections::BTreeMap, sync::Arc};
 
-use kit::{CallError, Certainty, Key, NO_CONNECTION, Node, Session, Via};
+use kit::{AsClient, CallError, Certainty, Key, NO_CONNECTION, Node, Session};
 use workloads::Workload;
 use zookeeper_client::{Acls, Client, CreateMode, CreateSequence, Error, SessionState, Stat};
 
@@ -42,9 +42,9 @@ impl Clients {
     pub(crate) async fn open<W: Workload>(
         self,
         node: Node,
-    ) -> Result<Via<ZookeeperClient>, String> {
+    ) -> Result<AsClient<ZookeeperClient>, String> {
         let session = self.access.open(&node).await?;
-        Ok(Via(ZookeeperClient {
+        Ok(AsClient(ZookeeperClient {
             name: format!("{}/{}", node.name, session.session_id()),
             session,
             sync: self.sync,

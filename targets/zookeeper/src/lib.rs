@@ -6,6 +6,7 @@
 //! - [`ZookeeperClient`] makes the calls to one server. The calls of each workload are in a file with the name of the workload.
 //! - [`errors`] says for each error whether the failed call may have taken effect.
 
+mod attached;
 mod caveats;
 mod client;
 mod configuration;
@@ -15,7 +16,6 @@ mod digest;
 mod election;
 pub mod errors;
 mod lock;
-mod others;
 mod product;
 mod queue;
 mod registers;

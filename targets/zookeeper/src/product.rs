@@ -8,7 +8,8 @@ use serde::{Deserialize, Serialize};
 use workloads::{Counters, Elections, Locks, Queues, Registers, Sets, UniqueIds};
 
 use crate::{
-    Zookeeper, caveats, client::Clients, connection::Access, others::Others, system::SPACE,
+    Zookeeper, attached::RunningServers, caveats, client::Clients, connection::Access,
+    system::SPACE,
 };
 
 /// The time within which a server that other people run must report its status.
@@ -66,7 +67,7 @@ impl kit::Product for Product {
             access.status(node).await
         });
         let standalone = matches!(&said[..], [(_, Ok(status))] if status.standalone);
-        let others = Others {
+        let others = RunningServers {
             access: Arc::clone(&access),
             nodes,
             space: servers.space.clone(),

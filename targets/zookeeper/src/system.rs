@@ -127,9 +127,9 @@ impl System for Zookeeper {
     }
 
     fn await_healthy(&self, cluster: &Cluster, within: Duration) -> Result<(), Error> {
-        let healthy = || self.healthy().map_err(kit::Ill::among(&self.nodes));
+        let healthy = || self.healthy().map_err(kit::Unhealthy::among(&self.nodes));
         let runs = || kit::all_run(cluster, self, &self.nodes);
-        kit::await_well("ZooKeeper", LOG, within, healthy, runs)
+        kit::await_all_healthy("ZooKeeper", LOG, within, healthy, runs)
     }
 
     fn replicas(&self) -> Option<&dyn Replicas> {

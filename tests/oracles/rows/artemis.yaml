@@ -4,7 +4,7 @@ run: [artemis, --workload, queue]
 time: 8s
 needs: [java, /usr/bin/python3, /opt/schism-artemis/2.55.0/libs]
 install: |
-  sh targets/kit/src/install/maven.sh artemis /opt/schism-artemis 2.55.0 "$(cat targets/artemis/jars/pom.xml)" "$(cat targets/artemis/jars/SHA256SUMS)"
+  sh harness/kit/src/install/maven.sh artemis /opt/schism-artemis 2.55.0 "$(cat targets/artemis/jars/pom.xml)" "$(cat targets/artemis/jars/SHA256SUMS)"
 # The jars have no AMQP client, so the script writes the frames itself: open, begin, attach, and one transfer with a string.
 garbage: |
   /usr/bin/python3 - <<'END'

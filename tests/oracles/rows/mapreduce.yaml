@@ -4,8 +4,8 @@ run: [mapreduce, --workload, job, --set, workloads.job.records=20]
 time: 10s
 needs: [java, curl, pkill, /opt/schism-hdfs/3.5.0/libs, /opt/schism-mapreduce/3.5.0/libs]
 install: |
-  sh targets/kit/src/install/maven.sh hdfs /opt/schism-hdfs 3.5.0 "$(cat targets/hdfs/jars/pom.xml)" "$(cat targets/hdfs/jars/SHA256SUMS)" &&
-  sh targets/kit/src/install/maven.sh mapreduce /opt/schism-mapreduce 3.5.0 "$(cat targets/jobs/jars/mapreduce/pom.xml)" "$(cat targets/jobs/jars/mapreduce/SHA256SUMS)"
+  sh harness/kit/src/install/maven.sh hdfs /opt/schism-hdfs 3.5.0 "$(cat targets/hdfs/jars/pom.xml)" "$(cat targets/hdfs/jars/SHA256SUMS)" &&
+  sh harness/kit/src/install/maven.sh mapreduce /opt/schism-mapreduce 3.5.0 "$(cat targets/jobs/jars/mapreduce/pom.xml)" "$(cat targets/jobs/jars/mapreduce/SHA256SUMS)"
 # The script waits for the first job's input, so that it does not keep the job from starting.
 garbage: |
   job="http://$ADDRESS:9870/webhdfs/v1/schism/jobs/1"

@@ -3,7 +3,7 @@
 
 use std::{fs, path::PathBuf, process::Command};
 
-use crate::{
+use crate::clock::{
     agent::{Reader, clock, possible},
     java::clock_class,
 };
@@ -65,7 +65,7 @@ fn a_jvm_started_with_libfaketime_follows_the_fake_clock() {
     for offset in [3_600_000, -86_400_250, 20, 0] {
         environment.library(&["set"], &[&offset.to_string()]);
         for _ in 0..300 {
-            let wrong = crate::agent::Wrong::by(|| machine.says() * 1_000_000, 1_000_000);
+            let wrong = crate::clock::agent::Wrong::by(|| machine.says() * 1_000_000, 1_000_000);
             assert!(wrong.is(offset), "expected {offset} ms, got {wrong:?}");
         }
     }

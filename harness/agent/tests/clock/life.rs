@@ -3,7 +3,7 @@
 
 use std::{fs, process::Command};
 
-use crate::agent::{Fault, Reader, clock, eventually, possible, vdso};
+use crate::clock::agent::{Fault, Reader, clock, eventually, possible, vdso};
 
 fn state(pid: &str) -> char {
     let stat = fs::read_to_string(format!("/proc/{pid}/stat")).unwrap();
@@ -67,11 +67,14 @@ fn a_drifting_clock_drifts() {
     fault
         .apply(&["--pid", &reader.pid(), "--drift", "-100000"])
         .unwrap();
-    let (true_start, start) = (crate::agent::now(), reader.says());
+    let (true_start, start) = (crate::clock::agent::now(), reader.says());
     eventually("half a second", || {
-        crate::agent::now() - true_start > 500_000_000
+        crate::clock::agent::now() - true_start > 500_000_000
     });
-    let (shown, passed) = (reader.says() - start, crate::agent::now() - true_start);
+    let (shown, passed) = (
+        reader.says() - start,
+        crate::clock::agent::now() - true_start,
+    );
     // The drift slows the clock down by a tenth, so the clock must advance by nine tenths of the true elapsed time. The
     // readings are not exact, so allow a small difference.
     let ninth = passed / 10 * 9;

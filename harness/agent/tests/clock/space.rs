@@ -2,7 +2,9 @@
 //! when the system exits or the test ends.
 
 use std::{
-    fs::{self, File},
+    fs::{
+        File, {self},
+    },
     io::{Read, Write},
     net::TcpStream,
     os::fd::AsFd,
@@ -13,7 +15,7 @@ use std::{
 
 use rustix::thread::{LinkNameSpaceType, move_into_link_name_space};
 
-use crate::agent::eventually;
+use crate::clock::agent::eventually;
 
 pub(crate) struct Space {
     outer: Child,

@@ -14,7 +14,7 @@ use std::{
     time::{Duration, Instant},
 };
 
-use crate::{
+use crate::clock::{
     agent::{Fault, MILLISECOND, Reader, Wrong, eventually, possible, vdso},
     java,
     space::{Beside, Space, exchange, inner, unshared},

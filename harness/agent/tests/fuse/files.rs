@@ -12,7 +12,7 @@ use std::{
 use rand::{RngExt, SeedableRng};
 use rand_pcg::Pcg64;
 
-use crate::space::Space;
+use crate::fuse::space::Space;
 
 fn append(path: &Path, text: &str) -> File {
     let mut file = OpenOptions::new().append(true).open(path).unwrap();

@@ -3,7 +3,7 @@
 
 use std::{fs::File, io::Write};
 
-use crate::{
+use crate::fuse::{
     PROGRAM,
     space::{Space, eventually},
 };

@@ -4,7 +4,7 @@ use std::{fs, thread, time::Duration};
 
 use schism_control::{Command, Error, Remote as _, RemoteExt as _};
 
-use crate::sshd::{Sshd, exists, sh, soon};
+use crate::ssh::sshd::{Sshd, exists, sh, soon};
 
 #[test]
 fn output_input_and_status_are_those_of_the_command() {

@@ -4,7 +4,7 @@ use std::{fs, os::unix::fs::PermissionsExt as _, path::Path};
 
 use schism_control::{Remote as _, Ssh};
 
-use crate::{
+use crate::ssh::{
     relay::relay,
     sshd::{Sshd, is_root_or_not_run},
 };
@@ -60,7 +60,7 @@ fn a_connection_that_breaks_on_the_way_leaves_the_file_as_it_was() {
         let ssh = Ssh::connect(sshd.endpoint().port(relay(sshd.port(), budget))).unwrap();
         ssh.upload(&vec![b'x'; 3_000_000], path.to_str().unwrap(), 0o600)
             .unwrap_err();
-        crate::sshd::soon("the script on the node ends", || leftovers(&sshd) == 0);
+        crate::ssh::sshd::soon("the script on the node ends", || leftovers(&sshd) == 0);
         assert_eq!(fs::read_to_string(&path).unwrap(), "old");
     }
 }

@@ -4,7 +4,7 @@ use std::{fs, process::Command as Process};
 
 use schism_control::{Error, HostKeys, Ssh};
 
-use crate::sshd::{Sshd, whoami};
+use crate::ssh::sshd::{Sshd, whoami};
 
 /// Tries to connect with this text as the contents of known_hosts.
 fn with(sshd: &Sshd, known: &str) -> Result<Ssh, Error> {

@@ -2,7 +2,7 @@
 
 use schism_control::{Auth, Error, HostKeys, Password, Ssh};
 
-use crate::sshd::{PASSWORD, Sshd, USER, password};
+use crate::ssh::sshd::{PASSWORD, Sshd, USER, password};
 
 fn refused(sshd: &Sshd, auth: Vec<Auth>) -> String {
     match Ssh::connect(sshd.endpoint().auth(auth)) {

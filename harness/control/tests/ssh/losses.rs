@@ -4,7 +4,7 @@ use std::{io::Write as _, net::TcpListener, sync::mpsc, thread, time::Duration};
 
 use schism_control::{Command, Endpoint, Error, Remote as _, Ssh};
 
-use crate::sshd::{FIND_SSHD, Sshd, exists, serving, sh, signal, soon};
+use crate::ssh::sshd::{FIND_SSHD, Sshd, exists, serving, sh, signal, soon};
 
 /// Returns a command that appends a line to the file `runs`. On its first run, the command also kills its own SSH connection.
 fn deadly(sshd: &Sshd) -> Command {

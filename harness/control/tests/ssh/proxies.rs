@@ -2,7 +2,7 @@
 
 use schism_control::{Error, RemoteExt as _, Ssh};
 
-use crate::sshd::{Sshd, sh, whoami};
+use crate::ssh::sshd::{Sshd, sh, whoami};
 
 /// Returns the proxy command that runs this line in a shell.
 fn words(line: &str) -> Option<Vec<String>> {

@@ -2,7 +2,7 @@
 
 use schism_control::{Command, Error, HostKeys, Remote as _, Ssh};
 
-use crate::sshd::{PASSWORD, Sshd, USER, password, sh};
+use crate::ssh::sshd::{PASSWORD, Sshd, USER, password, sh};
 
 const ASKED: &str = "schismtest ALL=(ALL) ALL";
 const NOT_ASKED: &str = "schismtest ALL=(ALL) NOPASSWD: ALL";

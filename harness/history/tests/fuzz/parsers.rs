@@ -7,13 +7,15 @@ use schism_history::{
     Codec, Event, History, Index, Key, Moment, Nanos, Nodes, Outcome, Process, Reason, Register,
     RegisterCall, RegisterOp, RegisterReturn, Txn, dsl, edn,
     fault::{FaultEvent, FaultSpan},
-    foreign::{self, Assumptions, Format, Keys, Reader},
+    foreign::{
+        Assumptions, Format, Keys, Reader, {self},
+    },
     journal, ops,
 };
 use serde::Deserialize;
 use serde_json::value::RawValue;
 
-use crate::{mutate::Chance, seeds};
+use crate::fuzz::{mutate::Chance, seeds};
 
 /// The greatest length of an error message that users see, in bytes.
 pub(crate) const MESSAGE: usize = 1024;

@@ -1,7 +1,7 @@
 //! The embedded store's clients for the register workload. Every replication mode of the store supports this workload.
 
 use history::{Outcome, RegisterCall, RegisterReturn};
-use kit::{Key, Lacks, Registers, Speaks, Via};
+use kit::{AsClient, Key, Lacks, Registers, WorkloadClient};
 use workloads::register::RegisterSettings;
 
 use crate::{Client, ClientError};
@@ -24,11 +24,11 @@ impl Registers for Client {
 }
 
 /// A client for modes without compare-and-set. It reports `cas` as unsupported, so that the workload never calls it.
-pub(crate) struct WithoutSwaps(pub(crate) Via<Client>);
+pub(crate) struct WithoutSwaps(pub(crate) AsClient<Client>);
 
-impl Speaks<workloads::Registers> for WithoutSwaps {
+impl WorkloadClient<workloads::Registers> for WithoutSwaps {
     async fn prepare(&mut self, settings: &RegisterSettings) -> Result<Lacks, String> {
-        Speaks::<workloads::Registers>::prepare(&mut self.0, settings).await?;
+        WorkloadClient::<workloads::Registers>::prepare(&mut self.0, settings).await?;
         Ok(Lacks::these(["cas"]))
     }
 }

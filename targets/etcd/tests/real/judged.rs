@@ -9,7 +9,7 @@ use history::{
     TxnCall,
     ops::{ElectionCall, LockCall, LockOp, LogCall, LogStep, ProtectedCall, SetCall, SetOp},
 };
-use kit::{Client, Key, NO_CONNECTION, Speaks, TxnOp, TxnStep, Via};
+use kit::{AsClient, Client, Key, NO_CONNECTION, TxnOp, TxnStep, WorkloadClient};
 use schism_etcd::{EtcdClient, EtcdTarget, LEASE};
 use tokio::time::{Instant, sleep, timeout};
 use workloads::{
@@ -46,7 +46,7 @@ impl Turn {
 /// Makes calls for a while, and records their outcomes.
 async fn record<W: Workload>(members: &Members, call: impl Fn(Turn) -> CallOf<W>) -> History<W::Op>
 where
-    Via<EtcdClient>: Speaks<W>,
+    AsClient<EtcdClient>: WorkloadClient<W>,
 {
     let events: RefCell<Vec<Event<W::Op>>> = RefCell::default();
     let began = Instant::now();

@@ -13,7 +13,7 @@ use super::configuration::{self, ETCD};
 use crate::{
     PORT, Postgres, Replication,
     connection::Access,
-    health::{self, COUNT_STARVED, Ill},
+    health::{self, COUNT_STARVED, Unhealthy},
     product::SPACE,
     replicas::Copies,
     system,
@@ -91,7 +91,7 @@ impl Patroni {
     }
 
     /// Checks that all nodes follow one primary, and that the primary has enough synchronous standbys to acknowledge a commit.
-    fn healthy(&self) -> Result<(), Ill> {
+    fn healthy(&self) -> Result<(), Unhealthy> {
         let leader = health::whole(system::positions(&self.access, &self.nodes))?;
         let waited = self.replication.standbys(self.nodes.len());
         match system::synchronous(&self.access, &leader) {
@@ -147,7 +147,7 @@ impl System for Patroni {
     fn await_healthy(&self, cluster: &Cluster, within: Duration) -> Result<(), Error> {
         let healthy = || self.healthy();
         let runs = || kit::all_run(cluster, self, &self.nodes);
-        kit::await_well("Patroni", LOG, within, healthy, runs)
+        kit::await_all_healthy("Patroni", LOG, within, healthy, runs)
     }
 
     fn stop(&self, cluster: &Cluster) -> Result<(), Error> {

@@ -1,0 +1,5 @@
+//! The integration tests of this crate. They are one program, so that they are linked only once.
+
+mod cases;
+mod levels;
+mod services;

@@ -1,0 +1,4 @@
+//! The integration tests of this crate. They are one program, so that they are linked only once.
+
+mod daemon;
+mod ssh;

@@ -1,0 +1,7 @@
+//! The integration tests of this crate. They are one program, so that they are linked only once.
+
+mod foreign;
+mod foreign_corpora;
+mod fuzz;
+mod journal;
+mod round_trip;

@@ -1,0 +1,130 @@
+//! The crate for authors of targets. A target is the code with which schism tests one database system. The crate has one trait
+//! for each workload. A workload is a kind of test with its own calls. The methods of a trait are the usual operations of a
+//! database client, such as `read` and `write`.
+//!
+//! The author of a target must answer one question that the other crates cannot answer: *what does this error say about the
+//! call?* A call that was refused before it was sent certainly did not happen. A call whose answer was lost may have happened, or
+//! may still happen. [`Certainty`] distinguishes these two cases. Every target must implement the method `classify`, which
+//! returns the `Certainty` of an error.
+//!
+//! A target is made of three parts. Its [`Product`] is what the user names: the options, and the classes of errors. Given options
+//! and nodes, it returns a [`Service`], which has a client for each workload, the promises and the caveats. The service contains a
+//! [`control::System`], which installs, starts and stops the servers.
+//!
+//! A wrong [`Certainty::DidNotHappen`] makes a correct database look broken. An unnecessary
+//! [`Certainty::MayHaveHappened`] only makes the check slower. If in doubt, choose `MayHaveHappened`.
+//!
+//! ```
+//! use schism_kit::{Certainty, Key, Register, AsClient};
+//!
+//! /// A client of a database that has nothing in it and accepts nothing.
+//! struct Void;
+//!
+//! #[derive(Debug)]
+//! struct ReadOnly;
+//! impl std::fmt::Display for ReadOnly {
+//!     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+//!         f.write_str("the void accepts nothing")
+//!     }
+//! }
+//!
+//! impl Register for Void {
+//!     type Error = ReadOnly;
+//!     fn classify(_: &ReadOnly) -> (Certainty, &'static str) {
+//!         (Certainty::DidNotHappen, "read-only")
+//!     }
+//!     async fn read(&mut self, _: &Key) -> Result<Option<i64>, ReadOnly> {
+//!         Ok(None)
+//!     }
+//!     async fn write(&mut self, _: &Key, _: i64) -> Result<(), ReadOnly> {
+//!         Err(ReadOnly)
+//!     }
+//! }
+//!
+//! // The runner, which makes the calls of a run, uses the client through `AsClient`.
+//! let _client = AsClient(Void);
+//! ```
+
+mod asking;
+mod attached;
+mod bank;
+mod broadcast;
+mod counter;
+mod echo;
+mod election;
+mod error;
+mod error_table;
+mod job;
+mod lock;
+mod log;
+mod maven;
+mod nodes;
+mod product;
+mod queue;
+mod register;
+mod released;
+mod rows;
+mod server_each;
+mod servers;
+mod service;
+mod session;
+mod set;
+mod transactions;
+mod unique_ids;
+
+pub use asking::{ask_all, block_on, within};
+pub use attached::{Attached, ExternalServers};
+pub use bank::Bank;
+pub use broadcast::Broadcast;
+pub use checkers::{Caveat, caveat};
+pub use control::{Digest, Excuse, Excused, Node, Replicas};
+pub use counter::Counter;
+pub use echo::Echo;
+pub use election::Election;
+pub use error::{CallError, ConnectError};
+pub use error_table::{COMMON_CLASSES, ErrorClass, ErrorRow, ErrorTable, UNLISTED};
+pub use history::{CORRUPT_VALUE, Key, Seen, TxnCall, TxnOp, TxnReturn, TxnStep, ops::JobState};
+pub use job::Job;
+pub use lock::Lock;
+pub use log::Log;
+pub use maven::{Jars, JavaServer};
+pub use nodes::{QUIETLY, Unhealthy, all_run, await_all_healthy, await_healthy, clear, install};
+pub use product::Product;
+pub use queue::Queue;
+pub use register::{Register, Registers};
+#[doc(hidden)]
+pub use released::{Attachment, Opening, Speaks, Via};
+pub use rows::{Groups, Snapshot, TimestampedRows};
+pub use runner::{Client, NO_CONNECTION, Target};
+pub use server_each::most_named;
+pub use servers::{Login, Server, Servers, Tls};
+pub use service::{ClientFactory, Service};
+pub use session::{AsClient, Session, WorkloadClient};
+pub use set::Set;
+pub use transactions::Transactions;
+pub use unique_ids::UniqueIds;
+pub use workloads::Lacks;
+
+/// What an error says about the call that it ended: whether the call may have happened.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Certainty {
+    /// The call did not happen and never will.
+    DidNotHappen,
+    /// The call may have happened, or may still happen.
+    MayHaveHappened,
+}
+
+/// Returns the text of an error and its causes in one line.
+pub fn causes(error: &dyn std::error::Error) -> String {
+    let mut text = error.to_string();
+    let mut cause = error.source();
+    while let Some(e) = cause {
+        let more = e.to_string();
+        if !text.contains(&more) {
+            text.push_str(": ");
+            text.push_str(&more);
+        }
+        cause = e.source();
+    }
+    text
+}

@@ -1,0 +1,49 @@
+//! The interface of a database system that users can test by its name: `schism run etcd`.
+
+use control::Node;
+use serde::{Serialize, de::DeserializeOwned};
+
+use crate::{ErrorClass, Servers, Service};
+
+/// A system that `schism run NAME` starts on the nodes of a cluster.
+pub trait Product: Send + Sync + 'static {
+    /// The options of the system: a struct with `#[serde(default)]`. In a configuration, they are under `target:`, beside the
+    /// key `adapter`, which names the system. On the command line, they are set by `--set target.NAME=VALUE`.
+    type Options: Default + Serialize + DeserializeOwned;
+
+    /// The name of the system.
+    const NAME: &'static str;
+    /// A description of the system and its requirements, in one line.
+    const ABOUT: &'static str;
+
+    /// The name and description of each option, for the manual.
+    const OPTIONS: &'static [(&'static str, &'static str)];
+
+    /// Every class of errors that the system's clients record, for `schism explain`. Use the classes of the target's
+    /// [`ErrorTable`](crate::ErrorTable).
+    const ERROR_CLASSES: &'static [ErrorClass] = &[];
+
+    /// This system's own defaults for the settings of a run. Each entry is a configuration key with a value, such as
+    /// `("workload", "queue")` or `("run.time", "2m")`.
+    const DEFAULTS: &'static [(&'static str, &'static str)] = &[];
+
+    /// Returns a `Service` that can run the system on `nodes`, and that lists the workloads which the system serves. This function
+    /// does nothing on the nodes yet. An error describes what is wrong with the options. Schism also calls this function with an
+    /// empty `nodes`, to find out which workloads the system serves.
+    fn service(options: Self::Options, nodes: Vec<Node>) -> Result<Service, String>;
+
+    /// Whether schism can test servers of this system that other people run: `--at HOST:PORT`.
+    const ATTACHES: bool = false;
+
+    /// Returns a `Service` for testing servers that other people run. Starting this service does nothing to the servers. Stopping
+    /// it removes the data of the run, and does nothing else. An error describes what is wrong with the options.
+    fn attached(_options: Self::Options, _servers: Servers) -> Result<Service, String> {
+        Err(format!("{} does not support --at", Self::NAME))
+    }
+
+    /// Returns a suffix for the name of the run if these options change what the system promises. An example is `serializable`
+    /// in the name `etcd-serializable`.
+    fn variant(_options: &Self::Options) -> Option<String> {
+        None
+    }
+}

@@ -1,0 +1,235 @@
+//! A database system that schism can test, together with the clients for each supported workload.
+
+use std::{
+    any::{Any, TypeId},
+    collections::BTreeMap,
+    fmt,
+    sync::Arc,
+    time::Duration,
+};
+
+use control::{Node, System};
+use runner::{BoxFuture, Clients};
+use workloads::{Lacks, Workload};
+
+use crate::{Caveat, WorkloadClient};
+
+/// A system with its clients.
+///
+/// ```ignore
+/// Service::new(Postgres::on(nodes))
+///     .serves::<ListAppend, _, _>(connect)
+///     .promising::<ListAppend>("snapshot-isolation")
+///     .serves::<Banks, _, _>(connect)
+/// ```
+pub struct Service {
+    system: Arc<dyn System>,
+    entries: BTreeMap<TypeId, WorkloadEntry>,
+    caveats: Vec<Caveat>,
+    /// The texts of `caveats`.
+    caveat_texts: Vec<String>,
+    connects_within: Option<Duration>,
+}
+
+/// The clients for one workload, with the workload's type erased.
+struct WorkloadEntry {
+    workload: &'static str,
+    promise: Option<&'static str>,
+    /// A [`ClientFactory`] of the workload.
+    factory: Box<dyn Any + Send + Sync>,
+}
+
+type Prepare<W> = dyn Fn(Node, <W as Workload>::Settings) -> BoxFuture<'static, Result<Lacks, String>>
+    + Send
+    + Sync;
+
+type CatchUp<W> = dyn Fn(Node, <W as Workload>::Settings) -> BoxFuture<'static, ()> + Send + Sync;
+
+/// The longest wait, before the first call, for replicas to catch up. If a node still lacks data after that, the run starts
+/// anyway, and the checkers judge the results.
+const CATCHING_UP: Duration = Duration::from_secs(10);
+
+/// The clients for one workload, and the function that prepares the system for them.
+pub struct ClientFactory<W: Workload> {
+    /// The factory that opens the clients.
+    pub clients: Clients<W::Op>,
+    prepare: Arc<Prepare<W>>,
+    catch_up: Arc<CatchUp<W>>,
+}
+
+impl<W: Workload> Clone for ClientFactory<W> {
+    fn clone(&self) -> Self {
+        Self {
+            clients: self.clients.clone(),
+            prepare: Arc::clone(&self.prepare),
+            catch_up: Arc::clone(&self.catch_up),
+        }
+    }
+}
+
+impl<W: Workload> ClientFactory<W> {
+    /// Prepares the system for the workload through this node; see [`WorkloadClient::prepare`].
+    pub async fn prepare(&self, node: &Node, settings: &W::Settings) -> Result<Lacks, String> {
+        (self.prepare)(node.clone(), settings.clone()).await
+    }
+
+    /// Waits until the prepared data has reached these nodes, but at most for `CATCHING_UP`; see [`WorkloadClient::lags`]. Returns
+    /// immediately unless `WorkloadClient::AWAITS_REPLICAS` is true for the workload.
+    pub async fn await_replicas(&self, nodes: &[Node], settings: &W::Settings) {
+        let each = nodes
+            .iter()
+            .map(|node| (self.catch_up)(node.clone(), settings.clone()));
+        let _ = tokio::time::timeout(CATCHING_UP, futures::future::join_all(each)).await;
+    }
+}
+
+impl Service {
+    /// Returns a service that serves no workload yet.
+    pub fn new(system: impl System + 'static) -> Self {
+        Self::of(Arc::new(system))
+    }
+
+    /// Returns a service that serves no workload yet, for a system that is already in an `Arc`.
+    pub fn of(system: Arc<dyn System>) -> Self {
+        Self {
+            system,
+            entries: BTreeMap::new(),
+            caveats: Vec::new(),
+            caveat_texts: Vec::new(),
+            connects_within: None,
+        }
+    }
+
+    /// Adds support for a workload. `connect` opens a client for one node. An error from `connect` means that no operation was
+    /// sent.
+    #[must_use]
+    pub fn serves<W, C, F>(
+        mut self,
+        connect: impl Fn(Node) -> F + Clone + Send + Sync + 'static,
+    ) -> Self
+    where
+        W: Workload,
+        C: WorkloadClient<W>,
+        F: Future<Output = Result<C, String>> + Send + 'static,
+    {
+        let clients = Clients::new(connect.clone());
+        let open = connect.clone();
+        let catch_up: Arc<CatchUp<W>> = Arc::new(move |node, settings| {
+            if !C::AWAITS_REPLICAS {
+                return Box::pin(async {});
+            }
+            let client = open(node);
+            Box::pin(async move {
+                let Ok(mut client) = client.await else { return };
+                while client.lags(&settings).await {
+                    tokio::time::sleep(Duration::from_millis(50)).await;
+                }
+            })
+        });
+        let prepare: Arc<Prepare<W>> = Arc::new(move |node, settings| {
+            let client = connect(node);
+            Box::pin(async move { client.await?.prepare(&settings).await })
+        });
+        let entry = WorkloadEntry {
+            workload: W::NAME,
+            promise: None,
+            factory: Box::new(ClientFactory::<W> {
+                clients,
+                prepare,
+                catch_up,
+            }),
+        };
+        self.entries.insert(TypeId::of::<W>(), entry);
+        self
+    }
+
+    /// Sets the property that the system, as currently configured, promises for a workload. `promise` must be in the workload's
+    /// [`expects`](Workload::expects) list. The default is the first entry of that list.
+    ///
+    /// # Panics
+    /// If the service does not serve the workload, or if `promise` is not in that list.
+    #[must_use]
+    pub fn promising<W: Workload>(mut self, promise: &str) -> Self {
+        let known = W::expects().into_iter().find(|known| *known == promise);
+        let entry = self.entries.get_mut(&TypeId::of::<W>());
+        let entry = entry.expect("`serves` must be called before `promising`");
+        entry.promise = Some(known.expect("the promise must be in `W::expects()`"));
+        self
+    }
+
+    /// Adds documented behaviour that can explain findings. A report shows it only beside the findings that meet its conditions.
+    #[must_use]
+    pub fn explaining(mut self, caveat: Caveat) -> Self {
+        self.caveat_texts.push(caveat.text.clone());
+        self.caveats.push(caveat);
+        self
+    }
+
+    /// Adds a caveat without conditions. Prefer [`explaining`](Self::explaining), which says when the caveat applies.
+    #[must_use]
+    pub fn with_caveat(self, caveat: impl Into<String>) -> Self {
+        self.explaining(Caveat::new(caveat))
+    }
+
+    /// Gives clients this much time to connect. This is for clients that do more than open a connection before they are ready.
+    #[must_use]
+    pub fn connecting_within(mut self, time: Duration) -> Self {
+        self.connects_within = Some(time);
+        self
+    }
+
+    /// Replaces the system, for example with a wrapper that adds behaviour to it.
+    #[must_use]
+    pub fn on(mut self, system: Arc<dyn System>) -> Self {
+        self.system = system;
+        self
+    }
+
+    /// Returns the system.
+    pub fn system(&self) -> &Arc<dyn System> {
+        &self.system
+    }
+
+    /// Returns the names of the workloads that the system serves, in alphabetical order.
+    pub fn workloads(&self) -> Vec<&'static str> {
+        let mut names: Vec<&str> = self.entries.values().map(|entry| entry.workload).collect();
+        names.sort_unstable();
+        names
+    }
+
+    /// Returns the clients for a workload; `None` if the system does not serve it.
+    pub fn client_factory<W: Workload>(&self) -> Option<&ClientFactory<W>> {
+        self.entries.get(&TypeId::of::<W>())?.factory.downcast_ref()
+    }
+
+    /// Returns the promise for the workload with this name, if one was set.
+    pub fn promise(&self, workload: &str) -> Option<&'static str> {
+        let entry = self
+            .entries
+            .values()
+            .find(|entry| entry.workload == workload);
+        entry?.promise
+    }
+
+    /// Returns the information that the reader of a report must know before blaming the system for an error.
+    pub fn caveats(&self) -> &[String] {
+        &self.caveat_texts
+    }
+
+    /// Returns the caveats with their conditions.
+    pub fn explanations(&self) -> &[Caveat] {
+        &self.caveats
+    }
+
+    /// Returns the time limit for a client to connect, if `connecting_within` has set one.
+    pub fn connects_within(&self) -> Option<Duration> {
+        self.connects_within
+    }
+}
+
+impl fmt::Debug for Service {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let serves = self.workloads();
+        write!(f, "{} ({})", self.system.name(), serves.join(", "))
+    }
+}

@@ -1,0 +1,20 @@
+//! The integration tests of this crate. They are one program, so that they are linked only once.
+
+mod again;
+mod clock;
+mod disks;
+mod freeze;
+mod injector;
+mod ledger;
+mod netem;
+mod netns;
+mod overlaps;
+mod packet_plans;
+mod packets;
+mod plans;
+mod preflight;
+mod protocols;
+mod recorded;
+mod schedule;
+mod spec;
+mod support;

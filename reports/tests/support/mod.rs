@@ -1,0 +1,5 @@
+//! The reports that several tests render.
+
+pub(crate) mod fixture;
+pub(crate) mod hostile;
+pub(crate) mod transactions;

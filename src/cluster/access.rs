@@ -1,0 +1,333 @@
+//! Describes how to reach the nodes of a run, and connects to them. The description is saved as `cluster.json` in the run
+//! directory. After the run, `schism heal` reads `cluster.json` and the ledger. The ledger lists the faults to undo.
+//! `cluster.json` contains no secrets, but says where to find them.
+
+use std::{
+    collections::BTreeSet,
+    net::{ToSocketAddrs, UdpSocket},
+    path::{Path, PathBuf},
+    sync::Arc,
+};
+
+use control::{Auth, Cluster, Container, Endpoint, HostKeys, Local, Node, Password, Remote, Ssh};
+use serde::{Deserialize, Serialize};
+
+use crate::{
+    cluster::ssh_config::Host,
+    config::{ClusterConfig, LoginConfig, Secret, SshConfig, nodes::NodeSpec},
+    exit::Failure,
+};
+
+/// How to reach all nodes of a cluster.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+#[serde(tag = "kind", rename_all = "kebab-case")]
+pub(crate) enum Access {
+    /// Processes on this machine that end with the run: nodes of schism's built-in store, or copies of a user's program.
+    Embedded {
+        /// The names of the nodes.
+        nodes: Vec<Node>,
+        /// The directory of the nodes' files.
+        place: PathBuf,
+    },
+    /// Nodes that were already running. Schism sends them calls, but does not manage them.
+    Attached {
+        /// The nodes.
+        nodes: Vec<Node>,
+    },
+    /// A lab: a local cluster whose nodes are network namespaces.
+    Lab {
+        /// The name of the lab.
+        name: String,
+        /// True if the lab is removed at the end of the run.
+        owned: bool,
+    },
+    /// Containers that all run on one container engine, such as Docker.
+    Containers {
+        /// The containers.
+        nodes: Vec<Container>,
+        /// The addresses of the clients, as the containers see them.
+        clients: Vec<String>,
+        /// The host of the engine, if that is another machine.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        host: Option<EngineHost>,
+    },
+    /// Remote hosts.
+    Hosts {
+        /// The hosts, each with its own login, port and name.
+        nodes: Vec<NodeSpec>,
+        /// The SSH settings that all hosts share.
+        ssh: SshConfig,
+    },
+}
+
+/// Another machine, on which a container engine runs.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub(crate) struct EngineHost {
+    /// The host, with its login and port.
+    pub(crate) at: NodeSpec,
+    ssh: SshConfig,
+}
+
+impl EngineHost {
+    /// Returns the host that a configuration names, if it names one.
+    pub(crate) fn of(cluster: &ClusterConfig) -> Option<Self> {
+        Some(Self {
+            at: cluster.engine_host.clone()?,
+            ssh: cluster.ssh.clone(),
+        })
+    }
+
+    /// Returns an `Access` that lists this host once under each of the given node names. Each name gets its own connections to
+    /// the host, and the error messages of these connections begin with that name.
+    pub(crate) fn as_nodes<'a>(&self, names: impl IntoIterator<Item = &'a str>) -> Access {
+        let named = |name: &str| NodeSpec {
+            name: Some(name.to_owned()),
+            ..self.at.clone()
+        };
+        Access::Hosts {
+            nodes: names.into_iter().map(named).collect(),
+            ssh: self.ssh.clone(),
+        }
+    }
+}
+
+/// The nodes that could be reached, and the errors of the others.
+pub(crate) struct Reached {
+    /// The nodes that could be reached.
+    pub(crate) cluster: Cluster,
+    /// The errors of the other nodes.
+    pub(crate) failures: Vec<control::Error>,
+}
+
+impl Access {
+    /// Connects to all nodes at once. If the nodes are a lab, this process must already be in the lab's network.
+    pub(crate) fn connect(&self) -> Result<Cluster, Failure> {
+        let Reached {
+            cluster,
+            mut failures,
+        } = self.reach()?;
+        match failures.is_empty() {
+            true => Ok(cluster),
+            false => Err(failures.swap_remove(0).into()),
+        }
+    }
+
+    /// Connects to all nodes at once, and also reports those that cannot be reached.
+    pub(crate) fn reach(&self) -> Result<Reached, Failure> {
+        match self {
+            Self::Embedded { nodes, .. } | Self::Attached { nodes } => {
+                let local = |node: &Node| Arc::new(Local::new(node.clone())) as Arc<dyn Remote>;
+                let cluster = Cluster::new(nodes.iter().map(local).collect(), Vec::new());
+                Ok(Reached {
+                    cluster,
+                    failures: Vec::new(),
+                })
+            }
+            Self::Containers {
+                nodes,
+                clients,
+                host,
+            } => {
+                let names = nodes.iter().map(|one| one.node().name.as_str());
+                let host = host.as_ref().map(|host| host.as_nodes(names).connect());
+                let host = host.transpose()?;
+                let remote = |one: &Container| -> Arc<dyn Remote> {
+                    Arc::new(match &host {
+                        Some(host) => one.clone().on(Arc::clone(host.remote(&one.node().name))),
+                        None => one.clone(),
+                    })
+                };
+                Ok(Reached {
+                    cluster: Cluster::new(nodes.iter().map(remote).collect(), clients.clone()),
+                    failures: Vec::new(),
+                })
+            }
+            Self::Lab { name, .. } => {
+                let lab = lab::Lab::find(name)?;
+                let control = lab.control_address().to_string();
+                let endpoints = lab.ssh()?.into_iter().map(lab_endpoint).collect();
+                Ok(connect_all(endpoints, vec![control]))
+            }
+            Self::Hosts { nodes, ssh } => {
+                for spec in nodes {
+                    if let Some((lab, node)) = lab::Lab::whose(&spec.host) {
+                        return Err(Failure::usage(format!(
+                            "{}: this is {node} of lab {lab}; use --lab {lab}",
+                            spec.host
+                        )));
+                    }
+                }
+                let home = std::env::var_os("HOME").map(PathBuf::from);
+                let home = home.unwrap_or_default();
+                let mut endpoints = Vec::new();
+                let mut hosts = Vec::new();
+                for (place, spec) in nodes.iter().enumerate() {
+                    let known = Host::of(&spec.host, &home);
+                    let address = known.address.clone().unwrap_or_else(|| spec.host.clone());
+                    let port = spec.port.or(known.port).unwrap_or(22);
+                    hosts.push((address.clone(), port));
+                    let node = Node::new(name_of(place, spec), address);
+                    endpoints.push(endpoint(node, spec, ssh, known, &home)?.port(port));
+                }
+                let control = own_addresses(&hosts);
+                Ok(connect_all(endpoints, control))
+            }
+        }
+    }
+}
+
+fn lab_endpoint(to: lab::SshAccess) -> Endpoint {
+    let key = Auth::Key {
+        file: to.private_key,
+        passphrase: None,
+    };
+    Endpoint::new(to.node, to.user, HostKeys::Pinned(to.host_key))
+        .port(to.port)
+        .auth(vec![key])
+}
+
+/// Returns the way to log in to a node. The user's settings for schism take precedence over `~/.ssh/config`.
+fn endpoint(
+    node: Node,
+    spec: &NodeSpec,
+    ssh: &SshConfig,
+    host: Host,
+    home: &Path,
+) -> Result<Endpoint, Failure> {
+    let known = ssh
+        .known_hosts
+        .clone()
+        .or(host.known_hosts)
+        .map(files::home);
+    let known = known.unwrap_or_else(|| home.join(".ssh/known_hosts"));
+    let user = spec
+        .user
+        .clone()
+        .or_else(|| ssh.user.clone())
+        .or(host.user)
+        .or_else(|| std::env::var("USER").ok());
+    let user = user.ok_or_else(|| {
+        Failure::usage(format!(
+            "{spec}: no user to log in as; set one with --ssh-user NAME"
+        ))
+    })?;
+    let passphrase = secret(&ssh.passphrase)?;
+    let mut auth = Vec::new();
+    match ssh.key.clone().map(files::home) {
+        Some(file) if !file.is_file() => {
+            return Err(Failure::usage(format!(
+                "the private key {} does not exist",
+                file.display()
+            )));
+        }
+        Some(file) => auth.push(Auth::Key { file, passphrase }),
+        None => {
+            let usual =
+                ["id_ed25519", "id_ecdsa", "id_rsa"].map(|name| home.join(".ssh").join(name));
+            let keys = match host.keys.is_empty() {
+                true => usual.to_vec(),
+                false => host.keys.into_iter().map(files::home).collect(),
+            };
+            let there = keys.into_iter().filter(|file| file.is_file());
+            auth.extend(there.map(|file| Auth::Key {
+                file,
+                passphrase: passphrase.clone(),
+            }));
+            let agent = if host.only_keys { auth.len() } else { 0 };
+            auth.insert(agent, Auth::Agent);
+        }
+    }
+    auth.extend(secret(&ssh.password)?.map(Auth::Password));
+    let sudo = secret(&ssh.sudo_password)?;
+    Ok(Endpoint::new(node, user, HostKeys::Known(known))
+        .auth(auth)
+        .key_name(host.key_name)
+        .proxy(host.proxy)
+        .sudo_password(sudo))
+}
+
+/// Reads a secret, if there is one.
+pub(crate) fn secret(of: &Option<Secret>) -> Result<Option<Password>, Failure> {
+    let Some(of) = of else { return Ok(None) };
+    secret_text(of).map(|text| Some(Password::new(&text)))
+}
+
+/// Returns the texts of all secrets that can be read now, so that they can be hidden in output.
+pub(crate) fn secrets(ssh: &SshConfig, login: &LoginConfig) -> Vec<String> {
+    let all = [
+        &ssh.passphrase,
+        &ssh.password,
+        &ssh.sudo_password,
+        &login.password,
+    ];
+    let texts = all.into_iter().flatten().map(secret_text);
+    texts.filter_map(Result::ok).collect()
+}
+
+fn secret_text(of: &Secret) -> Result<String, Failure> {
+    let text = match of {
+        Secret::Env(name) => {
+            std::env::var(name).map_err(|_| format!("the variable {name} is not set"))
+        }
+        Secret::File(path) => {
+            files::read(&files::home(path.clone())).map_err(|e| format!("{}: {e}", path.display()))
+        }
+    };
+    match text {
+        Ok(text) => Ok(text.trim_end_matches(['\n', '\r']).to_owned()),
+        Err(why) => Err(Failure::usage(format!(
+            "cannot read the secret {of}: {why}"
+        ))),
+    }
+}
+
+/// Returns the local addresses from which this machine connects to these hosts. The packet filters of the hosts recognize clients
+/// by these addresses. To find the addresses, this function connects UDP sockets. Connecting sends no packet, but makes the kernel
+/// choose the local address.
+fn own_addresses(hosts: &[(String, u16)]) -> Vec<String> {
+    let ask = |(host, port): &(String, u16)| -> std::io::Result<String> {
+        let to = (host.as_str(), *port)
+            .to_socket_addrs()?
+            .next()
+            .ok_or(std::io::ErrorKind::NotFound)?;
+        let any = if to.is_ipv4() { "0.0.0.0:0" } else { "[::]:0" };
+        let socket = UdpSocket::bind(any)?;
+        socket.connect(to)?;
+        Ok(socket.local_addr()?.ip().to_string())
+    };
+    let addresses: BTreeSet<String> = hosts.iter().filter_map(|h| ask(h).ok()).collect();
+    addresses.into_iter().collect()
+}
+
+fn connect_all(endpoints: Vec<Endpoint>, control_addresses: Vec<String>) -> Reached {
+    let results: Vec<Result<Ssh, control::Error>> = std::thread::scope(|scope| {
+        let opening: Vec<_> = endpoints
+            .into_iter()
+            .map(|to| scope.spawn(move || Ssh::connect(to)))
+            .collect();
+        let wait = |h: std::thread::ScopedJoinHandle<'_, _>| {
+            h.join()
+                .unwrap_or_else(|panic| std::panic::resume_unwind(panic))
+        };
+        opening.into_iter().map(wait).collect()
+    });
+    let mut remotes: Vec<Arc<dyn Remote>> = Vec::new();
+    let mut failures = Vec::new();
+    for result in results {
+        match result {
+            Ok(ssh) => remotes.push(Arc::new(ssh)),
+            Err(e) => failures.push(e),
+        }
+    }
+    Reached {
+        cluster: Cluster::new(remotes, control_addresses),
+        failures,
+    }
+}
+
+/// Returns the name of the node at the position `place`, counted from 0: the given name, or else `n1`, `n2` and so on.
+pub(crate) fn name_of(place: usize, spec: &NodeSpec) -> String {
+    spec.name
+        .clone()
+        .unwrap_or_else(|| format!("n{}", place + 1))
+}

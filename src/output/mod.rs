@@ -1,0 +1,6 @@
+//! What the user sees in the terminal.
+
+pub(crate) mod complaints;
+pub(crate) mod style;
+pub(crate) mod terminal;
+pub(crate) mod ui;

@@ -1,0 +1,162 @@
+//! The two output streams: data goes to standard output, messages go to standard error.
+
+use std::{
+    ffi::OsString,
+    io::{
+        IsTerminal, Write, {self},
+    },
+};
+
+use reports::{Conclusion, text};
+use runner::store::Store;
+
+use crate::{args::Cli, exit::Failure, output::style::Decoration};
+
+/// The output streams of the program. The decorations of a stream say whether it uses colours and non-ASCII characters. This type
+/// also holds two paths from the command line: the folder of runs and the baseline file.
+#[derive(Debug, Clone)]
+pub(crate) struct Terminal {
+    runs: std::path::PathBuf,
+    /// True if nothing is printed.
+    mute: bool,
+    baseline: std::path::PathBuf,
+    /// The decorations of standard output.
+    pub(crate) out: Decoration,
+    /// The decorations of standard error.
+    pub(crate) err: Decoration,
+}
+
+impl Terminal {
+    /// Configures the output streams from the command-line flags and the environment.
+    pub(crate) fn new(cli: &Cli) -> Self {
+        Self {
+            runs: cli.runs.clone(),
+            mute: false,
+            baseline: cli.baseline.clone(),
+            out: Decoration::choose(cli, &io::stdout()),
+            err: Decoration::choose(cli, &io::stderr()),
+        }
+    }
+
+    /// Returns a copy that prints nothing, for use when a command performs many runs.
+    pub(crate) fn muted(&self) -> Self {
+        Self {
+            mute: true,
+            ..self.clone()
+        }
+    }
+
+    /// Returns the flags that give another schism process the same folder of runs, baseline file and decorations.
+    pub(crate) fn as_flags(&self) -> Vec<OsString> {
+        let color = if self.err.color { "always" } else { "never" };
+        let mut flags: Vec<OsString> = vec!["--runs".into(), self.runs.clone().into()];
+        flags.extend(["--baseline".into(), self.baseline.clone().into()]);
+        flags.extend(["--color".into(), color.into()]);
+        flags.extend(self.err.ascii.then(|| "--ascii".into()));
+        flags
+    }
+
+    /// Opens the folder of runs.
+    pub(crate) fn store(&self) -> Result<Store, Failure> {
+        Store::open(self.runs.clone()).map_err(|e| {
+            let failure = Failure::from(e);
+            let message = format!("{}; choose another folder with --runs DIR", failure.message);
+            Failure { message, ..failure }
+        })
+    }
+
+    /// Returns the folder of runs, whether or not it exists.
+    pub(crate) fn runs(&self) -> &std::path::Path {
+        &self.runs
+    }
+
+    /// Returns the file of accepted findings.
+    pub(crate) fn baseline(&self) -> &std::path::Path {
+        &self.baseline
+    }
+
+    /// Prints data to standard output. It is not an error if the reader closed the pipe.
+    pub(crate) fn print(&self, text: &str) {
+        let text = if self.out.ascii {
+            reports::escape::ascii(text)
+        } else {
+            text.to_owned()
+        };
+        if !self.mute {
+            let _ = io::stdout().lock().write_all(text.as_bytes());
+        }
+    }
+
+    /// Prints a message to standard error.
+    pub(crate) fn say(&self, text: &str) {
+        let text = if self.err.ascii {
+            reports::escape::ascii(text)
+        } else {
+            text.to_owned()
+        };
+        if !self.mute {
+            let _ = io::stderr().lock().write_all(text.as_bytes());
+        }
+    }
+
+    /// Returns the style of a report on standard output.
+    pub(crate) fn report_style(&self) -> text::Style {
+        style(self.out, io::stdout())
+    }
+
+    /// Returns the style of a report on standard error.
+    pub(crate) fn news_style(&self) -> text::Style {
+        style(self.err, io::stderr())
+    }
+
+    /// Returns true if standard error is a terminal that can be redrawn. Returns false if `CI` is set or `TERM` is `dumb`.
+    pub(crate) fn is_live(&self) -> bool {
+        io::stderr().is_terminal()
+            && std::env::var_os("CI").is_none()
+            && std::env::var_os("TERM").is_none_or(|t| t != "dumb")
+    }
+
+    /// Formats a verdict with its symbol, padded to a fixed width, for standard output.
+    pub(crate) fn verdict(&self, word: &str) -> String {
+        verdict(word, self.out.color)
+    }
+
+    /// Formats a verdict in the same way for standard error.
+    pub(crate) fn news_verdict(&self, word: &str) -> String {
+        verdict(word, self.err.color)
+    }
+}
+
+fn verdict(word: &str, colour: bool) -> String {
+    let (glyph, color) = match word {
+        "pass" => (Conclusion::Pass.glyph(), "32"),
+        "fail" => (Conclusion::Fail.glyph(), "31"),
+        "unknown" => (Conclusion::Unknown.glyph(), "33"),
+        "running" => ("▶", "36"),
+        "known" => (Conclusion::Fail.glyph(), "33"),
+        "not run" => ("·", "0"),
+        _ => ("!", "33"),
+    };
+    let text = format!("{glyph} {word:<11}");
+    if colour {
+        format!("\x1b[{color}m{text}\x1b[0m")
+    } else {
+        text
+    }
+}
+
+fn style(decoration: Decoration, stream: impl std::os::fd::AsFd) -> text::Style {
+    let columns = std::env::var("COLUMNS").ok().and_then(|c| c.parse().ok());
+    let columns = columns
+        .or_else(|| {
+            rustix::termios::tcgetwinsize(stream)
+                .ok()
+                .map(|w| usize::from(w.ws_col))
+        })
+        .filter(|c| *c > 0);
+    text::Style {
+        colour: decoration.color,
+        ascii: decoration.ascii,
+        columns: columns.unwrap_or(100).clamp(40, 120),
+    }
+}

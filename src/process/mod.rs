@@ -1,0 +1,6 @@
+//! This process: its signals, its executable, its panics, and the owner of its files.
+
+pub(crate) mod bug_report;
+pub(crate) mod current_exe;
+pub(crate) mod owner;
+pub(crate) mod signals;

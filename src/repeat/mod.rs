@@ -1,0 +1,5 @@
+//! Repeating a run: replay, the rate of a finding, and shrinking.
+
+pub(crate) mod delta_debugging;
+pub(crate) mod rate;
+pub(crate) mod replay;

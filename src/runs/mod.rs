@@ -1,0 +1,9 @@
+//! The files that a run records, and the lists of earlier runs.
+
+pub(crate) mod adapter_copy;
+pub(crate) mod logs;
+pub(crate) mod record;
+pub(crate) mod revisions;
+pub(crate) mod sinks;
+pub(crate) mod tested_adapters;
+pub(crate) mod track_record;

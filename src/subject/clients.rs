@@ -1,0 +1,380 @@
+//! Creates and runs the clients, which make the calls of a run. Also creates the generator of these calls, the journal that
+//! records them, and the live checks, which look for violations during the run. This module hides the type of the workload's
+//! operations from the rest of the program.
+//!
+//! The code below is compiled once per workload, and not again for every target, because [`Service`] hides the type of a
+//! target's clients.
+
+use std::{marker::PhantomData, path::Path, sync::Arc, time::Duration};
+
+use checkers::online::SoFar;
+use control::Node;
+use generator::{Boxed, GeneratorExt as _, Seed, Workers};
+use history::{Codec, Nanos, Nodes};
+use kit::{Lacks, Service};
+use runner::{
+    BoxFuture, Clients, Counters, CutOff, Driver, JournalSink, Limits, PhaseSummary, RunClock,
+    RunError, Sink, StopToken,
+    store::{HISTORY, RunDir},
+};
+use serde::{Deserialize, Serialize};
+use workloads::{Conditions, Load, Workload, everywhere::Everywhere, pace::Rate, reading::Assumed};
+
+use crate::{
+    args::Loudness,
+    exit::Failure,
+    output::ui::Ui,
+    runs::{
+        revisions::Revisions,
+        sinks::{Calls, Live, Notices},
+    },
+    subject::settings::Settings,
+};
+
+/// The time limit for preparing a system for a workload, including all tries.
+const PREPARING: Duration = Duration::from_secs(30);
+/// How long to wait between two tries.
+const AGAIN: Duration = Duration::from_millis(200);
+
+/// The shortest time for which a replica may lag at the end of a run, whatever the recovery time is.
+const LAG: Duration = Duration::from_secs(2);
+
+/// The rules by which a run makes its final reads. They are saved in the run's directory, because the checkers need them. The runs of
+/// older versions lack the file: they neither asked every node nor waited for replicas, and are not judged as if they had.
+#[derive(Debug, Clone, Copy, Serialize, Deserialize)]
+pub(crate) struct FinalReads {
+    /// The time for which the reads are repeated if the nodes disagree.
+    patience: Nanos,
+}
+
+impl FinalReads {
+    const FILE: &str = "final-reads.json";
+
+    /// Returns the rules of the run that recorded this history file, if there are any.
+    pub(crate) fn beside(history: &Path) -> Option<Self> {
+        serde_json::from_slice(&std::fs::read(history.with_file_name(Self::FILE)).ok()?).ok()
+    }
+
+    /// Returns the time for which the reads are repeated if the nodes disagree.
+    pub(crate) fn patience(self) -> Duration {
+        Duration::from_nanos(self.patience.0)
+    }
+}
+
+/// The clients of a run.
+pub(crate) trait AnyClients: Send {
+    /// Makes the calls of the workload until the time is up or `stop` is requested. `cap` is a time limit for this phase.
+    fn work<'a>(
+        &'a mut self,
+        stop: &'a StopToken,
+        cap: Duration,
+    ) -> BoxFuture<'a, Result<PhaseSummary, RunError>>;
+    /// Makes the last calls of a run, which read the final state of the system. `cap` is a time limit for reading each key
+    /// once. Asking the other nodes, and waiting for them to agree, may take longer.
+    fn look<'a>(
+        &'a mut self,
+        stop: &'a StopToken,
+        cap: Duration,
+    ) -> BoxFuture<'a, Result<PhaseSummary, RunError>>;
+    /// Returns the handle that tells clients which nodes are cut off.
+    fn cut_off(&self) -> CutOff;
+    /// Closes the journal. Afterwards, all recorded calls are on disk.
+    fn close(self: Box<Self>) -> BoxFuture<'static, Result<(), RunError>>;
+}
+
+/// Everything that is needed to create clients.
+pub(crate) struct Setup<'a> {
+    /// The system and how to reach it.
+    pub(crate) service: &'a Service,
+    /// The settings of the workload.
+    pub(crate) settings: &'a Settings,
+    /// The operations of the workload that the target does not support, such as `cas`.
+    pub(crate) lacks: Lacks,
+    /// The seed of all random choices.
+    pub(crate) seed: Seed,
+    /// The expected consistency level.
+    pub(crate) expect: &'a str,
+    /// The number of clients.
+    pub(crate) clients: usize,
+    /// The number of calls per second.
+    pub(crate) rate: Rate,
+    /// The duration of the workload.
+    pub(crate) time: Duration,
+    /// The longest time that the system may take to recover.
+    pub(crate) settle: Duration,
+    /// The nodes that the clients call.
+    pub(crate) nodes: Vec<Node>,
+    /// The time limits of calls.
+    pub(crate) limits: Limits,
+    /// The run's clock.
+    pub(crate) clock: RunClock,
+    /// The directory that records the run.
+    pub(crate) dir: &'a RunDir,
+    /// The counters of all calls.
+    pub(crate) counters: &'a Counters,
+    /// The output of the run.
+    pub(crate) ui: &'a Arc<Ui>,
+    /// With `--fail-fast`, the token that stops the clients at the first violation.
+    pub(crate) fail_fast: Option<StopToken>,
+}
+
+impl Setup<'_> {
+    /// Returns the number of workers. Every node needs one for the final reads. Workers beyond the number of clients make no other
+    /// calls.
+    fn workers(&self) -> usize {
+        self.clients.max(self.nodes.len())
+    }
+}
+
+/// A workload that can be run. The trait hides the types of its operations and settings.
+pub(crate) trait Driven: Send + Sync {
+    /// Returns true if the workload has calls to make. Some workloads have none, and can only check an existing history.
+    fn is_driven(&self) -> bool;
+    /// Returns true if a system serves the workload.
+    fn is_served_by(&self, service: &Service) -> bool;
+    /// Prepares a system for the workload. Returns the operations of the workload that the system does not support.
+    fn prepare(
+        &self,
+        service: &Service,
+        settings: &Settings,
+        nodes: &[Node],
+    ) -> Result<Lacks, Failure>;
+    /// Creates the clients.
+    fn open(&self, setup: Setup<'_>) -> Result<Box<dyn AnyClients>, Failure>;
+}
+
+/// Implements [`Driven`] for the workload `W`.
+pub(crate) struct Of<W>(PhantomData<fn() -> W>);
+
+impl<W> Of<W> {
+    /// The only value of this type.
+    pub(crate) const THIS: Self = Self(PhantomData);
+}
+
+impl<W: Workload> Driven for Of<W> {
+    fn is_driven(&self) -> bool {
+        let conditions = Conditions {
+            seed: Seed(0),
+            clients: 1,
+            lacks: Lacks::default(),
+            settle: Duration::ZERO,
+        };
+        W::load(&W::Settings::default(), &conditions).is_some()
+    }
+
+    fn is_served_by(&self, service: &Service) -> bool {
+        service.client_factory::<W>().is_some()
+    }
+
+    /// Prepares the system through any of its nodes. Even a healthy cluster may be busy for a while. So the nodes are tried in
+    /// turn, again and again, until one succeeds or the time is up.
+    fn prepare(
+        &self,
+        service: &Service,
+        settings: &Settings,
+        nodes: &[Node],
+    ) -> Result<Lacks, Failure> {
+        let factory = service
+            .client_factory::<W>()
+            .ok_or_else(|| unserved::<W>(service))?;
+        let settings: W::Settings = settings.of::<W>();
+        let runtime = tokio::runtime::Builder::new_current_thread()
+            .enable_all()
+            .build()
+            .map_err(|e| Failure::infrastructure(format!("cannot start threads: {e}")))?;
+        let mut why = String::new();
+        let trying = async {
+            for node in Iterator::cycle(nodes.iter()) {
+                match factory.prepare(node, &settings).await {
+                    Ok(lacks) => return lacks,
+                    Err(e) => why = format!("{node}: {e}"),
+                }
+                tokio::time::sleep(AGAIN).await;
+            }
+            unreachable!("a cluster has a node")
+        };
+        // If the workload needs background work, such as jobs, starting that work may take as long as recovering from a fault.
+        let within = match W::AT_WORK {
+            Some(_) => PREPARING.max(service.system().recovers_within()),
+            None => PREPARING,
+        };
+        let prepared = runtime.block_on(async { tokio::time::timeout(within, trying).await });
+        if prepared.is_ok() {
+            runtime.block_on(factory.await_replicas(nodes, &settings));
+        }
+        prepared.map_err(|_| {
+            let name = service.system().name();
+            Failure::infrastructure(format!(
+                "could not prepare {name} for the workload {} within {within:?}: {why}",
+                W::NAME
+            ))
+        })
+    }
+
+    fn open(&self, setup: Setup<'_>) -> Result<Box<dyn AnyClients>, Failure> {
+        let factory = setup.service.client_factory::<W>();
+        let factory = factory.ok_or_else(|| unserved::<W>(setup.service))?;
+        let conditions = Conditions {
+            seed: setup.seed,
+            clients: setup.workers(),
+            lacks: setup.lacks.clone(),
+            settle: setup.settle,
+        };
+        let load = W::load(&setup.settings.of::<W>(), &conditions);
+        let mut load = load.ok_or_else(|| {
+            Failure::usage(format!(
+                "the workload {} can only be checked, not run",
+                W::NAME
+            ))
+        })?;
+        // The workload's own live check is valid only for the default consistency level. Drop it for all other levels.
+        load.watch = load
+            .watch
+            .filter(|_| W::expects().first() == Some(&setup.expect));
+        // If the workload's own live check is missing or was dropped, use a slower one: repeatedly run the normal checkers on the
+        // history recorded so far.
+        if load.watch.is_none() && !W::ONLY_AT_THE_END.contains(&setup.expect) {
+            let expect = setup.expect.to_owned();
+            load.watch = Some(Box::new(SoFar::new(W::NAME, move |history| {
+                let assumed = Assumed {
+                    real_time: true,
+                    ..Assumed::default()
+                };
+                W::checkers(history, &assumed, &expect).unwrap_or_default()
+            })));
+        }
+        let patience = setup.settle.max(LAG);
+        let rules = FinalReads {
+            patience: Nanos(patience.as_nanos() as u64),
+        };
+        setup.dir.write_json(FinalReads::FILE, &rules)?;
+        let everywhere =
+            W::HOLDS.map(|holds| Everywhere::new(setup.nodes.len(), patience, W::is_read, holds));
+        driver(
+            factory.clients.clone(),
+            load,
+            everywhere,
+            W::waits_at_the_end(&conditions),
+            setup,
+        )
+    }
+}
+
+fn unserved<W: Workload>(service: &Service) -> Failure {
+    Failure::usage(format!(
+        "{} does not serve the workload {}; it serves {}",
+        service.system().name(),
+        W::NAME,
+        service.workloads().join(", ")
+    ))
+}
+
+/// Creates the driver. This function is compiled once per operation type.
+fn driver<O: Codec>(
+    clients: Clients<O>,
+    load: Load<O>,
+    everywhere: Option<Everywhere<O>>,
+    waits_at_the_end: Duration,
+    setup: Setup<'_>,
+) -> Result<Box<dyn AnyClients>, Failure> {
+    let workers = setup.workers();
+    let Setup {
+        seed,
+        rate,
+        time,
+        nodes,
+        limits,
+        clock,
+        dir,
+        counters,
+        ui,
+        fail_fast,
+        clients: count,
+        ..
+    } = setup;
+    let names = Nodes::new(nodes.iter().map(|n| n.name.as_str()));
+    let journal = JournalSink::<O>::create(&dir.path().join(HISTORY), names.clone())?;
+    let mut sinks: Vec<Box<dyn Sink<O>>> = vec![
+        Box::new(journal),
+        Box::new(counters.sink::<O>()),
+        Box::new(Notices::new(ui, &names)),
+        Box::new(Revisions::new(dir)),
+    ];
+    if let Some(watch) = load.watch {
+        sinks.push(Box::new(Live::new(watch, ui, fail_fast)));
+    }
+    if ui.loudness() == Loudness::Everything {
+        sinks.push(Box::new(Calls::<O>::new(ui, &names)));
+    }
+    let driver = Driver::new(Arc::new(clients), nodes, workers, limits, clock, sinks)?;
+    let calls = match &everywhere {
+        Some(everywhere) => everywhere.watching(load.calls),
+        None => load.calls,
+    };
+    let calls = match rate {
+        Rate::Unlimited => calls.time_limit(time).boxed(),
+        Rate::PerSecond(rate) => {
+            let paced = calls.rate(rate, seed.derive("rate"));
+            paced.time_limit(time).boxed()
+        }
+    };
+    Ok(Box::new(Typed {
+        driver,
+        calls: Some(match count < workers {
+            true => calls.on(Workers::all(count)).boxed(),
+            false => calls,
+        }),
+        last: Some(load.last),
+        everywhere,
+        waits_at_the_end,
+    }))
+}
+
+struct Typed<O: Codec> {
+    driver: Driver<O, Clients<O>>,
+    calls: Option<Boxed<O>>,
+    last: Option<Boxed<O>>,
+    everywhere: Option<Everywhere<O>>,
+    waits_at_the_end: Duration,
+}
+
+impl<O: Codec> AnyClients for Typed<O> {
+    fn work<'a>(
+        &'a mut self,
+        stop: &'a StopToken,
+        cap: Duration,
+    ) -> BoxFuture<'a, Result<PhaseSummary, RunError>> {
+        let calls = self.calls.take().unwrap_or_else(nothing);
+        Box::pin(self.driver.run(calls, stop, cap))
+    }
+
+    fn look<'a>(
+        &'a mut self,
+        stop: &'a StopToken,
+        cap: Duration,
+    ) -> BoxFuture<'a, Result<PhaseSummary, RunError>> {
+        let last = self.last.take().unwrap_or_else(nothing);
+        let cap = cap + self.waits_at_the_end;
+        let (last, cap) = match self.everywhere.take() {
+            Some(everywhere) => {
+                let longer = cap + everywhere.longest();
+                (everywhere.after(last.time_limit(cap).boxed()), longer)
+            }
+            None => (last, cap),
+        };
+        Box::pin(self.driver.run(last, stop, cap))
+    }
+
+    fn cut_off(&self) -> CutOff {
+        self.driver.cut_off()
+    }
+
+    fn close(self: Box<Self>) -> BoxFuture<'static, Result<(), RunError>> {
+        Box::pin(self.driver.close())
+    }
+}
+
+/// Returns a generator that makes no calls.
+fn nothing<O: Codec>() -> Boxed<O> {
+    Box::new(None::<Boxed<O>>)
+}

@@ -1,0 +1,69 @@
+//! Attaches a run to Artemis brokers that schism did not start. The queues that the run creates are removed when it ends.
+
+use std::sync::Arc;
+
+use kit::{Attachment, Node};
+
+use crate::{
+    connection::Access,
+    management::{BROKER, Management},
+};
+
+/// A handle to brokers that schism did not start.
+pub(crate) struct RunningServers {
+    pub(crate) access: Arc<Access>,
+    /// The common prefix of the run's queue names.
+    pub(crate) space: String,
+}
+
+/// Returns the names in the JSON array `listed` that start with `beginning`. Splitting at the quotes is enough, because the names
+/// of a run's queues contain no character that JSON escapes.
+fn names<'a>(listed: &'a str, beginning: &str) -> impl Iterator<Item = &'a str> {
+    listed
+        .split('"')
+        .filter(move |name| name.starts_with(beginning))
+}
+
+impl Attachment for RunningServers {
+    const NAME: &'static str = "artemis";
+
+    async fn version(&self, node: &Node) -> Result<String, String> {
+        let mut link = self.access.open_active(node).await?;
+        let mut management = Management::open(&mut link).await?;
+        let version = management.attribute(BROKER, "version").await?;
+        Ok(version.trim_matches('"').to_owned())
+    }
+
+    fn stays(error: &str) -> bool {
+        // These errors are permanent, so waiting cannot help. The two `AMQ` codes mean a wrong password and a missing permission.
+        let told = ["SASL", "encrypted", "AMQ229031", "AMQ229032"];
+        told.iter().any(|sign| error.contains(sign))
+    }
+
+    async fn remove(&self, node: &Node) -> Result<(), String> {
+        let mut link = self.access.open_active(node).await?;
+        let mut management = Management::open(&mut link).await?;
+        let listed = management.call(BROKER, "getQueueNames", "[]").await?;
+        for name in names(&listed, &format!("{}_", self.space)) {
+            let which = format!("[\"{name}\", true, true]");
+            management.call(BROKER, "destroyQueue", &which).await?;
+        }
+        Ok(())
+    }
+
+    fn made(&self) -> String {
+        format!("each queue that begins with {}_", self.space)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_queues_of_the_run_are_removed() {
+        let listed = r#"["schism_17_0","DLQ","schism_1_0","schism_1_12"]"#;
+        let own: Vec<&str> = names(listed, "schism_1_").collect();
+        assert_eq!(own, ["schism_1_0", "schism_1_12"]);
+    }
+}

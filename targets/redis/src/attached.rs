@@ -1,0 +1,92 @@
+//! Connects a run to existing Redis servers, which schism did not start. The names of all keys of a run have the same prefix, and
+//! these keys are removed at the end of the run.
+
+use std::sync::Arc;
+
+use control::{Cluster, Error};
+use kit::{Attachment, Digest, Excuse, Node, Replicas};
+use redis::pipe;
+
+use crate::{
+    connection::{Access, Guide, keys, words},
+    digest,
+    info::Info,
+    settings,
+};
+
+/// The largest number of keys that are removed in one request.
+const MANY: usize = 1000;
+
+/// The connection settings for servers that schism did not start.
+pub(crate) struct RunningServers {
+    pub(crate) access: Arc<Access>,
+    pub(crate) nodes: Vec<Node>,
+    /// The prefix of all keys of the run.
+    pub(crate) space: String,
+}
+
+/// The error message for a server that belongs to a Redis Cluster although `target.topology` is not `cluster`.
+const CLUSTERED: &str = "it belongs to a Redis Cluster";
+
+impl Attachment for RunningServers {
+    const NAME: &'static str = "redis";
+
+    async fn version(&self, node: &Node) -> Result<String, String> {
+        let mut connection = self.access.own(node).await?;
+        let said = Info::by(&mut connection, &["INFO", "server"]).await?;
+        if said.is_clustered() && self.access.guide() != Guide::Cluster {
+            return Err(format!("{CLUSTERED}: add --set target.topology=cluster"));
+        }
+        Ok(said.version())
+    }
+
+    fn stays(error: &str) -> bool {
+        let told = [
+            CLUSTERED,
+            "NOAUTH",
+            "NOPERM",
+            "WRONGPASS",
+            "encrypted",
+            "uthentication",
+        ];
+        told.iter().any(|sign| error.contains(sign))
+    }
+
+    async fn remove(&self, node: &Node) -> Result<(), String> {
+        for (address, port) in self.access.all(node).await? {
+            let mut connection = self.access.open(&address, port).await?;
+            let names = Vec::from_iter(keys(&mut connection, &self.space).await?);
+            for some in names.chunks(MANY) {
+                // In a Redis Cluster, all keys of a command must be in the same hash slot. So each key is removed by its own command.
+                let mut remove = pipe();
+                for name in some {
+                    remove.del(name).ignore();
+                }
+                remove.exec_async(&mut connection).await.map_err(words)?;
+            }
+        }
+        Ok(())
+    }
+
+    fn replicas(&self) -> Option<&dyn Replicas> {
+        (self.nodes.len() > 1).then_some(self)
+    }
+
+    fn excuses(&self) -> Vec<Excuse> {
+        settings::excuses()
+    }
+
+    fn leads(&self) -> Vec<String> {
+        settings::leads()
+    }
+
+    fn made(&self) -> String {
+        format!("the keys that begin with {}:", self.space)
+    }
+}
+
+impl Replicas for RunningServers {
+    fn digests(&self, _: &Cluster) -> Result<Vec<Digest>, Error> {
+        Ok(digest::all(&self.access, &self.nodes, &self.space))
+    }
+}

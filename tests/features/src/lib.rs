@@ -1,0 +1,1 @@
+//! An empty crate that selects features of dependencies; see its manifest.

@@ -1,0 +1,17 @@
+//! The integration tests of this crate. They are one program, so that they are linked only once.
+
+mod across;
+mod adapter;
+mod campaign;
+mod ci;
+mod cli;
+mod containers;
+mod corpus;
+mod embedded;
+mod faults;
+mod programs;
+mod released;
+mod reports;
+mod serve;
+mod support;
+mod targets;
