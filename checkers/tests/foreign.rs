@@ -10,9 +10,7 @@ use std::{fs, path::PathBuf};
 
 use history::{
     Codec, Txn,
-    foreign::{
-        Assumptions, Imported, Keys, Nil, Start, {self},
-    },
+    foreign::{self, Assumptions, Imported, Keys, Nil, Start},
 };
 use schism_checkers::{
     Budget, Checker, Finding, Isolation, Linearizable, Verdict,

@@ -13,8 +13,6 @@ use schism_nemesis::{
     Action, Ask, Expect, FaultSpec, Kill, Kind, Ledger, LedgerError, Order, Plan, Probe, Role,
 };
 
-use crate::support;
-
 fn plan(nodes: &[&str]) -> Plan {
     let actions = nodes.iter().map(|node| Action {
         node: (*node).to_owned(),

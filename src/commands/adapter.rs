@@ -5,12 +5,8 @@ use std::{path::Path, sync::Arc, time::Duration};
 
 use adapter::{
     AdapterFile, AdapterTarget, Address,
-    conformance::{
-        Checked, Mark, Trial, {self},
-    },
-    spoken::{
-        Spoken, {self},
-    },
+    conformance::{self, Checked, Mark, Trial},
+    spoken::{self, Spoken},
 };
 use control::Node;
 use history::{Key, Outcome};

@@ -6,9 +6,7 @@ use serde_json::json;
 use super::campaign_report;
 use crate::{
     args::{Loudness, RunArgs},
-    campaign::{
-        Case, Expr, Flags, Manner, Options, Planned, Shard, State, Suite, {self},
-    },
+    campaign::{self, Case, Expr, Flags, Manner, Options, Planned, Shard, State, Suite},
     config::{Config, Layers, Sources},
     exit::{Exit, Failure},
     output::terminal::Terminal,

@@ -3,9 +3,7 @@
 
 use reports::{
     Broken, Packed, Report, Told,
-    junit::{
-        Suite as Document, {self},
-    },
+    junit::{self, Suite as Document},
     summary,
 };
 use runner::store::{HISTORY, RunDir, Store};
@@ -18,9 +16,7 @@ use crate::{
     output::terminal::Terminal,
     results::{
         ci::{Ci, CiRun},
-        pages::{
-            PAGE, {self},
-        },
+        pages::{self, PAGE},
     },
 };
 

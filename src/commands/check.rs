@@ -16,15 +16,9 @@ use crate::{
     output::{terminal::Terminal, ui::Ui},
     results::{
         baseline,
-        rejudge::{
-            no_finding, {self},
-        },
+        rejudge::{self, no_finding},
     },
-    subject::{
-        Ask, Judged, Reading, Subject,
-        judge::Circumstances,
-        {self},
-    },
+    subject::{self, Ask, Judged, Reading, Subject, judge::Circumstances},
 };
 
 /// Checks the given runs and files.

@@ -12,9 +12,7 @@ use crate::{
     exit::{Exit, Failure},
     output::{terminal::Terminal, ui::Ui},
     process::current_exe::ourselves,
-    registry::{
-        Entry, Target, {self},
-    },
+    registry::{self, Entry, Target},
     results::broken_run,
     run::reach,
 };

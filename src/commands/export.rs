@@ -2,9 +2,7 @@
 
 use std::{
     fs,
-    io::{
-        BufWriter, Write, {self},
-    },
+    io::{self, BufWriter, Write},
     path::{Path, PathBuf},
 };
 
@@ -16,9 +14,7 @@ use crate::{
     exit::{Exit, Failure},
     output::terminal::Terminal,
     runs::record::Record,
-    subject::{
-        Notation, Reading, Subject, Typed, {self},
-    },
+    subject::{self, Notation, Reading, Subject, Typed},
 };
 
 /// Runs `schism export`: reads the history from a file or from a stored run, and writes it in the requested format.

@@ -5,9 +5,7 @@ use serde_json::{Value, json};
 
 use crate::{
     args::{ListArgs, RunArgs},
-    campaign::{
-        Case, Flags, {self},
-    },
+    campaign::{self, Case, Flags},
     config::{DEFAULT_FILE, Sources},
     exit::{Exit, Failure},
     output::terminal::Terminal,

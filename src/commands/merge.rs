@@ -9,9 +9,7 @@ use runner::store::{RunState, Store, safe_name};
 use super::campaign_report;
 use crate::{
     args::{MergeArgs, OnUnknown},
-    campaign::{
-        Suite, {self},
-    },
+    campaign::{self, Suite},
     exit::{Exit, Failure},
     output::terminal::Terminal,
     results::{baseline, ci::Ci, index},

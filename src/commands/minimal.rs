@@ -11,11 +11,7 @@ use crate::{
     exit::{Exit, Failure},
     output::terminal::Terminal,
     results::rejudge::no_finding,
-    subject::{
-        Ask, Judged, Notation,
-        judge::Circumstances,
-        {self},
-    },
+    subject::{self, Ask, Judged, Notation, judge::Circumstances},
 };
 
 /// Writes the calls of finding `number` to the file `to`, reads them back, and checks them as if they were a whole history.

@@ -5,9 +5,7 @@ use history::foreign::{Keys, Nil};
 use crate::{
     args::{KeysAre, NilMeans, ReadingArgs},
     exit::Failure,
-    subject::{
-        Reading, Subject, {self},
-    },
+    subject::{self, Reading, Subject},
 };
 
 impl ReadingArgs {

@@ -11,9 +11,7 @@ use crate::{
     output::{terminal::Terminal, ui::Ui},
     results::{
         broken_run,
-        pages::{
-            PAGE, {self},
-        },
+        pages::{self, PAGE},
         rejudge,
     },
     subject::Judged,

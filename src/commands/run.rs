@@ -6,16 +6,12 @@ use reports::Told;
 
 use super::campaign;
 use crate::{
-    args::{
-        Loudness, RunArgs, {self},
-    },
+    args::{self, Loudness, RunArgs},
     config::{Config, Layers, Sources},
     exit::{Exit, Failure},
     output::{terminal::Terminal, ui::last_words},
     results::{
-        ci::{
-            Ci, CiRun, {self},
-        },
+        ci::{self, Ci, CiRun},
         pages,
     },
     run::{Order, Strict, choose, execute},

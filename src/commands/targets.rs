@@ -10,9 +10,7 @@ use crate::{
     config::Config,
     exit::{Exit, Failure},
     output::{terminal::Terminal, ui::Ui},
-    registry::{
-        Entry, Target, {self},
-    },
+    registry::{self, Entry, Target},
     run::reach::reach,
     runs::track_record::{TrackRecord, Tried},
     subject,

@@ -19,9 +19,7 @@ use serde::Serialize;
 
 use crate::{
     args::RunArgs,
-    campaign::{
-        Case, Flags, {self},
-    },
+    campaign::{self, Case, Flags},
     config::{Mode, Sources},
     exit::{Exit, Failure},
     output::terminal::Terminal,

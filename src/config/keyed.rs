@@ -6,9 +6,7 @@ use std::{collections::BTreeMap, fmt};
 
 use serde::{
     Deserialize, Deserializer,
-    de::{
-        DeserializeSeed, Error as _, MapAccess, Visitor, {self},
-    },
+    de::{self, DeserializeSeed, Error as _, MapAccess, Visitor},
 };
 use serde_yaml::{Mapping, Value};
 

@@ -5,9 +5,7 @@ use runner::store::safe_name;
 use super::{Config, Layers, Origin};
 use crate::{
     exit::Failure,
-    registry::{
-        Entry, {self},
-    },
+    registry::{self, Entry},
 };
 
 impl Config {

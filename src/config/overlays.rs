@@ -8,9 +8,7 @@ use serde_yaml::{Mapping, Value};
 
 use super::{
     Layers, Origin,
-    cases::{
-        OWN, {self},
-    },
+    cases::{self, OWN},
     layers::relocate,
     sources::EntryOf,
 };

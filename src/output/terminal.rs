@@ -2,9 +2,7 @@
 
 use std::{
     ffi::OsString,
-    io::{
-        IsTerminal, Write, {self},
-    },
+    io::{self, IsTerminal, Write},
 };
 
 use reports::{Conclusion, text};

@@ -15,9 +15,7 @@ use runner::store::{META, RunDir};
 use serde_yaml::Value;
 
 use crate::{
-    args::{
-        Loudness, OnUnknown, Progress, RunArgs, {self},
-    },
+    args::{self, Loudness, OnUnknown, Progress, RunArgs},
     config::{Config, Layers, Origin},
     exit::{Exit, Failure},
     output::terminal::Terminal,

@@ -13,9 +13,7 @@ use std::{
 use reports::{
     Told, VerdictFile,
     across::Entry,
-    github::{
-        Kind, Mark, Place, {self},
-    },
+    github::{self, Kind, Mark, Place},
     summary,
 };
 use runner::store::Store;

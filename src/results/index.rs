@@ -8,8 +8,8 @@ use std::path::PathBuf;
 use reports::{
     RunMeta, VerdictFile,
     across::{
-        Accepted, Baseline, Board, Brief, Campaign, Campaigns, Ending, Entry, Index, MAX_CAMPAIGNS,
-        Row, RunFiles, index_page, track_record, {self},
+        self, Accepted, Baseline, Board, Brief, Campaign, Campaigns, Ending, Entry, Index,
+        MAX_CAMPAIGNS, Row, RunFiles, index_page, track_record,
     },
     escape::{VALUE, inert},
 };
@@ -17,13 +17,9 @@ use runner::store::{RunDir, RunEntry, Store, VERDICT};
 use serde_json::Value;
 
 use crate::{
-    campaign::{
-        Suite, {self},
-    },
+    campaign::{self, Suite},
     exit::Failure,
-    runs::record::{
-        Record, {self},
-    },
+    runs::record::{self, Record},
 };
 
 /// The file name of the overview page, which is in the same directory as the index.

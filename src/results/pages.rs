@@ -5,9 +5,7 @@ use std::path::Path;
 
 use reports::{
     Broken, Report, RunMeta, Told, VerdictFile, html,
-    junit::{
-        Suite, {self},
-    },
+    junit::{self, Suite},
     summary,
 };
 use runner::store::{META, REPORT, RunDir, Store, safe_name};
@@ -18,9 +16,7 @@ use crate::{
     output::ui::Ui,
     process::bug_report,
     results::index,
-    subject::{
-        Judged, Notation, {self},
-    },
+    subject::{self, Judged, Notation},
 };
 
 /// The file name of the report for people.

@@ -14,11 +14,7 @@ use crate::{
     output::{terminal::Terminal, ui::Ui},
     results::pages,
     runs::{logs, record::Record},
-    subject::{
-        Judged,
-        judge::Circumstances,
-        {self},
-    },
+    subject::{self, Judged, judge::Circumstances},
 };
 
 /// The result of a run that failed with an error before its first call to the target.

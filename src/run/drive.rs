@@ -28,9 +28,7 @@ use super::{
     heal::{heal, recover},
     judge::judge,
     nemesis::FaultTarget,
-    silence::{
-        FirstFault, {self},
-    },
+    silence::{self, FirstFault},
     watch::Watch,
 };
 use crate::{

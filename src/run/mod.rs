@@ -48,16 +48,12 @@ use crate::{
     exit::{Exit, Failure},
     output::{terminal::Terminal, ui::Ui},
     process::{bug_report, signals::Signals},
-    registry::{
-        Entry, Target, {self},
-    },
+    registry::{self, Entry, Target},
     results::{
         baseline, broken_run,
         ci::CiRun,
         index,
-        pages::{
-            PAGE, {self},
-        },
+        pages::{self, PAGE},
     },
     runs::{adapter_copy, record::ACCESS, tested_adapters},
 };

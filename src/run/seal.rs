@@ -14,9 +14,7 @@ use crate::{
     process::bug_report,
     results::{
         baseline, broken_run, index,
-        pages::{
-            PAGE, {self},
-        },
+        pages::{self, PAGE},
         rejudge,
     },
 };

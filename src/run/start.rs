@@ -7,9 +7,7 @@ use control::{Cluster, System};
 use nemesis::{Disks, Environments, Ledger, heal_ledger};
 use runner::store::META;
 
-use super::drive::{
-    Concluded, Ready, {self},
-};
+use super::drive::{self, Concluded, Ready};
 use crate::{
     args::Loudness,
     cluster::namespaces,

@@ -10,9 +10,7 @@ use nemesis::{Injector, OnSighting, Sighting};
 use runner::{RunClock, StopToken, blocking, store::RunDir};
 
 use crate::{
-    health::{
-        Digests, Ended, Entry, Excuses, FaultExcuses, HEALTH, Health, LastWords, {self},
-    },
+    health::{self, Digests, Ended, Entry, Excuses, FaultExcuses, HEALTH, Health, LastWords},
     output::ui::Ui,
     runs::record::Record,
 };

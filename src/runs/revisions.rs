@@ -3,9 +3,7 @@
 
 use std::{
     fs::File,
-    io::{
-        BufRead as _, BufReader, BufWriter, Write as _, {self},
-    },
+    io::{self, BufRead as _, BufReader, BufWriter, Write as _},
     path::{Path, PathBuf},
 };
 

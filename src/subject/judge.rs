@@ -13,9 +13,7 @@ use history::{Codec, History, Operation, fault::FaultSpan};
 use reports::{FindingView, MAX_MESSAGES, NodeLog, Passage, Report, RunMeta, Summary};
 
 use crate::{
-    health::{
-        Health, {self},
-    },
+    health::{self, Health},
     subject::clients::FinalReads,
 };
 

@@ -25,13 +25,9 @@ use self::{
 use crate::{
     exit::Failure,
     subject::{
-        clients::{
-            Driven, {self},
-        },
+        clients::Driven,
         judge::{About, Circumstances},
-        settings::{
-            ReadsSettings, {self},
-        },
+        settings::ReadsSettings,
     },
 };
 

@@ -1,9 +1,7 @@
 //! Hides the operation type of a history behind a trait, so that other code can check and write any history.
 
 use std::{
-    io::{
-        Write, {self},
-    },
+    io::{self, Write},
     path::Path,
 };
 
@@ -18,9 +16,7 @@ use reports::{
 };
 use workloads::{
     Checks, LINEARIZABLE, MakesJudge, Workload,
-    reading::{
-        Assumed, Import, Read, Reading, {self},
-    },
+    reading::{self, Assumed, Import, Read, Reading},
 };
 
 use super::Ask;
@@ -28,9 +24,7 @@ use crate::{
     exit::Failure,
     subject::{
         clients::FinalReads,
-        judge::{
-            About, Looks, {self},
-        },
+        judge::{self, About, Looks},
     },
 };
 

@@ -4,4 +4,3 @@
 
 mod others;
 mod ours;
-use crate::support;

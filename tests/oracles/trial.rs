@@ -1,9 +1,7 @@
 //! One trial: runs a system, breaks it if the trial says so, and checks the verdict.
 
 use std::{
-    fs::{
-        File, {self},
-    },
+    fs::{self, File},
     io::{BufRead, BufReader},
     path::Path,
     process::Child,

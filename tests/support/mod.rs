@@ -6,6 +6,8 @@ pub mod root;
 pub mod schemas;
 
 use std::{
+    fs::File,
+    io::Write as _,
     path::Path,
     process::{Command, Output, Stdio},
     time::{Duration, Instant},
@@ -90,17 +92,35 @@ impl Shell {
         ended(self.command(args).output().expect("the program starts"))
     }
 
-    /// Runs schism, and retries at most twice if the verdict is `unknown` (exit code 3). Any other result is returned at once.
-    /// Retries are needed because other tests can slow the machine down so much that a run's calls or faults take too long.
+    /// Runs schism, and retries at most twice if it reaches no verdict, because other tests can slow the machine down so much that a
+    /// run's calls or faults take too long. A verdict is returned at once, whether it is right or wrong. Each retry is logged.
     pub fn judged(&self, args: &[&str]) -> Ended {
         let mut last = self.schism(args);
         for _ in 0..2 {
-            if last.code != Some(3) {
+            let Some(code @ (3 | 4)) = last.code else {
                 break;
-            }
+            };
+            log(
+                "retries",
+                &format!("exit {code}: schism {}", args.join(" ")),
+            );
             last = self.schism(args);
         }
         last
+    }
+}
+
+/// Writes a line about the current test to standard error, where the test runner cannot hide it. Also appends the line to the file
+/// `list` in the folder `SCHISM_ARTEFACTS`, which `.ci/run` reads.
+fn log(list: &str, what: &str) {
+    let thread = std::thread::current();
+    let line = format!("{} {what}\n", thread.name().unwrap_or("?"));
+    write!(std::io::stderr(), "{list}: {line}").expect("stderr is writable");
+    if let Some(folder) = std::env::var_os("SCHISM_ARTEFACTS") {
+        let path = Path::new(&folder).join(list);
+        let file = File::options().create(true).append(true).open(path);
+        file.and_then(|mut file| file.write_all(line.as_bytes()))
+            .expect("the artefacts folder is writable");
     }
 }
 
@@ -114,8 +134,13 @@ pub fn ended(output: Output) -> Ended {
 }
 
 impl Ended {
+    /// Checks the exit code. A test that fails here because schism reached no verdict is listed as `inconclusive`. Those are the
+    /// only tests that `.ci/run` runs again.
     #[track_caller]
     pub fn code(self, code: i32) -> Self {
+        if let (0 | 1, Some(got @ (3 | 4))) = (code, self.code) {
+            log("inconclusive", &format!("exit {got} in place of {code}"));
+        }
         assert_eq!(
             self.code,
             Some(code),

@@ -9,8 +9,8 @@ use schism_history::{
     Datum, Event, History, Index, Key, Moment, Nanos, Nodes, Outcome, Process, Reason, Register,
     RegisterCall, RegisterOp, RegisterReturn, Txn, edn,
     foreign::{
-        Assumptions, BUFFER, Caller, ForeignError, Format, Keys, Kind, LONGEST, Nil, Notes, Reader,
-        {self},
+        self, Assumptions, BUFFER, Caller, ForeignError, Format, Keys, Kind, LONGEST, Nil, Notes,
+        Reader,
     },
 };
 

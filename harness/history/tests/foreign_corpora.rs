@@ -12,9 +12,7 @@ use std::{
 };
 
 use proptest::prelude::*;
-use schism_history::foreign::{
-    Caller, Foreign, ForeignError, Format, {self},
-};
+use schism_history::foreign::{self, Caller, Foreign, ForeignError, Format};
 
 /// Returns the path, the format and the contents of each history.
 fn corpora() -> Vec<(String, String, Vec<u8>)> {

@@ -6,9 +6,7 @@ use schism_history::{
     Codec, Event, History, Index, Key, Moment, Nanos, NodeId, Nodes, Outcome, Process, Reason,
     Register, RegisterCall, RegisterOp, RegisterReturn, Seen, Txn, TxnCall, TxnOp, TxnReturn,
     TxnStep, edn,
-    foreign::{
-        Format, Imported, Keys, Notes, Reader, {self},
-    },
+    foreign::{self, Format, Imported, Keys, Notes, Reader},
     journal,
     ops::{
         Bank, BankCall, BankReturn, Consensus, ConsensusCall, ConsensusOp, ConsensusReturn,

@@ -9,9 +9,7 @@ use history::{
 };
 use schism_reports::{
     Conclusion, Report, RunMeta, VerdictFile, html, summary,
-    text::{
-        Style, {self},
-    },
+    text::{self, Style},
 };
 
 use super::{elements, page_elements, renderings};

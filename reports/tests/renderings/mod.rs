@@ -16,13 +16,9 @@ use std::collections::BTreeMap;
 use quick_xml::{Reader, events::Event};
 use schism_reports::{
     Report, Told, VerdictFile, html,
-    junit::{
-        OnUnknown, {self},
-    },
+    junit::{self, OnUnknown},
     summary,
-    text::{
-        Style, {self},
-    },
+    text::{self, Style},
 };
 
 /// Returns every rendering of a report, with its name.

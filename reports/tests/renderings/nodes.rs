@@ -3,9 +3,7 @@
 
 use schism_reports::{
     LogKind, LogRow, NodeLog, RunMeta,
-    broken::{
-        Aftermath, {self},
-    },
+    broken::{self, Aftermath},
     html,
 };
 

@@ -11,20 +11,14 @@ use checkers::{Check, Finding, Verdict};
 use schism_reports::{
     Broken, Report, RunMeta, Told,
     across::Ending,
-    github::{
-        Kind, Mark, Place, {self},
-    },
-    junit::{
-        OnUnknown, Rerun, Suite, {self},
-    },
+    github::{self, Kind, Mark, Place},
+    junit::{self, OnUnknown, Rerun, Suite},
     summary,
 };
 
 use super::{
     elements, fixture,
-    hostile::{
-        attacks, {self},
-    },
+    hostile::{self, attacks},
 };
 
 const SCHEMAS: [&str; 2] = ["ant.xsd", "jenkins.xsd"];

@@ -4,13 +4,9 @@ use checkers::Verdict;
 use history::{Key, Nanos, Outcome, Reason, RegisterOp};
 use schism_reports::{
     Conclusion, OpView, Report, RunMeta, VerdictFile, html,
-    junit::{
-        OnUnknown, {self},
-    },
+    junit::{self, OnUnknown},
     summary,
-    text::{
-        Style, {self},
-    },
+    text::{self, Style},
 };
 
 use super::{elements, fixture, page_elements, renderings};

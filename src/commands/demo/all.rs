@@ -9,9 +9,7 @@ use checkers::{
 };
 use reports::{
     Conclusion,
-    promises::{
-        Promise, Promises, {self},
-    },
+    promises::{self, Promise, Promises},
     text,
 };
 

@@ -9,9 +9,7 @@ use runner::store::HISTORY;
 use workloads::{LINEARIZABLE, Registers, Workload as _, reading};
 
 use crate::{
-    args::{
-        DemoArgs, Loudness, OnUnknown, Progress, RunArgs, {self},
-    },
+    args::{self, DemoArgs, Loudness, OnUnknown, Progress, RunArgs},
     config::Config,
     exit::{Exit, Failure},
     output::terminal::Terminal,

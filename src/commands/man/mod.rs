@@ -7,9 +7,7 @@ mod documents;
 mod file;
 
 use std::{
-    io::{
-        IsTerminal as _, Write as _, {self},
-    },
+    io::{self, IsTerminal as _, Write as _},
     process::{Command, Stdio},
 };
 

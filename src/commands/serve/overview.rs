@@ -10,9 +10,7 @@ use std::{
 };
 
 use reports::{
-    across::{
-        Accepted, Baseline, Entry, Index, Row, {self},
-    },
+    across::{self, Accepted, Baseline, Entry, Index, Row},
     escape::{VALUE, inert},
 };
 use runner::store::{RunEntry, RunState, Store, VERDICT};

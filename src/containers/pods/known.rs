@@ -10,9 +10,7 @@ use std::{
 
 use super::{
     kubectl::Kubectl,
-    listing::{
-        Pod, {self},
-    },
+    listing::{self, Pod},
 };
 
 /// How long the list of pods is cached while every pod answers at its address.

@@ -10,7 +10,7 @@ use control::{
 };
 use kit::{JavaServer, Login, Server};
 
-use crate::{Options, configuration, connection::Access, jars::JARS, others, queues::Queues};
+use crate::{Options, attached, configuration, connection::Access, jars::JARS, queues::Queues};
 
 /// The port on which the server listens for clients.
 pub const PORT: u16 = 9324;

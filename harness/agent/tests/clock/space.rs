@@ -2,9 +2,7 @@
 //! when the system exits or the test ends.
 
 use std::{
-    fs::{
-        File, {self},
-    },
+    fs::{self, File},
     io::{Read, Write},
     net::TcpStream,
     os::fd::AsFd,

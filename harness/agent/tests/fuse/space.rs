@@ -10,7 +10,7 @@ use std::{
 
 use serde_json::Value;
 
-use crate::fuse::PROGRAM;
+use super::PROGRAM;
 
 /// The script that the first process in the namespaces runs. The test enters the namespaces through this process.
 const INIT: &str = "mount --make-rprivate / && mount -t tmpfs tmpfs /run && ip link set lo up && : >/run/up && exec sleep 600";

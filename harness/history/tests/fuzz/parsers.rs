@@ -7,9 +7,7 @@ use schism_history::{
     Codec, Event, History, Index, Key, Moment, Nanos, Nodes, Outcome, Process, Reason, Register,
     RegisterCall, RegisterOp, RegisterReturn, Txn, dsl, edn,
     fault::{FaultEvent, FaultSpan},
-    foreign::{
-        Assumptions, Format, Keys, Reader, {self},
-    },
+    foreign::{self, Assumptions, Format, Keys, Reader},
     journal, ops,
 };
 use serde::Deserialize;
