@@ -32,6 +32,7 @@ pub(crate) struct Made {
     usual: fn() -> Mapping,
     about: &'static [(&'static str, &'static str)],
     defaults: &'static [(&'static str, &'static str)],
+    error_classes: &'static [kit::ErrorClass],
 }
 
 /// A target, and its description for users.
@@ -58,6 +59,7 @@ impl Entry {
             usual: usual::<P>,
             about: P::OPTIONS,
             defaults: P::DEFAULTS,
+            error_classes: P::ERROR_CLASSES,
         };
         // The option names are leaked to make them `'static`, like the option names that are literals in this file.
         let options = (made.usual)().into_iter().filter_map(|(name, _)| {
@@ -125,6 +127,15 @@ impl Entry {
     pub(crate) fn defaults(&self) -> &'static [(&'static str, &'static str)] {
         match self.target {
             Target::Product(made) | Target::Program(made) => made.defaults,
+            Target::Embedded | Target::Adapter => &[],
+        }
+    }
+
+    /// Returns the classes of errors that the target's clients record, apart from those that all targets share.
+    #[allow(dead_code)]
+    pub(crate) fn error_classes(&self) -> &'static [kit::ErrorClass] {
+        match self.target {
+            Target::Product(made) | Target::Program(made) => made.error_classes,
             Target::Embedded | Target::Adapter => &[],
         }
     }
