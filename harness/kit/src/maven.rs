@@ -24,6 +24,11 @@ done
 const TIDY: &str = r#"export JAVA_TOOL_OPTIONS="-XX:-UsePerfData -Djava.io.tmpdir=$PWD $JAVA_TOOL_OPTIONS"
 "#;
 
+/// Defines the shell function `exec_java ARG…`, which replaces the shell with a JVM. The options favour a quick start and little
+/// memory over peak speed, because a run is too short to benefit from peak speed. A JVM that runs out of memory ends.
+const EXEC_JAVA: &str = r#"exec_java() { exec java -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:+ExitOnOutOfMemoryError "$@"; }
+"#;
+
 /// A script that prints the version of the system `$2`. It takes the version from a jar called `NAME-VERSION.jar` under the
 /// directory `$1`, where NAME is one of the remaining arguments. It fails if there is no such jar.
 const VERSION: &str = r#"
@@ -83,9 +88,10 @@ pub struct JavaServer {
 
 impl JavaServer {
     /// Creates a command from a shell script. In the script, `$jars` is Java's class path with all jars of the server, and `$1` is
-    /// the directory that contains the jars. `args` are passed as `$2`, `$3` and so on.
+    /// the directory that contains the jars. `args` are passed as `$2`, `$3` and so on. The function `exec_java` is
+    /// `exec java` with the options that suit a server under test.
     pub fn script(&self, script: &str, args: &[&str]) -> Command {
-        self.command(&format!("{CLASS_PATH}{TIDY}{script}"), args)
+        self.command(&format!("{CLASS_PATH}{TIDY}{EXEC_JAVA}{script}"), args)
     }
 
     fn command(&self, script: &str, args: &[&str]) -> Command {

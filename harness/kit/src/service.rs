@@ -18,9 +18,9 @@ use crate::{Caveat, WorkloadClient};
 ///
 /// ```ignore
 /// Service::new(Postgres::on(nodes))
-///     .serves::<ListAppend, _, _>(connect)
+///     .serves_with::<ListAppend>(&connector)
 ///     .promising::<ListAppend>("snapshot-isolation")
-///     .serves::<Banks, _, _>(connect)
+///     .serves_with::<Banks>(&connector)
 /// ```
 pub struct Service {
     system: Arc<dyn System>,
@@ -29,6 +29,20 @@ pub struct Service {
     /// The texts of `caveats`.
     caveat_texts: Vec<String>,
     connects_within: Option<Duration>,
+}
+
+/// Opens the clients of a system that serves several workloads with one type of client. See [`Service::serves_with`].
+pub trait Connector: Clone + Send + Sync + 'static {
+    /// The client: usually [`AsClient`](crate::AsClient) around a type that implements the client trait of each workload.
+    type Client;
+
+    /// Opens a client for one node. `workload` is the name of the workload, with which a client keeps the data of different
+    /// workloads apart. An error means that no operation was sent.
+    fn connect(
+        self,
+        workload: &'static str,
+        node: Node,
+    ) -> impl Future<Output = Result<Self::Client, String>> + Send;
 }
 
 /// The clients for one workload, with the workload's type erased.
@@ -98,6 +112,16 @@ impl Service {
             caveat_texts: Vec::new(),
             connects_within: None,
         }
+    }
+
+    /// Adds support for a workload whose clients `connector` opens.
+    #[must_use]
+    pub fn serves_with<W: Workload>(
+        self,
+        connector: &impl Connector<Client: WorkloadClient<W>>,
+    ) -> Self {
+        let connector = connector.clone();
+        self.serves::<W, _, _>(move |node| connector.clone().connect(W::NAME, node))
     }
 
     /// Adds support for a workload. `connect` opens a client for one node. An error from `connect` means that no operation was
