@@ -53,18 +53,6 @@ impl Unhealthy {
     pub fn at(node: &Node) -> impl Fn(String) -> Self {
         |why| (node.clone(), why).into()
     }
-
-    /// Returns a function that takes a reason of the form `NODE: WHY`, and blames that node. For other reasons, it blames the first
-    /// node.
-    pub fn among(nodes: &[Node]) -> impl Fn(String) -> Self {
-        |reason| {
-            let named = reason.split_once(": ").and_then(|(name, why)| {
-                Some((nodes.iter().find(|node| node.name == name)?, why.to_owned()))
-            });
-            let (node, why) = named.unwrap_or_else(|| (&nodes[0], reason.clone()));
-            Self::at(node)(why)
-        }
-    }
 }
 
 impl From<(Node, String)> for Unhealthy {
@@ -166,15 +154,13 @@ mod tests {
 
     #[test]
     fn a_wait_in_vain_blames_the_node_that_is_ill() {
-        let nodes = [Node::new("n1", "10.77.0.1"), Node::new("n3", "10.77.0.3")];
-        let blamed = |reason: &str| {
-            let well = || Err(Unhealthy::among(&nodes)(reason.to_owned()));
-            match await_all_healthy("db", "log", Duration::ZERO, well, || Ok(())) {
-                Err(Error::Io { node, reason, .. }) => format!("{node}/{reason}"),
-                other => panic!("{other:?}"),
+        let node = Node::new("n3", "10.77.0.3");
+        let ill = || Err(Unhealthy::at(&node)("n1: no answer".to_owned()));
+        match await_all_healthy("db", "log", Duration::ZERO, ill, || Ok(())) {
+            Err(Error::Io { node, reason, .. }) => {
+                assert_eq!([node, reason], ["n3", "n1: no answer"])
             }
-        };
-        assert_eq!(blamed("n3: no answer"), "n3/no answer");
-        assert_eq!(blamed("error: no leader"), "n1/error: no leader");
+            other => panic!("{other:?}"),
+        }
     }
 }

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use kit::{Attachment, Node};
+use kit::{ConnectError, ExternalServers, Node};
 
 use crate::{
     connection::Access,
@@ -24,20 +24,14 @@ fn names<'a>(listed: &'a str, beginning: &str) -> impl Iterator<Item = &'a str> 
         .filter(move |name| name.starts_with(beginning))
 }
 
-impl Attachment for RunningServers {
+impl ExternalServers for RunningServers {
     const NAME: &'static str = "artemis";
 
-    async fn version(&self, node: &Node) -> Result<String, String> {
+    async fn version(&self, node: &Node) -> Result<String, ConnectError> {
         let mut link = self.access.open_active(node).await?;
         let mut management = Management::open(&mut link).await?;
         let version = management.attribute(BROKER, "version").await?;
         Ok(version.trim_matches('"').to_owned())
-    }
-
-    fn stays(error: &str) -> bool {
-        // These errors are permanent, so waiting cannot help. The two `AMQ` codes mean a wrong password and a missing permission.
-        let told = ["SASL", "encrypted", "AMQ229031", "AMQ229032"];
-        told.iter().any(|sign| error.contains(sign))
     }
 
     async fn remove(&self, node: &Node) -> Result<(), String> {
@@ -51,7 +45,7 @@ impl Attachment for RunningServers {
         Ok(())
     }
 
-    fn made(&self) -> String {
+    fn leftovers(&self) -> String {
         format!("each queue that begins with {}_", self.space)
     }
 }

@@ -128,10 +128,7 @@ fn name(at: usize) -> String {
 
 /// Returns the `tcp://` URL of a port on a node. Puts an IPv6 address in brackets.
 fn address(node: &Node, port: u16) -> String {
-    match node.address.contains(':') {
-        true => format!("tcp://[{}]:{port}", node.address),
-        false => format!("tcp://{}:{port}", node.address),
-    }
+    format!("tcp://{}", kit::host_port(&node.address, port))
 }
 
 #[cfg(test)]

@@ -3,11 +3,16 @@
 use std::time::Duration;
 
 use fe2o3_amqp::{
-    Connection, Session, connection::ConnectionHandle, sasl_profile::SaslProfile,
+    Connection, Session,
+    connection::{ConnectionHandle, OpenError},
+    sasl_profile::SaslProfile,
     session::SessionHandle,
+    types::sasl::SaslCode,
 };
-use kit::{Login, Node, Server, Tls};
+use kit::{ConnectError, Login, Node, Server, Tls};
 use tokio::net::TcpStream;
+
+use crate::errors::BrokerError;
 
 /// The time within which a broker must accept a connection. If the broker is paused, its kernel still accepts the TCP connection,
 /// but the handshake gets no answer.
@@ -33,15 +38,18 @@ pub(crate) struct Link {
 impl Access {
     /// Opens a connection to an active broker, like a client that is configured with both brokers of a pair. Tries the broker of
     /// `node` first. A passive broker refuses connections.
-    pub(crate) async fn open_active(&self, node: &Node) -> Result<Link, String> {
-        let mut refused = Vec::new();
+    pub(crate) async fn open_active(&self, node: &Node) -> Result<Link, ConnectError> {
+        let (mut refused, mut permanent) = (Vec::new(), false);
         for server in self.in_order(node) {
             match self.open(server).await {
                 Ok(link) => return Ok(link),
-                Err(why) => refused.push(format!("{}: {why}", server.node.name)),
+                Err(why) => {
+                    permanent |= why.permanent;
+                    refused.push(format!("{}: {why}", server.node.name));
+                }
             }
         }
-        Err(refused.join("; "))
+        Err(ConnectError::new(permanent, refused.join("; ")))
     }
 
     /// Returns the brokers in the order in which a client tries them.
@@ -53,17 +61,16 @@ impl Access {
     }
 
     /// Opens a connection to this broker.
-    pub(crate) async fn open(&self, server: &Server) -> Result<Link, String> {
+    pub(crate) async fn open(&self, server: &Server) -> Result<Link, ConnectError> {
         if self.login.tls != Tls::Off {
-            return Err(
-                "schism supports only unencrypted connections to Artemis: set target.tls=off"
-                    .to_owned(),
-            );
+            return Err(ConnectError::permanent(
+                "schism supports only unencrypted connections to Artemis: set target.tls=off",
+            ));
         }
-        kit::within(CONNECT, self.connect(server)).await
+        kit::within(CONNECT, async { Ok(self.connect(server).await) }).await?
     }
 
-    async fn connect(&self, server: &Server) -> Result<Link, String> {
+    async fn connect(&self, server: &Server) -> Result<Link, ConnectError> {
         let host = server.node.address.as_str();
         let stream = TcpStream::connect((host, server.port)).await;
         let stream = stream.map_err(|e| e.to_string())?;
@@ -81,12 +88,21 @@ impl Access {
             .sasl_profile(profile)
             .idle_time_out(SILENCE)
             .open_with_stream(stream);
-        let mut connection = opening.await.map_err(|e| kit::causes(&e))?;
+        let mut connection = opening.await.map_err(of_handshake)?;
         let session = Session::begin(&mut connection).await;
         Ok(Link {
-            session: session.map_err(|e| kit::causes(&e))?,
+            session: session.map_err(BrokerError::of)?,
             _connection: connection,
         })
+    }
+}
+
+fn of_handshake(error: OpenError) -> ConnectError {
+    match &error {
+        OpenError::SaslError { code, .. } => {
+            ConnectError::new(!matches!(code, SaslCode::SysTemp), kit::causes(&error))
+        }
+        _ => BrokerError::of(error).into(),
     }
 }
 
@@ -114,5 +130,18 @@ mod tests {
             let tried: Vec<String> = access.in_order(&of).map(order).collect();
             assert_eq!(tried, expected, "{from}");
         }
+    }
+
+    #[test]
+    fn a_refused_login_is_permanent_unless_the_broker_calls_it_temporary() {
+        let permanent = |code| {
+            of_handshake(OpenError::SaslError {
+                code,
+                additional_data: None,
+            })
+            .permanent
+        };
+        assert!(permanent(SaslCode::Auth) && !permanent(SaslCode::SysTemp));
+        assert!(!of_handshake(OpenError::RemoteClosed).permanent);
     }
 }

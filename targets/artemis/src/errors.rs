@@ -7,7 +7,7 @@ use fe2o3_amqp::types::{
     definitions::{AmqpError, ErrorCondition},
     messaging::Outcome,
 };
-use kit::{CallError, Certainty, NO_CONNECTION};
+use kit::{CallError, Certainty, ConnectError, ErrorClass, ErrorTable, NO_CONNECTION, UNLISTED};
 
 /// The reason why a message was not accepted.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -22,6 +22,33 @@ pub enum Why {
 
 /// A known error, and whether the message may be in the queue after this error.
 pub type Row = kit::ErrorRow<Why>;
+
+pub(crate) const IN_FLIGHT: ErrorClass = ErrorClass::new(
+    "in-flight",
+    "other consumers have received messages but not acknowledged them yet, so it is unknown whether the queue is empty",
+);
+const REJECTED: ErrorClass = ErrorClass::new(
+    "rejected",
+    "the broker did not accept the message, but may have failed only after storing it, so the message may be in the queue",
+);
+
+/// Every class of errors that the clients record.
+pub(crate) const CLASSES: &[ErrorClass] = &[
+    IN_FLIGHT,
+    REJECTED,
+    ErrorClass::new(
+        "connection-lost",
+        "the connection broke after the message was sent, so the message may be in the queue",
+    ),
+    ErrorClass::new(
+        "permission-denied",
+        "the user may not send to the address, so the message is not in the queue",
+    ),
+    ErrorClass::new(
+        "queue-full",
+        "the address has no space for another message, so the message is not in the queue",
+    ),
+];
 
 /// The known errors that a send can end with. After any other error, the message may be in the queue. For example, the AMQP error
 /// condition `failed` is not listed, because Artemis uses it for errors that may occur while the message is being stored.
@@ -52,17 +79,15 @@ pub const ROWS: &[Row] = &[
     ),
 ];
 
+const TABLE: ErrorTable<Why> = ErrorTable::new(ROWS, CLASSES);
+
 /// Creates the error for a message that was not accepted. `why` is the reason.
 pub(crate) fn of_message(why: &Why, text: String) -> CallError {
-    let known = ROWS.iter().find(|row| row.why == *why);
-    let (certainty, class) = known.map_or((MayHaveHappened, "rejected"), |row| {
-        (row.certainty, row.class)
-    });
-    CallError {
-        certainty,
-        class,
-        text,
+    let mut error = TABLE.of_change(why, text);
+    if error.class == UNLISTED {
+        error.class = REJECTED.name;
     }
+    error
 }
 
 /// Converts the AMQP outcome of a message into an error, or into `Ok` if the broker has accepted the message.
@@ -80,9 +105,57 @@ pub(crate) fn of_outcome(outcome: Outcome) -> Result<(), CallError> {
         Some(ErrorCondition::AmqpError(condition)) => Err(of_message(&Refused(condition), text)),
         _ => Err(CallError {
             certainty: MayHaveHappened,
-            class: "rejected",
+            class: REJECTED.name,
             text,
         }),
+    }
+}
+
+/// What the broker's own error code means, for the codes that matter here.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Code {
+    /// The password is wrong, or a permission is missing.
+    Denied,
+    /// The queue does not exist.
+    NoQueue,
+}
+
+/// The error of a session or of a management request.
+#[derive(Debug)]
+pub(crate) struct BrokerError {
+    pub(crate) code: Option<Code>,
+    text: String,
+}
+
+impl BrokerError {
+    /// Reads an error that may quote the broker. Neither AMQP nor a management answer has a field for the broker's code, so the
+    /// broker writes it into the description, as in `AMQ229031: Unable to validate user`.
+    pub(crate) fn new(text: impl Into<String>) -> Self {
+        let text = text.into();
+        let mut codes = text.split("AMQ").skip(1);
+        let code = codes.find_map(|rest| match rest.get(..6)? {
+            "229031" | "229032" => Some(Code::Denied),
+            "229067" => Some(Code::NoQueue),
+            _ => None,
+        });
+        Self { code, text }
+    }
+
+    /// Reads an error of the driver.
+    pub(crate) fn of(error: impl std::error::Error) -> Self {
+        Self::new(kit::causes(&error))
+    }
+}
+
+impl From<BrokerError> for ConnectError {
+    fn from(error: BrokerError) -> Self {
+        Self::new(error.code == Some(Code::Denied), error.text)
+    }
+}
+
+impl From<BrokerError> for String {
+    fn from(error: BrokerError) -> Self {
+        error.text
     }
 }
 
@@ -96,11 +169,20 @@ mod tests {
     use super::*;
 
     #[test]
-    fn no_error_is_there_twice_and_each_has_a_source() {
-        for (at, row) in ROWS.iter().enumerate() {
-            let again = ROWS[..at].iter().any(|other| other.why == row.why);
-            assert!(!again && !row.source.is_empty(), "{row:?}");
-        }
+    fn the_table_has_no_mistakes() {
+        assert_eq!(TABLE.mistakes(), [""; 0]);
+    }
+
+    #[test]
+    fn the_code_of_the_broker_is_found_behind_the_code_of_its_protocol_module() {
+        let code = |text| BrokerError::new(text).code;
+        let denied = "AMQ119015: not authorized to create temporary destination, AMQ229032: User: a does not have permission";
+        assert_eq!(code(denied), Some(Code::Denied));
+        assert_eq!(
+            code("AMQ229067: Cannot find resource with name queue.q"),
+            Some(Code::NoQueue)
+        );
+        assert_eq!(code("AMQ229017: the queue 229067 has no AMQP SASL"), None);
     }
 
     #[test]
@@ -117,7 +199,11 @@ mod tests {
             rejected(ErrorCondition::Custom("failed".into())),
             of_outcome(Outcome::Released(Released {})).unwrap_err(),
         ] {
-            assert_eq!(error.certainty, MayHaveHappened, "{error}");
+            assert_eq!(
+                (error.certainty, error.class),
+                (MayHaveHappened, "rejected"),
+                "{error}"
+            );
         }
     }
 }

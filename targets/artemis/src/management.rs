@@ -9,7 +9,7 @@ use fe2o3_amqp::{
     },
 };
 
-use crate::connection::Link;
+use crate::{connection::Link, errors::BrokerError};
 
 /// The default management address. A broker's configuration can name a different address.
 const ADDRESS: &str = "activemq.management";
@@ -27,22 +27,23 @@ pub(crate) struct Management {
 
 impl Management {
     /// Opens a channel.
-    pub(crate) async fn open(link: &mut Link) -> Result<Self, String> {
+    pub(crate) async fn open(link: &mut Link) -> Result<Self, BrokerError> {
         let temporary = Source::builder().dynamic(true).build();
         let answers = Receiver::builder().name("answers").source(temporary);
         let answers = answers.attach(&mut link.session).await;
-        let answers = answers.map_err(|e| kit::causes(&e))?;
+        let answers = answers.map_err(BrokerError::of)?;
         let address = answers.source().as_ref().and_then(|s| s.address.clone());
         let questions = Sender::attach(&mut link.session, "questions", ADDRESS).await;
         Ok(Self {
-            questions: questions.map_err(|e| kit::causes(&e))?,
+            questions: questions.map_err(BrokerError::of)?,
             answers,
-            reply_to: address.ok_or("the broker created no reply queue")?,
+            reply_to: address
+                .ok_or_else(|| BrokerError::new("the broker created no reply queue"))?,
         })
     }
 
     /// Returns an attribute of a resource, such as `version` of [`BROKER`].
-    pub(crate) async fn attribute(&mut self, of: &str, name: &str) -> Result<String, String> {
+    pub(crate) async fn attribute(&mut self, of: &str, name: &str) -> Result<String, BrokerError> {
         self.ask(of, "_AMQ_Attribute", name, "").await
     }
 
@@ -52,7 +53,7 @@ impl Management {
         on: &str,
         name: &str,
         args: &str,
-    ) -> Result<String, String> {
+    ) -> Result<String, BrokerError> {
         self.ask(on, "_AMQ_OperationName", name, args).await
     }
 
@@ -63,7 +64,7 @@ impl Management {
         kind: &str,
         name: &str,
         args: &str,
-    ) -> Result<String, String> {
+    ) -> Result<String, BrokerError> {
         let asked = ApplicationProperties::builder()
             .insert("_AMQ_ResourceName", of)
             .insert(kind, name);
@@ -77,16 +78,16 @@ impl Management {
             .value(args.to_owned())
             .build();
         let sent = self.questions.send(question).await;
-        let outcome = sent.map_err(|e| kit::causes(&e))?;
+        let outcome = sent.map_err(BrokerError::of)?;
         if !outcome.is_accepted() {
-            return Err(format!(
+            return Err(BrokerError::new(format!(
                 "the broker does not accept management requests: {outcome:?}"
-            ));
+            )));
         }
         let answer = self.answers.recv::<Body<Value>>().await;
-        let answer = answer.map_err(|e| kit::causes(&e))?;
+        let answer = answer.map_err(BrokerError::of)?;
         let accepted = self.answers.accept(&answer).await;
-        accepted.map_err(|e| kit::causes(&e))?;
+        accepted.map_err(BrokerError::of)?;
         let succeeded = answer.message().application_properties.as_ref();
         let succeeded = succeeded.and_then(|all| all.get("_AMQ_OperationSucceeded"));
         let said = match answer.body() {
@@ -100,7 +101,7 @@ impl Management {
             .unwrap_or(said);
         match succeeded {
             Some(succeeded) if *succeeded == true.into() => Ok(said.to_owned()),
-            _ => Err(said.trim_matches('"').to_owned()),
+            _ => Err(BrokerError::new(said.trim_matches('"'))),
         }
     }
 }

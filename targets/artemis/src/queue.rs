@@ -16,7 +16,7 @@ use kit::{CallError, Key, NO_CONNECTION, Queue};
 use crate::{
     ArtemisClient,
     client::lost,
-    errors::{Why, of_message, of_outcome},
+    errors::{Code, IN_FLIGHT, Why, of_message, of_outcome},
 };
 
 /// The time for which a consumer waits for a message before it asks the broker whether the queue is empty.
@@ -28,9 +28,6 @@ const PATIENCE: Duration = Duration::from_secs(2);
 const RECEIVED: Duration = Duration::from_secs(3);
 /// The time limit for accepting a message.
 const ACCEPTED: Duration = Duration::from_secs(1);
-/// The error code for a management request about a queue that does not exist. By default, Artemis removes an automatically
-/// created queue once it has neither messages nor consumers.
-const NO_QUEUE: &str = "AMQ229067";
 
 impl Queue for ArtemisClient {
     async fn enqueue(&mut self, queue: &Key, message: i64) -> Result<(), CallError> {
@@ -105,7 +102,7 @@ impl ArtemisClient {
             }
         }
         let why = "other consumers have received messages and not yet accepted them";
-        Err(CallError::unsent("in-flight", why))
+        Err(CallError::unsent(IN_FLIGHT.name, why))
     }
 
     /// Returns the number of messages in a queue, including those that consumers have received but not accepted.
@@ -114,7 +111,8 @@ impl ArtemisClient {
         let asked = async {
             let management = self.management().await?;
             match management.attribute(&name, "messageCount").await {
-                Err(why) if why.contains(NO_QUEUE) => Ok(0),
+                // By default, Artemis removes an automatically created queue once it has neither messages nor consumers.
+                Err(error) if error.code == Some(Code::NoQueue) => Ok(0),
                 count => {
                     let count = count?;
                     let number = count.parse();

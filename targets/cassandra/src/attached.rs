@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use kit::{Attachment, Node};
+use kit::{ConnectError, ExternalServers, Node};
 
 use crate::{connection::Access, keyspace};
 
@@ -13,23 +13,18 @@ pub(crate) struct RunningServers {
     pub(crate) space: String,
 }
 
-impl Attachment for RunningServers {
+impl ExternalServers for RunningServers {
     const NAME: &'static str = "cassandra";
 
-    async fn version(&self, node: &Node) -> Result<String, String> {
-        keyspace::version(&self.access.open(node).await?).await
-    }
-
-    fn stays(error: &str) -> bool {
-        let told = ["uthentication", "credentials", "ertificate", "tls", "TLS"];
-        told.iter().any(|sign| error.contains(sign))
+    async fn version(&self, node: &Node) -> Result<String, ConnectError> {
+        Ok(keyspace::version(&self.access.open(node).await?).await?)
     }
 
     async fn remove(&self, node: &Node) -> Result<(), String> {
         keyspace::remove(&self.access.open(node).await?, &self.space).await
     }
 
-    fn made(&self) -> String {
+    fn leftovers(&self) -> String {
         format!("the keyspace {}", self.space)
     }
 }

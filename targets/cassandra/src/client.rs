@@ -15,7 +15,7 @@ use scylla::{
 use crate::{
     Consistency, PaxosVariant,
     connection::Access,
-    errors::{Way, of_change, of_read},
+    errors::{REJECTED, STRANGE_ANSWER, Way, of_change, of_read},
     keyspace,
 };
 
@@ -68,7 +68,7 @@ impl CassandraClient {
             keyspace::table(&self.session, space, table, &columns, self.speculates()).await
         };
         made.await
-            .map_err(|text| CallError::unsent("rejected", text))
+            .map_err(|text| CallError::unsent(REJECTED.name, text))
     }
 
     /// Returns the consistency level of plain reads and writes, which says how many replicas take part.
@@ -201,7 +201,7 @@ impl CassandraClient {
             Some(Some(CqlValue::Boolean(applied))) => Ok(*applied),
             _ => Err(CallError {
                 certainty: Certainty::MayHaveHappened,
-                class: "strange-answer",
+                class: STRANGE_ANSWER.name,
                 text: "the answer does not say whether the condition was met".to_owned(),
             }),
         }
@@ -228,5 +228,5 @@ impl CassandraClient {
 
 /// Returns the error for a read whose answer cannot be decoded.
 fn garbled(error: &dyn std::error::Error) -> CallError {
-    CallError::unsent("strange-answer", kit::causes(error))
+    CallError::unsent(STRANGE_ANSWER.name, kit::causes(error))
 }

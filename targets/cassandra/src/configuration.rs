@@ -60,10 +60,7 @@ pub(crate) fn text(node: &Node, all: &[Node], options: &Options, data: &str) -> 
 }
 
 fn seed(node: &Node) -> String {
-    match node.address.contains(':') {
-        true => format!("[{}]:{BETWEEN}", node.address),
-        false => format!("{}:{BETWEEN}", node.address),
-    }
+    kit::host_port(&node.address, BETWEEN)
 }
 
 /// Returns the token of a node, chosen so that all nodes own equal parts of the token ring. With fixed tokens, no node has

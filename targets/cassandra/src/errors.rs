@@ -1,7 +1,7 @@
 //! Decides whether a Cassandra call that ended with an error may have taken effect.
 
 use Certainty::{DidNotHappen, MayHaveHappened};
-use kit::{CallError, Certainty, NO_CONNECTION};
+use kit::{CallError, Certainty, ErrorClass, ErrorTable, NO_CONNECTION};
 use scylla::errors::{DbError, ExecutionError, PrepareError, RequestAttemptError};
 
 use crate::PaxosVariant;
@@ -34,6 +34,45 @@ pub enum Why {
 /// An error, and whether the failed call may have taken effect.
 pub type Row = kit::ErrorRow<Why>;
 
+pub(crate) const REJECTED: ErrorClass = ErrorClass::new(
+    "rejected",
+    "the server refused the statement, or the table could not be created, so the call did not take effect",
+);
+pub(crate) const STRANGE_ANSWER: ErrorClass = ErrorClass::new(
+    "strange-answer",
+    "the answer does not have the expected form, so a change may have taken effect",
+);
+
+/// Every class of errors that the clients record.
+pub(crate) const CLASSES: &[ErrorClass] = &[
+    REJECTED,
+    STRANGE_ANSWER,
+    ErrorClass::new(
+        "connection-lost",
+        "there was no answer, or none that the driver understands, so a change may have taken effect",
+    ),
+    ErrorClass::new(
+        "not-sent",
+        "the driver could not prepare or send the statement, so the call did not take effect",
+    ),
+    ErrorClass::new(
+        "server-error",
+        "replicas failed, or became unavailable in the middle of a lightweight transaction, so a change may have taken effect",
+    ),
+    ErrorClass::new(
+        "server-timeout",
+        "too few replicas answered the coordinator in time, so a change may have taken effect",
+    ),
+    ErrorClass::new(
+        "too-many-requests",
+        "the coordinator is overloaded and refused the call, so it did not take effect",
+    ),
+    ErrorClass::new(
+        "unavailable",
+        "too few replicas are up for the consistency level, or the node is still starting, so the call did not take effect",
+    ),
+];
+
 const DRIVER: &str = "scylla, errors.rs, ExecutionError: no attempt was made";
 const LIVE: &str = "service/StorageProxy.java, performWrite: it checks which replicas are alive before it sends anything; so does \
     service/paxos/Paxos.java, cas";
@@ -51,11 +90,13 @@ pub const ROWS: &[Row] = &[
     Row::new(Why::Overloaded, DidNotHappen, "too-many-requests", HINTS),
     Row::new(Why::Late, MayHaveHappened, "server-error", COMMIT),
     Row::new(Why::Starting, DidNotHappen, "unavailable", PROTOCOL),
-    Row::new(Why::Refused, DidNotHappen, "rejected", PROTOCOL),
+    Row::new(Why::Refused, DidNotHappen, REJECTED.name, PROTOCOL),
     Row::new(Why::TimedOut, MayHaveHappened, "server-timeout", UNKNOWN),
     Row::new(Why::Failed, MayHaveHappened, "server-error", UNKNOWN),
     Row::new(Why::Unanswered, MayHaveHappened, "connection-lost", UNKNOWN),
 ];
+
+const TABLE: ErrorTable<Why> = ErrorTable::new(ROWS, CLASSES);
 
 /// The way in which a change is made.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -74,23 +115,13 @@ pub(crate) fn of_change(error: &ExecutionError, way: Way) -> CallError {
         }
         (why, _) => why,
     };
-    let row = look_up(why);
-    CallError {
-        certainty: row.certainty,
-        class: row.class,
-        text: words(error),
-    }
+    TABLE.of_change(&why, words(error))
 }
 
 /// Returns the error of a read-only call. A read certainly makes no change of its own, although a read at the consistency
 /// level `SERIAL` may finish changes that other calls began.
 pub(crate) fn of_read(error: &ExecutionError) -> CallError {
-    CallError::unsent(look_up(why(error)).class, words(error))
-}
-
-fn look_up(why: Why) -> &'static Row {
-    let row = ROWS.iter().find(|row| row.why == why);
-    row.expect("`ROWS` has a row for every `Why`")
+    TABLE.of_read(&why(error), words(error))
 }
 
 fn why(error: &ExecutionError) -> Why {
@@ -144,11 +175,8 @@ mod tests {
     }
 
     #[test]
-    fn no_error_is_there_twice_and_each_has_a_source() {
-        for (at, row) in ROWS.iter().enumerate() {
-            let again = ROWS[..at].iter().any(|other| other.why == row.why);
-            assert!(!again && !row.source.is_empty(), "{row:?}");
-        }
+    fn the_table_has_no_mistakes() {
+        assert_eq!(TABLE.mistakes(), [""; 0]);
     }
 
     #[test]

@@ -67,12 +67,9 @@ pub struct Cassandra {
 impl Cassandra {
     /// Returns the system with one server on each of these nodes. Does not touch the nodes yet.
     pub fn new(nodes: Vec<Node>, options: &Options) -> Self {
-        let at = nodes.iter().map(|node| Server {
-            node: node.clone(),
-            port: PORT,
-        });
+        let at = Server::on_each(&nodes, PORT);
         Self {
-            access: Arc::new(Access::new(at.collect(), Login::default())),
+            access: Arc::new(Access::new(at, Login::default())),
             java: JARS.or_in(&options.binaries),
             options: options.clone(),
             nodes,

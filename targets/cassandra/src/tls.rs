@@ -1,6 +1,6 @@
 //! Encrypts connections to Cassandra, and checks the certificate of the server.
 
-use std::{net::IpAddr, path::Path};
+use std::{io, net::IpAddr, path::Path};
 
 use kit::Tls;
 use openssl::{
@@ -38,6 +38,14 @@ pub(crate) fn encryption(
         }
     }
     Ok(Some(OpenSsl010Config::new(builder)))
+}
+
+/// Returns whether a handshake failed in TLS itself, as with a certificate that is not trusted, and not in the connection under it.
+pub(crate) fn is_refusal(error: &io::Error) -> bool {
+    let cause = error
+        .get_ref()
+        .and_then(|e| e.downcast_ref::<openssl::ssl::Error>());
+    cause.is_some_and(|cause| cause.ssl_error().is_some())
 }
 
 fn trust(builder: &mut SslConnectorBuilder, ca: &Path) -> Result<(), String> {
@@ -157,12 +165,11 @@ mod tests {
             }],
             login,
         );
-        assert!(
-            kit::block_on(access.open(&node)).is_err(),
-            "the listener is not Cassandra"
-        );
+        let error = kit::block_on(access.open(&node)).expect_err("the listener is not Cassandra");
         std::fs::remove_file(ca).expect("the file exists");
-        listening.join().expect("no panic")
+        let accepted = listening.join().expect("no panic");
+        assert_eq!(error.permanent, !accepted, "{error}");
+        accepted
     }
 
     #[test]

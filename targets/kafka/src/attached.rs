@@ -3,7 +3,7 @@
 
 use std::{collections::HashMap, sync::Arc, time::Duration};
 
-use kit::{Attachment, Node};
+use kit::{ConnectError, ExternalServers, Node};
 use krafka::{
     KrafkaError,
     admin::{
@@ -12,7 +12,7 @@ use krafka::{
     error::ErrorCode,
 };
 
-use crate::{connection::Access, features, queue};
+use crate::{connection::Access, errors::of_connection, features, queue};
 
 /// The pause between attempts to remove a consumer group. The first attempt may fail because the last members are still leaving.
 const PAUSE: Duration = Duration::from_millis(500);
@@ -24,22 +24,17 @@ pub(crate) struct RunningServers {
     pub(crate) space: String,
 }
 
-impl Attachment for RunningServers {
+impl ExternalServers for RunningServers {
     const NAME: &'static str = "kafka";
 
     /// Returns the version of the metadata that the servers share, because servers do not report their own version.
-    async fn version(&self, node: &Node) -> Result<String, String> {
+    async fn version(&self, node: &Node) -> Result<String, ConnectError> {
         let connection = self.access.open(node).await?;
         let version = features::version(&connection, "metadata.version").await;
-        Ok(match version.map_err(|e| kit::causes(&e))? {
+        Ok(match version.map_err(of_connection)? {
             0 => String::new(),
             version => format!("metadata.version {version}"),
         })
-    }
-
-    fn stays(error: &str) -> bool {
-        let told = ["uthentication", "ertificate", "TLS", "tls"];
-        told.iter().any(|sign| error.contains(sign))
     }
 
     async fn remove(&self, node: &Node) -> Result<(), String> {
@@ -67,7 +62,7 @@ impl Attachment for RunningServers {
         all_went_well(deleted.await)
     }
 
-    fn made(&self) -> String {
+    fn leftovers(&self) -> String {
         format!(
             "each topic that begins with {0}-, and the groups {0} and {0}-log,",
             self.space

@@ -60,7 +60,7 @@ pub(crate) fn number(all: &[Node], node: &Node) -> usize {
 }
 
 /// Formats an address as the host part of `host:port`: an IPv6 address is put in brackets.
-pub(crate) fn host(address: &str) -> String {
+fn host(address: &str) -> String {
     match address.contains(':') {
         true => format!("[{address}]"),
         false => address.to_owned(),

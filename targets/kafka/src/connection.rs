@@ -1,14 +1,14 @@
 //! Opens connections to Kafka, with the right bootstrap server, credentials and encryption.
 
-use std::{collections::BTreeMap, time::Duration};
+use std::time::Duration;
 
-use kit::{Login, Node, Server, Tls};
+use kit::{ConnectError, Login, Node, Server, Tls};
 use krafka::{
     Kafka as Connection,
     auth::{AuthConfig, TlsConfig},
 };
 
-use crate::{Mechanism, configuration::host};
+use crate::{Mechanism, errors::of_connection};
 
 /// The time within which a server must accept a connection.
 const CONNECT: Duration = Duration::from_secs(1);
@@ -18,15 +18,15 @@ pub(crate) const ANSWER: Duration = Duration::from_millis(1500);
 /// The addresses of the servers, and the credentials for them.
 #[derive(Debug)]
 pub(crate) struct Access {
-    servers: BTreeMap<String, Server>,
+    servers: Vec<Server>,
     login: Login,
     mechanism: Mechanism,
 }
 
 impl Access {
-    pub(crate) fn new(at: Vec<Server>, login: Login, mechanism: Mechanism) -> Self {
+    pub(crate) fn new(servers: Vec<Server>, login: Login, mechanism: Mechanism) -> Self {
         Self {
-            servers: at.into_iter().map(|s| (s.node.name.clone(), s)).collect(),
+            servers,
             login,
             mechanism,
         }
@@ -34,9 +34,8 @@ impl Access {
 
     /// Opens a connection. The server on `node` is the only bootstrap server. It tells the client which servers exist and which
     /// of them lead the partitions. The client then sends its messages to these leaders.
-    pub(crate) async fn open(&self, node: &Node) -> Result<Connection, String> {
-        let server = self.servers.get(&node.name).ok_or("no such node")?;
-        let address = format!("{}:{}", host(&server.node.address), server.port);
+    pub(crate) async fn open(&self, node: &Node) -> Result<Connection, ConnectError> {
+        let address = Server::of(&self.servers, node)?.address();
         let mut connection = Connection::builder(address)
             .client_id("schism")
             .connect_timeout(CONNECT)
@@ -44,7 +43,7 @@ impl Access {
         if let Some(security) = self.security() {
             connection = connection.security(security);
         }
-        connection.connect().await.map_err(|e| kit::causes(&e))
+        connection.connect().await.map_err(of_connection)
     }
 
     /// Returns the settings for the login and for the encryption, if there are any.

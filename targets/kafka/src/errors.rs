@@ -2,7 +2,7 @@
 
 use Certainty::{DidNotHappen, MayHaveHappened};
 use Why::{Aborted, Code, Open, Unacknowledged, Unsent};
-use kit::{CallError, Certainty};
+use kit::{CallError, Certainty, ConnectError, ErrorClass, ErrorTable};
 use krafka::{KrafkaError, error::ErrorCode};
 
 /// The reason why a call failed.
@@ -22,6 +22,55 @@ pub enum Why {
 
 /// An error, and whether the failed call may have taken effect.
 pub type Row = kit::ErrorRow<Why>;
+
+pub(crate) const IN_FLIGHT: ErrorClass = ErrorClass::new(
+    "in-flight",
+    "other consumers have received messages but not acknowledged them yet, so it is unknown whether the queue is empty",
+);
+const NO_ANSWER: ErrorClass = ErrorClass::new(
+    "no-answer",
+    "a request that changes no message failed or was not answered in time, so the call did not take effect",
+);
+pub(crate) const NO_OFFSET: ErrorClass = ErrorClass::new(
+    "no-offset",
+    "the message was written, but the broker did not report its offset, so the call has no id to return",
+);
+pub(crate) const UNSUPPORTED: ErrorClass = ErrorClass::new(
+    "unsupported",
+    "the call names a set by a text, and sets on Kafka have numbers, so nothing was sent",
+);
+
+/// Every class of errors that the clients record.
+pub(crate) const CLASSES: &[ErrorClass] = &[
+    IN_FLIGHT,
+    NO_ANSWER,
+    NO_OFFSET,
+    UNSUPPORTED,
+    ErrorClass::new(
+        "aborted",
+        "the transaction was aborted, so none of its messages were committed",
+    ),
+    ErrorClass::new(
+        "given-to-others",
+        "the broker refused to acknowledge a message that the client no longer holds; an earlier attempt may have acknowledged it",
+    ),
+    ErrorClass::new(
+        "no-acknowledgement",
+        "no broker confirmed the call in time, so it may have taken effect",
+    ),
+    ErrorClass::new(
+        "not-sent",
+        "the client could not send the call, usually because it found no leader or coordinator, so the call did not take effect",
+    ),
+    ErrorClass::new(
+        "perhaps-committed",
+        "nobody confirmed whether the transaction was committed or aborted",
+    ),
+    ErrorClass::new(
+        "refused",
+        "the broker refused the message as invalid or too large, so it was not written",
+    ),
+];
 
 // The sources that the rows of `ROWS` cite. `krafka` is the driver (the client library); the other files are Kafka's own.
 const UNSENT: &str = "krafka, producer/mod.rs, enqueue: it fails only before a message is queued";
@@ -68,6 +117,23 @@ pub const ROWS: &[Row] = &[
     Row::new(Open, MayHaveHappened, "perhaps-committed", OPEN),
 ];
 
+const TABLE: ErrorTable<Why> = ErrorTable::new(ROWS, CLASSES);
+
+/// Converts an error that occurred while connecting.
+pub(crate) fn of_connection(error: KrafkaError) -> ConnectError {
+    let permanent = matches!(
+        error,
+        // `Auth` includes a refused certificate, and `Config` a file of certificates that cannot be read.
+        KrafkaError::Auth { .. }
+            | KrafkaError::Config { .. }
+            | KrafkaError::Broker {
+                code: ErrorCode::SaslAuthenticationFailed | ErrorCode::UnsupportedSaslMechanism,
+                ..
+            }
+    );
+    ConnectError::new(permanent, kit::causes(&error))
+}
+
 /// Creates the error for a call that sent nothing.
 pub(crate) fn unsent(error: &KrafkaError) -> CallError {
     of(Unsent, error)
@@ -83,7 +149,7 @@ pub(crate) fn of_change(error: &KrafkaError) -> CallError {
 
 /// Creates the error for a read-only call. Such a call has no effect, so it counts as unsent even if it reached a server.
 pub(crate) fn of_read(error: &KrafkaError) -> CallError {
-    CallError::unsent("no-answer", kit::causes(error))
+    CallError::unsent(NO_ANSWER.name, kit::causes(error))
 }
 
 /// Creates the error for a stored message whose value is not what clients write there.
@@ -101,13 +167,7 @@ fn of(why: Why, error: &KrafkaError) -> CallError {
 
 /// Creates the error for a call that failed for the reason `why`, with the message `text`.
 pub(crate) fn because(why: Why, text: String) -> CallError {
-    let known = ROWS.iter().find(|known| known.why == why);
-    let (certainty, class) = known.map_or((MayHaveHappened, "error"), |k| (k.certainty, k.class));
-    CallError {
-        certainty,
-        class,
-        text,
-    }
+    TABLE.of_change(&why, text)
 }
 
 #[cfg(test)]
@@ -115,11 +175,21 @@ mod tests {
     use super::*;
 
     #[test]
-    fn rows_are_unique_and_a_call_with_an_unlisted_error_may_have_happened() {
-        for (at, row) in ROWS.iter().enumerate() {
-            let again = ROWS[..at].iter().any(|other| other.why == row.why);
-            assert!(!again && !row.source.is_empty(), "{row:?}");
-        }
+    fn the_table_has_no_mistakes() {
+        assert_eq!(TABLE.mistakes(), [""; 0]);
+    }
+
+    #[test]
+    fn only_a_refused_login_is_permanent() {
+        let permanent =
+            |code| of_connection(KrafkaError::broker(code, "TLS authentication")).permanent;
+        assert!(permanent(ErrorCode::SaslAuthenticationFailed));
+        assert!(!permanent(ErrorCode::BrokerNotAvailable));
+        assert!(of_connection(KrafkaError::auth("refused")).permanent);
+    }
+
+    #[test]
+    fn a_call_with_an_unlisted_error_may_have_happened() {
         let answered = |code| of_change(&KrafkaError::broker(code, "")).certainty;
         assert_eq!(answered(ErrorCode::NotEnoughReplicas), MayHaveHappened);
         assert_eq!(answered(ErrorCode::MessageTooLarge), DidNotHappen);

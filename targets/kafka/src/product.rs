@@ -58,6 +58,8 @@ impl kit::Product for Product {
         ),
     ];
 
+    const ERROR_CLASSES: &'static [kit::ErrorClass] = crate::errors::CLASSES;
+
     const ATTACHES: bool = true;
 
     fn service(options: Options, nodes: Vec<Node>) -> Result<Service, String> {

@@ -7,7 +7,7 @@ use std::{
     time::{Duration, Instant},
 };
 
-use kit::{CallError, Certainty, Key, Queue};
+use kit::{CallError, Key, Queue};
 use krafka::{
     Kafka as Connection, KrafkaError,
     admin::{
@@ -21,7 +21,7 @@ use krafka::{
 
 use crate::{
     KafkaClient,
-    errors::{of_change, of_read, unsent},
+    errors::{IN_FLIGHT, Why, because, of_change, of_read, unsent},
     log::number,
 };
 
@@ -136,7 +136,7 @@ impl Queue for KafkaClient {
             }
         }
         let why = "the remaining messages were given to other clients, which have not acknowledged them yet";
-        Err(CallError::unsent("in-flight", why))
+        Err(CallError::unsent(IN_FLIGHT.name, why))
     }
 }
 
@@ -196,10 +196,9 @@ async fn take(consumer: &ShareConsumer) -> Result<Option<i64>, CallError> {
     match committed.get(&queue) {
         Some(Ok(())) => Ok(Some(message)),
         Some(Err(error)) => Err(of_change(error)),
-        None => Err(CallError {
-            certainty: Certainty::MayHaveHappened,
-            class: "no-acknowledgement",
-            text: "the broker did not report the result".to_owned(),
-        }),
+        None => Err(because(
+            Why::Unacknowledged,
+            "the broker did not report the result".to_owned(),
+        )),
     }
 }

@@ -5,7 +5,7 @@ use kit::{CallError, Key, Set};
 
 use crate::{
     KafkaClient,
-    errors::{corrupt, of_read},
+    errors::{UNSUPPORTED, corrupt, of_read},
 };
 
 /// The number of sets that share a topic. With one topic for all sets, reads would become ever slower. With one topic for each
@@ -54,7 +54,7 @@ fn number(set: &Key) -> Result<i64, CallError> {
     match set {
         Key::Int(number) => Ok(*number),
         Key::Text(_) => Err(CallError::unsent(
-            "unsupported",
+            UNSUPPORTED.name,
             "sets have numbers, not names",
         )),
     }

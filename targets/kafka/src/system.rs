@@ -66,11 +66,8 @@ pub struct Kafka {
 impl Kafka {
     /// Returns the system with one server on each of these nodes. Does nothing on the nodes yet.
     pub fn new(nodes: Vec<Node>, options: &Options) -> Self {
-        let at = nodes.iter().map(|node| Server {
-            node: node.clone(),
-            port: PORT,
-        });
-        let access = Access::new(at.collect(), Login::default(), Mechanism::default());
+        let at = Server::on_each(&nodes, PORT);
+        let access = Access::new(at, Login::default(), Mechanism::default());
         Self {
             access: Arc::new(access),
             java: JARS.or_in(&options.binaries),

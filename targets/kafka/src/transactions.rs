@@ -61,7 +61,7 @@ impl KafkaClient {
             let version = features::version(&self.connection, "transaction.version").await;
             if version.map_err(|e| unsent(&e))? >= 2 {
                 let why = "no server reported the transaction protocol version in time";
-                return Err(CallError::unsent("not-sent", why));
+                return Err(because(Why::Unsent, why.to_owned()));
             }
         }
         Ok(producer)
@@ -148,7 +148,12 @@ impl KafkaClient {
                 .iter()
                 .map(|(topic, (_, next))| TopicPartitionOffset::new(topic, 0, *next));
             let next: Vec<TopicPartitionOffset> = next.collect();
-            let lost = || CallError::unsent("not-sent", "the client is not in a consumer group");
+            let lost = || {
+                because(
+                    Why::Unsent,
+                    "the client is not in a consumer group".to_owned(),
+                )
+            };
             let identity = member.identity().await.ok_or_else(lost)?;
             let added = producer.send_offsets(&next, &identity).await;
             added.map_err(|e| of_change(&e))?;

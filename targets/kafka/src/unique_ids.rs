@@ -2,7 +2,7 @@
 
 use kit::{CallError, Certainty, Key, UniqueIds};
 
-use crate::KafkaClient;
+use crate::{KafkaClient, errors::NO_OFFSET};
 
 impl UniqueIds for KafkaClient {
     async fn generate(&mut self) -> Result<Key, CallError> {
@@ -11,7 +11,7 @@ impl UniqueIds for KafkaClient {
         // The broker reports no offset if it already had the message from an earlier attempt.
         let untold = || CallError {
             certainty: Certainty::MayHaveHappened,
-            class: "no-offset",
+            class: NO_OFFSET.name,
             text: "the message was written, but the broker did not report its offset".to_owned(),
         };
         offset.map(Key::Int).ok_or_else(untold)

@@ -1,16 +1,23 @@
 //! Lets a run use existing MongoDB servers, which schism does not start or manage. A run keeps all its data in one database,
 //! which is removed at the end of the run.
 
-use std::{sync::Arc, time::Duration};
+use std::{
+    sync::{Arc, OnceLock},
+    time::Duration,
+};
 
 use control::{Cluster, Error};
-use kit::{Attachment, Digest, Node, Replicas};
+use kit::{ConnectError, Digest, ExternalServers, Node, Replicas};
 use mongodb::bson::{Document, doc};
 
-use crate::{Options, client::is_command, connection::Access, digests, errors::words};
+use crate::{
+    Options,
+    client::is_command,
+    connection::Access,
+    digests,
+    errors::{UNAUTHORIZED, of_connection, words},
+};
 
-/// The error code Unauthorized, which MongoDB returns to a client that has not logged in.
-const UNAUTHORIZED: i32 = 13;
 /// The time within which a server must report its settings.
 const TOLD: Duration = Duration::from_secs(3);
 const WHO: &str = "log in with --set target.user=NAME --set 'target.password=${env:NAME}'";
@@ -47,27 +54,29 @@ impl Replicas for RunningServers {
     }
 }
 
-impl Attachment for RunningServers {
+impl ExternalServers for RunningServers {
     const NAME: &'static str = "mongodb";
 
-    async fn version(&self, node: &Node) -> Result<String, String> {
-        let admin = self.access.own(node)?;
+    async fn version(&self, node: &Node) -> Result<String, ConnectError> {
+        let refusal = Arc::new(OnceLock::new());
+        let noted = Arc::clone(&refusal);
+        let admin = self.access.watched(node, move |error| {
+            let error = of_connection(error);
+            if error.permanent {
+                noted.get_or_init(|| error);
+            }
+        })?;
         let said = admin.run_command(doc! { "buildInfo": 1 }).await;
-        let said = said.map_err(|e| words(&e))?;
+        let said = said.map_err(|e| refusal.get().cloned().unwrap_or_else(|| of_connection(&e)))?;
         // `buildInfo` works without a login. So also send `listDatabases`, which fails if a required login is missing.
         let allowed = admin.run_command(doc! { "listDatabases": 1, "nameOnly": true });
         allowed
             .await
             .map_err(|e| match is_command(&e, UNAUTHORIZED) {
-                true => format!("{}; {WHO}", words(&e)),
-                false => words(&e),
+                true => ConnectError::permanent(format!("{}; {WHO}", words(&e))),
+                false => of_connection(&e),
             })?;
         Ok(said.get_str("version").unwrap_or_default().to_owned())
-    }
-
-    fn stays(error: &str) -> bool {
-        let told = ["[13]", "[18]", "SCRAM", "uthentication", "certificate"];
-        told.iter().any(|sign| error.contains(sign))
     }
 
     async fn remove(&self, node: &Node) -> Result<(), String> {
@@ -86,7 +95,56 @@ impl Attachment for RunningServers {
         Some(self)
     }
 
-    fn made(&self) -> String {
+    fn leftovers(&self) -> String {
         format!("the database {}", self.space)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::{
+        io::{Read as _, Write as _},
+        net::TcpListener,
+    };
+
+    use kit::{Login, Server, Tls};
+
+    use super::*;
+
+    /// Asks a listener for its version over TLS. The listener sends `answer` and closes the connection.
+    fn refusal(answer: &'static [u8]) -> ConnectError {
+        let listener = TcpListener::bind(("127.0.0.1", 0)).expect("a free port");
+        let port = listener.local_addr().expect("an address").port();
+        std::thread::spawn(move || {
+            for mut stream in listener.incoming().flatten() {
+                let _ = stream
+                    .read(&mut [0; 16384])
+                    .and_then(|_| stream.write_all(answer));
+            }
+        });
+        let nodes = vec![Node::new("n1", "127.0.0.1")];
+        let login = Login {
+            tls: Tls::Unverified,
+            ..Login::default()
+        };
+        let servers = RunningServers {
+            access: Arc::new(Access::to_others(Server::on_each(&nodes, port), login)),
+            space: "schism_1".to_owned(),
+            nodes,
+        };
+        kit::block_on(servers.version(&servers.nodes[0])).expect_err("the listener is not MongoDB")
+    }
+
+    #[test]
+    fn a_refused_handshake_is_permanent() {
+        // A TLS record with the fatal alert `bad_certificate`.
+        let error = refusal(b"\x15\x03\x03\x00\x02\x02\x2a");
+        assert!(error.permanent, "{error}");
+    }
+
+    #[test]
+    fn a_connection_that_ends_in_the_handshake_is_tried_again() {
+        let error = refusal(b"");
+        assert!(!error.permanent, "{error}");
     }
 }

@@ -8,7 +8,7 @@ use mongodb::bson::doc;
 use crate::{
     MongodbClient,
     client::id,
-    errors::without_effect,
+    errors::{REFUSED, without_effect},
     values::{VALUE, number, whole},
 };
 
@@ -73,7 +73,7 @@ impl Bank for MongodbClient {
                 let added = match self.add_to(to, amount, i64::MIN).await {
                     // A commit would destroy the money. The reads of the balances report what is wrong with the account.
                     Ok(false) => Err(CallError::unsent(
-                        "refused",
+                        REFUSED.name,
                         format!("the account {to} has no balance"),
                     )),
                     added => added,

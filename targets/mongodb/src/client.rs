@@ -2,19 +2,18 @@
 
 use std::sync::Arc;
 
-use kit::{AsClient, CallError, Certainty, Key, Node, Session};
+use kit::{AsClient, CallError, Certainty, Connector, Key, Node, Session};
 use mongodb::{
     ClientSession, Collection, Database,
     bson::{Bson, Document, doc},
     error::{Error, ErrorKind},
     options::ReturnDocument,
 };
-use workloads::Workload;
 
 use crate::{
     Options, ReadConcern,
     connection::Access,
-    errors::{of_change, without_effect, words},
+    errors::{STRANGE_ANSWER, of_change, without_effect, words},
     values::{VALUE, number},
 };
 
@@ -39,12 +38,10 @@ pub struct MongodbClient {
     database: Database,
 }
 
-impl Clients {
-    /// Opens a client for a workload.
-    pub(crate) async fn open<W: Workload>(
-        self,
-        node: Node,
-    ) -> Result<AsClient<MongodbClient>, String> {
+impl Connector for Clients {
+    type Client = AsClient<MongodbClient>;
+
+    async fn connect(self, workload: &'static str, node: Node) -> Result<Self::Client, String> {
         let database = self.access.open(&node, &self.space, &self.options)?;
         // Causal consistency makes a client see its own writes. Linearizable reads already give this guarantee, and the server
         // refuses to combine them with causal consistency.
@@ -56,7 +53,7 @@ impl Clients {
                 .await
                 .map_err(|e| words(&e))?,
             options: self.options,
-            workload: W::NAME,
+            workload,
             database,
         }))
     }
@@ -133,7 +130,7 @@ impl MongodbClient {
         let added = added.map_err(|e| of_change(&e))?;
         number(&added.ok_or_else(|| CallError {
             certainty: Certainty::MayHaveHappened,
-            class: "strange-answer",
+            class: STRANGE_ANSWER.name,
             text: "the server did not return the changed document".to_owned(),
         })?)
     }

@@ -3,9 +3,11 @@
 
 use std::{sync::Arc, time::Duration};
 
-use kit::{Login, Node, Server, Tls};
+use kit::{ConnectError, Login, Node, Server, Tls};
 use mongodb::{
     Client, Database,
+    error::Error,
+    event::{EventHandler, sdam::SdamEvent},
     options::{
         ClientOptions, Credential, DatabaseOptions, SelectionCriteria, ServerAddress, TlsOptions,
     },
@@ -53,8 +55,7 @@ impl Access {
 
     /// Returns the address of a node's server.
     fn address(&self, node: &Node) -> Result<ServerAddress, String> {
-        let server = self.servers.iter().find(|s| s.node.name == node.name);
-        server.map(address).ok_or_else(|| "no such node".to_owned())
+        Server::of(&self.servers, node).map(address)
     }
 
     /// Opens a database through a connection to the whole replica set, for a client that is assigned to `node`. `options` sets
@@ -87,8 +88,25 @@ impl Access {
 
     /// Opens the database `admin` on the server of this node, even if that server is not the primary.
     pub(crate) fn own(&self, node: &Node) -> Result<Database, String> {
-        let settings = self.settings(vec![self.address(node)?], Some(true));
-        let client = Client::with_options(settings).map_err(|e| words(&e))?;
+        Ok(self.watched(node, |_| {})?)
+    }
+
+    /// Opens the same database as [`own`](Self::own), and calls `failed` whenever the driver cannot reach the server. A command then
+    /// ends with an error that has this cause only as text.
+    pub(crate) fn watched(
+        &self,
+        node: &Node,
+        failed: impl Fn(&Error) + Send + Sync + 'static,
+    ) -> Result<Database, ConnectError> {
+        let mut settings = self.settings(vec![self.address(node)?], Some(true));
+        settings.sdam_event_handler = Some(EventHandler::callback(move |event| {
+            if let SdamEvent::ServerHeartbeatFailed(heartbeat) = event {
+                failed(&heartbeat.failure);
+            }
+        }));
+        // This does not connect yet, so only the settings can be wrong.
+        let client =
+            Client::with_options(settings).map_err(|e| ConnectError::permanent(words(&e)))?;
         Ok(client.database("admin"))
     }
 

@@ -1,39 +1,87 @@
 //! Decides whether a call that ended with an error may have taken effect.
 //!
 //! If an error comes before the commit is sent, a transaction certainly has no effect, because the server rolls it back. After
-//! any error of a commit, the transaction may have taken effect. For errors of changes outside of transactions, [`CODES`] says
-//! whether the change may have taken effect.
+//! any error of a commit, the transaction may have taken effect. For errors of changes outside of transactions, a table of
+//! the server's codes says whether the change may have taken effect.
 
 use Certainty::{DidNotHappen, MayHaveHappened};
-use kit::{CallError, Certainty};
+use kit::{CallError, Certainty, ConnectError, ErrorClass, ErrorRow, ErrorTable, UNLISTED};
 use mongodb::error::{Error, ErrorKind, RETRYABLE_ERROR, SYSTEM_OVERLOADED_ERROR, WriteFailure};
 
-/// An error code of the server, and whether a change that failed with this code may have taken effect.
-#[derive(Debug)]
-pub struct Code {
-    /// The number of the error.
-    pub number: i32,
-    /// Whether the change may have taken effect.
-    pub certainty: Certainty,
-    /// A short name.
-    pub class: &'static str,
-    /// The source that documents the meaning of this code.
-    pub source: &'static str,
-}
+const CONNECTION_LOST: ErrorClass = ErrorClass::new(
+    "connection-lost",
+    "the connection broke before an answer arrived, so a change may have taken effect",
+);
+const NO_PRIMARY: ErrorClass = ErrorClass::new(
+    "no-primary",
+    "the driver found no suitable server in time, as happens during an election; nothing was sent, unless this was the retry of a commit",
+);
+const NOT_CONNECTED: ErrorClass = ErrorClass::new(
+    "not-connected",
+    "the driver could not open a connection, or an overloaded server turned the command away; it did not run, unless this was the retry of a commit",
+);
+const NOT_REPLICATED: ErrorClass = ErrorClass::new(
+    "not-replicated",
+    "the primary made the change, but the write concern was not met, so the change may be kept or lost",
+);
+pub(crate) const REFUSED: ErrorClass = ErrorClass::new(
+    "refused",
+    "the user may not run the command, or a transfer found no account to pay into, so nothing changed",
+);
+pub(crate) const STRANGE_ANSWER: ErrorClass = ErrorClass::new(
+    "strange-answer",
+    "the answer does not have the expected form, so a change may have taken effect",
+);
 
-const fn code(
-    number: i32,
-    certainty: Certainty,
-    class: &'static str,
-    source: &'static str,
-) -> Code {
-    Code {
-        number,
-        certainty,
-        class,
-        source,
-    }
-}
+/// Every class of errors that the clients record.
+pub(crate) const CLASSES: &[ErrorClass] = &[
+    CONNECTION_LOST,
+    NO_PRIMARY,
+    NOT_CONNECTED,
+    NOT_REPLICATED,
+    REFUSED,
+    STRANGE_ANSWER,
+    ErrorClass::new(
+        "duplicate",
+        "a document with this key exists already, as when two clients create it at once, so nothing changed",
+    ),
+    ErrorClass::new(
+        "locked",
+        "a lock was not granted in time, so the change was undone",
+    ),
+    ErrorClass::new(
+        "no-replica-set",
+        "the server is not in a replica set, which transactions and some concerns need, so the command did not run",
+    ),
+    ErrorClass::new(
+        "no-snapshot",
+        "the server has no snapshot for the read yet, so the command did not run",
+    ),
+    ErrorClass::new(
+        "no-transaction",
+        "the server does not know the transaction any more, as after an election; if its commit was sent, it may have taken effect",
+    ),
+    ErrorClass::new(
+        "not-primary",
+        "the server is not the primary; it did not run the command, but an earlier attempt of a commit may have succeeded",
+    ),
+    ErrorClass::new(
+        "not-ready",
+        "the server is neither primary nor secondary at the moment, so the command did not run",
+    ),
+    ErrorClass::new(
+        "shutting-down",
+        "the server is shutting down and interrupted the command, so a change may have taken effect",
+    ),
+    ErrorClass::new(
+        "stepped-down",
+        "the primary stepped down and interrupted the command, so a change may have taken effect",
+    ),
+    ErrorClass::new(
+        "write-conflict",
+        "another transaction changed the same document, so this change was undone",
+    ),
+];
 
 const ITSELF: &str = "the error message itself: the command was refused";
 const BEFORE: &str = "Server Discovery And Monitoring specification, \"not writable primary\" errors: refused before it runs";
@@ -46,42 +94,70 @@ const COMMIT: &str = "Transactions specification, UnknownTransactionCommitResult
 
 /// The error code IllegalOperation. A server that is not in a replica set refuses transactions with this code.
 const ALONE: i32 = 20;
+/// The error code Unauthorized: the client has not logged in, or lacks a permission.
+pub(crate) const UNAUTHORIZED: i32 = 13;
+/// The error code AuthenticationFailed.
+const WRONG_LOGIN: i32 = 18;
+
+/// A row of the table. The server's code identifies the error.
+type Row = ErrorRow<i32>;
 
 /// The errors whose meaning is known. After any other error, a change may have happened.
-pub const CODES: &[Code] = &[
-    code(13, DidNotHappen, "refused", ITSELF),
-    code(18, DidNotHappen, "refused", ITSELF),
-    code(ALONE, DidNotHappen, "no-replica-set", ITSELF),
-    code(24, DidNotHappen, "locked", CONFLICT),
-    code(91, MayHaveHappened, "shutting-down", UNSURE),
-    code(112, DidNotHappen, "write-conflict", CONFLICT),
-    code(123, DidNotHappen, "no-replica-set", ITSELF),
-    code(189, MayHaveHappened, "stepped-down", UNSURE),
-    code(246, DidNotHappen, "no-snapshot", ITSELF),
-    code(251, MayHaveHappened, "no-transaction", COMMIT),
-    code(10107, DidNotHappen, "not-primary", BEFORE),
-    code(11000, DidNotHappen, "duplicate", ITSELF),
-    code(11600, MayHaveHappened, "shutting-down", UNSURE),
-    code(11602, MayHaveHappened, "stepped-down", UNSURE),
-    code(13435, DidNotHappen, "not-primary", BEFORE),
-    code(13436, DidNotHappen, "not-ready", ITSELF),
+const ROWS: &[Row] = &[
+    Row::new(UNAUTHORIZED, DidNotHappen, REFUSED.name, ITSELF),
+    Row::new(WRONG_LOGIN, DidNotHappen, REFUSED.name, ITSELF),
+    Row::new(ALONE, DidNotHappen, "no-replica-set", ITSELF),
+    Row::new(24, DidNotHappen, "locked", CONFLICT),
+    Row::new(91, MayHaveHappened, "shutting-down", UNSURE),
+    Row::new(112, DidNotHappen, "write-conflict", CONFLICT),
+    Row::new(123, DidNotHappen, "no-replica-set", ITSELF),
+    Row::new(189, MayHaveHappened, "stepped-down", UNSURE),
+    Row::new(246, DidNotHappen, "no-snapshot", ITSELF),
+    Row::new(251, MayHaveHappened, "no-transaction", COMMIT),
+    Row::new(10107, DidNotHappen, "not-primary", BEFORE),
+    Row::new(11000, DidNotHappen, "duplicate", ITSELF),
+    Row::new(11600, MayHaveHappened, "shutting-down", UNSURE),
+    Row::new(11602, MayHaveHappened, "stepped-down", UNSURE),
+    Row::new(13435, DidNotHappen, "not-primary", BEFORE),
+    Row::new(13436, DidNotHappen, "not-ready", ITSELF),
 ];
+
+const TABLE: ErrorTable<i32> = ErrorTable::new(ROWS, CLASSES);
+
+/// Converts an error that occurred while connecting, or while asking a server about itself.
+pub(crate) fn of_connection(error: &Error) -> ConnectError {
+    let permanent = match &*error.kind {
+        ErrorKind::Authentication { .. } | ErrorKind::InvalidTlsConfig { .. } => true,
+        ErrorKind::Command(command) => matches!(command.code, UNAUTHORIZED | WRONG_LOGIN),
+        // The handshake failed in TLS itself, as with a certificate that is not trusted, and not in the connection under it.
+        ErrorKind::Io(error) => {
+            let cause = error
+                .get_ref()
+                .and_then(|e| e.downcast_ref::<openssl::ssl::Error>());
+            cause.is_some_and(|cause| cause.ssl_error().is_some())
+        }
+        _ => false,
+    };
+    ConnectError::new(permanent, words(error))
+}
 
 /// Returns whether a change may have taken effect despite the error, and the short name of the error.
 fn look_up(error: &Error) -> (Certainty, &'static str) {
     match &*error.kind {
         // The driver found no server for the call, so nothing was sent.
-        ErrorKind::ServerSelection { .. } => (DidNotHappen, "no-primary"),
-        ErrorKind::Authentication { .. } => (DidNotHappen, "refused"),
-        _ if was_shed(|label| error.contains_label(label)) => (DidNotHappen, "not-connected"),
+        ErrorKind::ServerSelection { .. } => (DidNotHappen, NO_PRIMARY.name),
+        ErrorKind::Authentication { .. } => (DidNotHappen, REFUSED.name),
+        _ if was_shed(|label| error.contains_label(label)) => (DidNotHappen, NOT_CONNECTED.name),
         // If a server stops answering, the driver aborts calls with this error, even calls that were already sent.
-        ErrorKind::ConnectionPoolCleared { .. } => (MayHaveHappened, "connection-lost"),
+        ErrorKind::ConnectionPoolCleared { .. } => (MayHaveHappened, CONNECTION_LOST.name),
         ErrorKind::Command(command) => server(command.code, &command.message),
         ErrorKind::Write(WriteFailure::WriteError(write)) => server(write.code, &write.message),
         // The primary has the change, but may lose it.
-        ErrorKind::Write(WriteFailure::WriteConcernError(_)) => (MayHaveHappened, "not-replicated"),
-        ErrorKind::Io(_) => (MayHaveHappened, "connection-lost"),
-        _ => (MayHaveHappened, "error"),
+        ErrorKind::Write(WriteFailure::WriteConcernError(_)) => {
+            (MayHaveHappened, NOT_REPLICATED.name)
+        }
+        ErrorKind::Io(_) => (MayHaveHappened, CONNECTION_LOST.name),
+        _ => (MayHaveHappened, UNLISTED),
     }
 }
 
@@ -98,10 +174,7 @@ fn server(number: i32, message: &str) -> (Certainty, &'static str) {
     {
         return (DidNotHappen, kit::CORRUPT_VALUE);
     }
-    let known = CODES.iter().find(|code| code.number == number);
-    known.map_or((MayHaveHappened, "error"), |code| {
-        (code.certainty, code.class)
-    })
+    TABLE.classify(&number)
 }
 
 /// Returns whether the labels of an error say that the command never ran: the server turned it away, or the driver could not
@@ -167,6 +240,41 @@ fn unsuited(message: &str) -> String {
     }
 }
 
+/// A row of the table, in the form of earlier releases.
+#[doc(hidden)]
+#[derive(Debug)]
+pub struct Code {
+    pub number: i32,
+    pub certainty: Certainty,
+    pub class: &'static str,
+    pub source: &'static str,
+}
+
+/// The table, in the form of earlier releases.
+#[doc(hidden)]
+pub const CODES: &[Code] = &{
+    const fn code(at: usize) -> Code {
+        let Row {
+            why: number,
+            certainty,
+            class,
+            source,
+        } = ROWS[at];
+        Code {
+            number,
+            certainty,
+            class,
+            source,
+        }
+    }
+    let (mut all, mut at) = ([const { code(0) }; ROWS.len()], 0);
+    while at < all.len() {
+        all[at] = code(at);
+        at += 1;
+    }
+    all
+};
+
 #[cfg(test)]
 mod tests {
     use std::io;
@@ -174,11 +282,12 @@ mod tests {
     use super::*;
 
     #[test]
-    fn codes_are_unique_and_a_lost_connection_leaves_a_change_uncertain() {
-        for (at, code) in CODES.iter().enumerate() {
-            let again = CODES[..at].iter().any(|other| other.number == code.number);
-            assert!(!again && !code.source.is_empty(), "{}", code.number);
-        }
+    fn the_table_has_no_mistakes() {
+        assert_eq!(TABLE.mistakes(), [""; 0]);
+    }
+
+    #[test]
+    fn a_lost_connection_leaves_a_change_uncertain() {
         let lost = Error::from(io::Error::from(io::ErrorKind::ConnectionReset));
         assert_eq!(of_change(&lost).certainty, MayHaveHappened);
         assert_eq!(without_effect(&lost).certainty, DidNotHappen);

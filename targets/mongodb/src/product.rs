@@ -40,6 +40,8 @@ impl kit::Product for Product {
         ),
     ];
 
+    const ERROR_CLASSES: &'static [kit::ErrorClass] = crate::errors::CLASSES;
+
     const ATTACHES: bool = true;
 
     fn service(options: Options, nodes: Vec<Node>) -> Result<Service, String> {
@@ -122,26 +124,20 @@ fn serving(
         options: Arc::new(options),
         space: space.into(),
     };
-    macro_rules! opens {
-        ($workload:ty) => {{
-            let clients = clients.clone();
-            move |node| clients.clone().open::<$workload>(node)
-        }};
-    }
     let service = Service::new(system)
-        .serves::<Registers, _, _>(opens!(Registers))
+        .serves_with::<Registers>(&clients)
         .promising::<Registers>(promised.registers)
-        .serves::<ListAppend, _, _>(opens!(ListAppend))
+        .serves_with::<ListAppend>(&clients)
         .promising::<ListAppend>("snapshot-isolation")
-        .serves::<RwRegister, _, _>(opens!(RwRegister))
+        .serves_with::<RwRegister>(&clients)
         .promising::<RwRegister>("snapshot-isolation")
-        .serves::<Banks, _, _>(opens!(Banks))
+        .serves_with::<Banks>(&clients)
         .promising::<Banks>("no-overdraft")
-        .serves::<Sets, _, _>(opens!(Sets))
+        .serves_with::<Sets>(&clients)
         .promising::<Sets>(promised.sets)
-        .serves::<Counters, _, _>(opens!(Counters))
+        .serves_with::<Counters>(&clients)
         .promising::<Counters>(promised.counters)
-        .serves::<Queues, _, _>(opens!(Queues))
-        .serves::<UniqueIds, _, _>(opens!(UniqueIds));
+        .serves_with::<Queues>(&clients)
+        .serves_with::<UniqueIds>(&clients);
     caveats.into_iter().fold(service, Service::explaining)
 }

@@ -50,12 +50,9 @@ impl Mongodb {
             password: Some(key.clone()),
             tls: Tls::Off,
         };
-        let at = nodes.iter().map(|node| Server {
-            node: node.clone(),
-            port: PORT,
-        });
+        let at = Server::on_each(&nodes, PORT);
         Self {
-            access: Arc::new(Access::to_ours(at.collect(), login)),
+            access: Arc::new(Access::to_ours(at, login)),
             binaries: options.binaries.clone(),
             nodes,
             key,

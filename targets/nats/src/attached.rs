@@ -3,7 +3,7 @@
 
 use std::sync::Arc;
 
-use kit::{Attachment, Excuse, Node};
+use kit::{ConnectError, Excuse, ExternalServers, Node};
 use serde_json::json;
 
 use crate::{caveats, connection::Access, errors::Ended, streams::is_in};
@@ -15,20 +15,14 @@ pub(crate) struct RunningServers {
     pub(crate) space: String,
 }
 
-impl Attachment for RunningServers {
+impl ExternalServers for RunningServers {
     const NAME: &'static str = "nats";
 
-    async fn version(&self, node: &Node) -> Result<String, String> {
+    async fn version(&self, node: &Node) -> Result<String, ConnectError> {
         let link = self.access.open(node).await?;
         // Check that JetStream is on. If it is off, the request for the list of streams gets no answer.
         link.streams().await.map_err(words)?;
         Ok(link.version())
-    }
-
-    fn stays(error: &str) -> bool {
-        // The first two words lack their initial letter, so that they match both "A" and "a".
-        let told = ["uthorization", "uthentication", "TLS", "tls"];
-        told.iter().any(|sign| error.contains(sign))
     }
 
     async fn remove(&self, node: &Node) -> Result<(), String> {
@@ -49,7 +43,7 @@ impl Attachment for RunningServers {
         caveats::leads()
     }
 
-    fn made(&self) -> String {
+    fn leftovers(&self) -> String {
         format!(
             "the streams whose names begin with {0}_ or KV_{0}_",
             self.space

@@ -2,9 +2,8 @@
 
 use std::{collections::BTreeSet, sync::Arc, time::Duration};
 
-use kit::{AsClient, CallError, Certainty, Key, NO_CONNECTION, Node, Session};
+use kit::{AsClient, CallError, Certainty, Connector, Key, NO_CONNECTION, Node, Session};
 use tokio::time::timeout;
-use workloads::Workload;
 
 use crate::{
     connection::{Access, Link},
@@ -41,17 +40,15 @@ pub struct NatsClient {
     pub(crate) consumers: BTreeSet<Key>,
 }
 
-impl Clients {
-    /// Opens a client for a workload.
-    pub(crate) async fn open<W: Workload>(
-        self,
-        node: Node,
-    ) -> Result<AsClient<NatsClient>, String> {
+impl Connector for Clients {
+    type Client = AsClient<NatsClient>;
+
+    async fn connect(self, workload: &'static str, node: Node) -> Result<Self::Client, String> {
         Ok(AsClient(NatsClient {
             link: self.access.open(&node).await?,
             access: self.access,
             node,
-            stream: Stream::of(W::NAME, &self.space, self.replicas),
+            stream: Stream::of(workload, &self.space, self.replicas),
             revision: None,
             position: Position::default(),
             consumers: BTreeSet::new(),
@@ -96,7 +93,7 @@ impl NatsClient {
         answer: impl Future<Output = Result<T, Ended>>,
     ) -> Result<T, CallError> {
         let answer = read(answer).await;
-        if answer.as_ref().is_err_and(|error| error.class == GONE) {
+        if answer.as_ref().is_err_and(|error| error.class == GONE.name) {
             let link = self.link().await?;
             read(self.stream.create(&link)).await?;
         }

@@ -1,11 +1,12 @@
 //! Opens connections to NATS servers, with the configured login and encryption, and sends requests over them.
 
-use std::{collections::BTreeMap, time::Duration};
+use std::{error::Error as _, io, time::Duration};
 
 use async_nats::{
-    Client, ConnectOptions, Event, Message, Request, RequestErrorKind, connection::State,
+    Client, ConnectErrorKind, ConnectOptions, Event, Message, Request, RequestErrorKind,
+    connection::State,
 };
-use kit::{Login, Node, Server, Tls};
+use kit::{ConnectError, Login, Node, Server, Tls};
 use tokio::{select, sync::watch};
 
 use crate::errors::{
@@ -19,19 +20,18 @@ const CONNECT: Duration = Duration::from_secs(1);
 /// The addresses of the servers, and the credentials for them.
 #[derive(Debug)]
 pub(crate) struct Access {
-    servers: BTreeMap<String, Server>,
+    servers: Vec<Server>,
     login: Login,
 }
 
 impl Access {
-    pub(crate) fn new(at: Vec<Server>, login: Login) -> Self {
-        let servers = at.into_iter().map(|s| (s.node.name.clone(), s)).collect();
+    pub(crate) fn new(servers: Vec<Server>, login: Login) -> Self {
         Self { servers, login }
     }
 
     /// Opens a connection to the server of a node. The connection never switches to another server.
-    pub(crate) async fn open(&self, node: &Node) -> Result<Link, String> {
-        let server = self.servers.get(&node.name).ok_or("no such node")?;
+    pub(crate) async fn open(&self, node: &Node) -> Result<Link, ConnectError> {
+        let server = Server::of(&self.servers, node)?;
         let (tell, ended) = watch::channel(None);
         let mut options = ConnectOptions::new()
             .ignore_discovered_servers()
@@ -62,16 +62,31 @@ impl Access {
                 }
             }
             Tls::Unverified => {
-                return Err("TLS without certificate verification is not supported for NATS: set target.tls to on or off".to_owned());
+                return Err(ConnectError::permanent(
+                    "TLS without certificate verification is not supported for NATS: set target.tls to on or off",
+                ));
             }
         };
-        let host = match server.node.address.contains(':') {
-            true => format!("[{}]", server.node.address),
-            false => server.node.address.clone(),
-        };
-        let opened = options.connect(format!("nats://{host}:{}", server.port));
-        let client = opened.await.map_err(|e| kit::causes(&e))?;
+        let opened = options.connect(format!("nats://{}", server.address()));
+        let client = opened
+            .await
+            .map_err(|e| ConnectError::new(is_permanent(&e), kit::causes(&e)))?;
         Ok(Link { client, ended })
+    }
+}
+
+/// Returns whether the credentials or the settings of the encryption are wrong.
+fn is_permanent(error: &async_nats::ConnectError) -> bool {
+    match error.kind() {
+        ConnectErrorKind::Authentication
+        | ConnectErrorKind::AuthorizationViolation
+        | ConnectErrorKind::Tls => true,
+        // This is how the TLS library reports a certificate that it does not trust.
+        ConnectErrorKind::Io => {
+            let cause = error.source().and_then(|e| e.downcast_ref::<io::Error>());
+            cause.is_some_and(|cause| cause.kind() == io::ErrorKind::InvalidData)
+        }
+        _ => false,
     }
 }
 
@@ -127,5 +142,20 @@ impl Link {
             }),
             why = lost => Err(Ended::new(Unanswered, why)),
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_refused_login_or_certificate_is_permanent_and_a_refused_connection_is_not() {
+        let of_io = |kind| is_permanent(&io::Error::new(kind, "TLS authentication").into());
+        assert!(is_permanent(
+            &ConnectErrorKind::AuthorizationViolation.into()
+        ));
+        assert!(of_io(io::ErrorKind::InvalidData));
+        assert!(!of_io(io::ErrorKind::ConnectionRefused));
     }
 }

@@ -2,7 +2,7 @@
 
 use Certainty::{DidNotHappen, MayHaveHappened};
 use Why::{Code, Silent, Unanswered, Unheard, Unsent};
-use kit::{CallError, Certainty, NO_CONNECTION};
+use kit::{CallError, Certainty, ErrorClass, ErrorTable, NO_CONNECTION};
 
 /// The reason why a call failed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -29,8 +29,63 @@ pub(crate) const NO_MESSAGE: u64 = 10037;
 /// The `err_code` if a stream does not exist.
 pub(crate) const NO_STREAM: u64 = 10059;
 
-/// The error class for a stream that does not exist.
-pub(crate) const GONE: &str = "no-stream";
+pub(crate) const GONE: ErrorClass = ErrorClass::new(
+    "no-stream",
+    "the stream does not exist, so the call did not take effect; the client creates the stream again",
+);
+pub(crate) const IN_FLIGHT: ErrorClass = ErrorClass::new(
+    "in-flight",
+    "other consumers have received messages but not acknowledged them yet, so it is unknown whether the queue is empty",
+);
+pub(crate) const NOT_CONNECTED: ErrorClass = ErrorClass::new(
+    "not-connected",
+    "a client of a log had no connection, so the call did not take effect; the client keeps its position and connects again",
+);
+pub(crate) const SET_CHANGED: ErrorClass = ErrorClass::new(
+    "set-changed",
+    "a set changed between two pages of one read, so the read has no result",
+);
+pub(crate) const STRANGE_ANSWER: ErrorClass = ErrorClass::new(
+    "strange-answer",
+    "the server returned an empty page in the middle of a set, so the read has no result",
+);
+
+/// Every class of errors that the clients record.
+pub(crate) const CLASSES: &[ErrorClass] = &[
+    GONE,
+    IN_FLIGHT,
+    NOT_CONNECTED,
+    SET_CHANGED,
+    STRANGE_ANSWER,
+    ErrorClass::new(
+        "connection-lost",
+        "the connection broke before an answer arrived, or the answer could not be read, so a change may have taken effect",
+    ),
+    ErrorClass::new(
+        "no-answer",
+        "the server did not answer in time, as happens while a stream has no leader",
+    ),
+    ErrorClass::new(
+        "no-jetstream",
+        "JetStream is off for the server or the account, so the call did not take effect",
+    ),
+    ErrorClass::new(
+        "no-responders",
+        "no server listens to the subject, because the stream has no leader or JetStream is off, so the call did not take effect",
+    ),
+    ErrorClass::new(
+        "not-stored",
+        "a replica could not store the message; other replicas may have it",
+    ),
+    ErrorClass::new(
+        "out-of-space",
+        "a replica has no resources left for the message; other replicas may have it",
+    ),
+    ErrorClass::new(
+        "wrong-revision",
+        "the key was not at the revision that the write expected, so nothing was written",
+    ),
+];
 
 const UNSENT: &str = "this client: it checks that it is connected before it sends";
 const UNHEARD: &str = "server/client.go, processInboundClientMsg: 503 is returned only if the message was not delivered to any subscriber";
@@ -47,12 +102,14 @@ pub const ROWS: &[Row] = &[
     Row::new(Unanswered, MayHaveHappened, "connection-lost", UNANSWERED),
     Row::new(Silent, MayHaveHappened, "no-answer", UNANSWERED),
     Row::new(Code(WRONG_REVISION), DidNotHappen, "wrong-revision", BEFORE),
-    Row::new(Code(NO_STREAM), DidNotHappen, GONE, REQUEST),
+    Row::new(Code(NO_STREAM), DidNotHappen, GONE.name, REQUEST),
     Row::new(Code(10039), DidNotHappen, "no-jetstream", REQUEST),
     Row::new(Code(10076), DidNotHappen, "no-jetstream", REQUEST),
     Row::new(Code(10023), MayHaveHappened, "out-of-space", APPLIED),
     Row::new(Code(10077), MayHaveHappened, "not-stored", APPLIED),
 ];
+
+const TABLE: ErrorTable<Why> = ErrorTable::new(ROWS, CLASSES);
 
 /// The error that ended a call.
 #[derive(Debug, Clone)]
@@ -70,14 +127,7 @@ impl Ended {
 
     /// Converts the error of a call that changes something.
     pub(crate) fn of_change(self) -> CallError {
-        let known = ROWS.iter().find(|known| known.why == self.why);
-        let (certainty, class) =
-            known.map_or((MayHaveHappened, "error"), |k| (k.certainty, k.class));
-        CallError {
-            certainty,
-            class,
-            text: self.text,
-        }
+        TABLE.of_change(&self.why, self.text)
     }
 
     /// Converts the error of a call that only reads.
@@ -85,10 +135,7 @@ impl Ended {
         match self.why {
             // Report the class `NO_CONNECTION`, because it makes schism open a new connection.
             Unanswered => CallError::unsent(NO_CONNECTION, self.text),
-            _ => CallError {
-                certainty: DidNotHappen,
-                ..self.of_change()
-            },
+            why => TABLE.of_read(&why, self.text),
         }
     }
 }
@@ -98,11 +145,12 @@ mod tests {
     use super::*;
 
     #[test]
-    fn rows_are_unique_and_unknown_errors_may_have_happened() {
-        for (at, row) in ROWS.iter().enumerate() {
-            let again = ROWS[..at].iter().any(|other| other.why == row.why);
-            assert!(!again && !row.source.is_empty(), "{row:?}");
-        }
+    fn the_table_has_no_mistakes() {
+        assert_eq!(TABLE.mistakes(), [""; 0]);
+    }
+
+    #[test]
+    fn unknown_errors_may_have_happened() {
         let of = |why| Ended::new(why, "").of_change().certainty;
         assert_eq!(of(Code(1)), MayHaveHappened);
         assert_eq!(of(Unanswered), MayHaveHappened);

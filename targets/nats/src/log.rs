@@ -6,7 +6,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use history::ops::Record;
 use kit::{CORRUPT_VALUE, CallError, Key, Log, NO_CONNECTION};
 
-use crate::{NatsClient, errors::Ended};
+use crate::{
+    NatsClient,
+    errors::{Ended, NOT_CONNECTED},
+};
 
 /// The maximum number of messages that one poll returns.
 const MOST: usize = 100;
@@ -103,7 +106,7 @@ impl NatsClient {
 /// new client would not know how far the old one had read.
 fn keeping(error: CallError) -> CallError {
     match error.class {
-        NO_CONNECTION => CallError::unsent("not-connected", error.text),
+        NO_CONNECTION => CallError::unsent(NOT_CONNECTED.name, error.text),
         _ => error,
     }
 }

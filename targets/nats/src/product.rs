@@ -35,6 +35,8 @@ impl kit::Product for Product {
         ),
     ];
 
+    const ERROR_CLASSES: &'static [kit::ErrorClass] = crate::errors::CLASSES;
+
     const ATTACHES: bool = true;
 
     fn service(options: Options, nodes: Vec<Node>) -> Result<Service, String> {
@@ -97,18 +99,12 @@ fn serving(
         replicas,
         space: space.into(),
     };
-    macro_rules! opens {
-        ($workload:ty) => {{
-            let clients = clients.clone();
-            move |node| clients.clone().open::<$workload>(node)
-        }};
-    }
     let service = Service::new(system)
-        .serves::<Registers, _, _>(opens!(Registers))
-        .serves::<Logs, _, _>(opens!(Logs))
-        .serves::<Queues, _, _>(opens!(Queues))
-        .serves::<Sets, _, _>(opens!(Sets))
-        .serves::<UniqueIds, _, _>(opens!(UniqueIds));
+        .serves_with::<Registers>(&clients)
+        .serves_with::<Logs>(&clients)
+        .serves_with::<Queues>(&clients)
+        .serves_with::<Sets>(&clients)
+        .serves_with::<UniqueIds>(&clients);
     match replicas {
         1 => service.promising::<Sets>("linearizable"),
         // Reads may be stale: a leader answers them without asking the other servers, and may not know yet that it was replaced.

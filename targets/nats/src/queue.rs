@@ -7,7 +7,13 @@ use std::time::{Duration, Instant};
 use kit::{CallError, Key, Queue};
 use serde_json::json;
 
-use crate::{NatsClient, client::read, connection::Link, errors::Ended, jetstream::value};
+use crate::{
+    NatsClient,
+    client::read,
+    connection::Link,
+    errors::{Ended, IN_FLIGHT},
+    jetstream::value,
+};
 
 /// The time after which a message without an acknowledgement is given to another client.
 const ACKNOWLEDGED: Duration = Duration::from_secs(1);
@@ -57,7 +63,7 @@ impl Queue for NatsClient {
             tokio::time::sleep(PAUSE).await;
         }
         let why = "the remaining messages were given to other clients, which have not acknowledged them yet";
-        Err(CallError::unsent("in-flight", why))
+        Err(CallError::unsent(IN_FLIGHT.name, why))
     }
 }
 

@@ -4,7 +4,11 @@
 use kit::{CallError, Key, Set};
 use serde_json::{Value, json};
 
-use crate::{NatsClient, errors::Ended, jetstream::value};
+use crate::{
+    NatsClient,
+    errors::{Ended, SET_CHANGED, STRANGE_ANSWER},
+    jetstream::value,
+};
 
 impl Set for NatsClient {
     async fn create(&mut self) -> Result<(), CallError> {
@@ -52,7 +56,7 @@ impl Pages {
         if before > 0 && sequence != self.sequence {
             // Together, the pages might show a set that never existed.
             return Err(CallError::unsent(
-                "set-changed",
+                SET_CHANGED.name,
                 "the stream changed between two pages of the set",
             ));
         }
@@ -68,7 +72,7 @@ impl Pages {
         match complete || self.subjects > before {
             true => Ok(complete),
             false => Err(CallError::unsent(
-                "strange-answer",
+                STRANGE_ANSWER.name,
                 "a page of the set is empty",
             )),
         }

@@ -6,7 +6,7 @@ use control::{
     Cluster, Command, Daemon, Daemons, DataFiles, Digest, Error, Excuse, Node, Password, Primaries,
     Processes, RemoteExt, Replicas, System,
 };
-use kit::{Login, Server, Tls};
+use kit::{Login, Server, Tls, Unhealthy};
 
 use crate::{
     Options, caveats, configuration,
@@ -74,11 +74,8 @@ impl Nats {
                 password: Some(password.clone()),
                 tls: Tls::Off,
             };
-            let at = nodes.iter().map(|node| Server {
-                node: node.clone(),
-                port: PORT,
-            });
-            Access::new(at.collect(), login)
+            let at = Server::on_each(&nodes, PORT);
+            Access::new(at, login)
         };
         Self {
             access: Arc::new(access(configuration::USER)),
@@ -103,21 +100,32 @@ impl Nats {
         kit::ask_all(&self.nodes, ANSWER, ask)
     }
 
-    /// Checks that each server runs JetStream, and then asks each whether all streams have all their replicas. The error begins
-    /// with the name of the node at fault.
-    fn healthy(&self) -> Result<(), String> {
+    /// Checks that each server runs JetStream, and then asks each whether all streams have all their replicas.
+    fn healthy(&self) -> Result<(), Unhealthy> {
         for (node, report) in self.reports() {
-            report.map_err(|why| format!("{node}: {why}"))?;
+            report.map_err(Unhealthy::at(&node))?;
         }
         let replicas = self.options.replicas_on(self.nodes.len());
         let look = async |node: &Node| health::look(&self.access.open(node).await?, replicas).await;
         let mut answers = kit::ask_all(&self.nodes, ANSWER, look).into_iter();
         answers.try_for_each(|(node, answer)| match answer {
             Ok(None) => Ok(()),
-            Ok(Some(Behind { server, stream })) => Err(format!(
-                "{server}: it has not caught up with the stream {stream}"
-            )),
-            Err(why) => Err(format!("{node}: {why}")),
+            Ok(Some(Behind { server, stream })) => {
+                let behind = self.nodes.iter().find(|other| other.name == server);
+                Err(match behind {
+                    Some(behind) => (
+                        behind.clone(),
+                        format!("it has not caught up with the stream {stream}"),
+                    )
+                        .into(),
+                    None => (
+                        node,
+                        format!("the server {server} has not caught up with the stream {stream}"),
+                    )
+                        .into(),
+                })
+            }
+            Err(why) => Err((node, why).into()),
         })
     }
 }
@@ -170,9 +178,8 @@ impl System for Nats {
     }
 
     fn await_healthy(&self, cluster: &Cluster, within: Duration) -> Result<(), Error> {
-        let healthy = || self.healthy().map_err(kit::Unhealthy::among(&self.nodes));
         let runs = || kit::all_run(cluster, self, &self.nodes);
-        kit::await_all_healthy("NATS", LOG, within, healthy, runs)
+        kit::await_all_healthy("NATS", LOG, within, || self.healthy(), runs)
     }
 
     fn replicas(&self) -> Option<&dyn Replicas> {

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use kit::{Attachment, Node};
+use kit::{ConnectError, ExternalServers, Node};
 use lapin::options::QueueDeleteOptions;
 
 use crate::{
@@ -36,20 +36,15 @@ impl RunningServers {
     }
 }
 
-impl Attachment for RunningServers {
+impl ExternalServers for RunningServers {
     const NAME: &'static str = "rabbitmq";
 
     /// Logs in, and then asks for the version. A server reports its version even without a login, so the version alone would not
     /// show that the login works.
-    async fn version(&self, node: &Node) -> Result<String, String> {
+    async fn version(&self, node: &Node) -> Result<String, ConnectError> {
         let connection = self.access.connect(node).await?;
         connection.close(200, "OK".into()).await.map_err(words)?;
-        self.access.version(node).await
-    }
-
-    fn stays(error: &str) -> bool {
-        let told = ["ACCESS_REFUSED", "ACCESS-REFUSED", "encrypted"];
-        told.iter().any(|sign| error.contains(sign))
+        Ok(self.access.version(node).await?)
     }
 
     async fn remove(&self, node: &Node) -> Result<(), String> {
@@ -67,7 +62,7 @@ impl Attachment for RunningServers {
         caveats::leads()
     }
 
-    fn made(&self) -> String {
+    fn leftovers(&self) -> String {
         format!("the queues whose names begin with {}.", self.space)
     }
 }

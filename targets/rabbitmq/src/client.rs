@@ -15,7 +15,7 @@ use lapin::{
 use crate::{
     Queues,
     connection::{Access, words},
-    errors::{of_message, of_question, of_reply},
+    errors::{NACK, TABLE, of_message, of_question},
 };
 
 /// The `delivery-mode` of messages that the server writes to disk.
@@ -137,11 +137,11 @@ impl RabbitmqClient {
             Confirmation::Ack(Some(back)) | Confirmation::Nack(Some(back)) => {
                 // The server sent the message back, so the queue may be gone. Forget the queue, so that it is declared again.
                 self.clients.declared.names().remove(queue);
-                Err(of_reply(back.reply_code, back.reply_text.to_string()))
+                Err(TABLE.of_change(&back.reply_code, back.reply_text.to_string()))
             }
             Confirmation::Nack(None) | Confirmation::NotRequested => Err(CallError {
                 certainty: Certainty::MayHaveHappened,
-                class: "nack",
+                class: NACK.name,
                 text: "the server could not take responsibility for the message".to_owned(),
             }),
         }

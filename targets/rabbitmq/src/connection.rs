@@ -1,8 +1,6 @@
 //! Opens connections to RabbitMQ servers and logs in. Also asks a server for its version.
 
-use std::collections::BTreeMap;
-
-use kit::{Login, Node, Server, Tls};
+use kit::{ConnectError, Login, Node, Server, Tls};
 use lapin::{
     Connection, ConnectionProperties, Error,
     uri::{AMQPAuthority, AMQPQueryString, AMQPScheme, AMQPUri, AMQPUserInfo},
@@ -11,6 +9,8 @@ use tokio::{
     io::{AsyncReadExt as _, AsyncWriteExt as _},
     net::TcpStream,
 };
+
+use crate::errors::of_connection;
 
 /// The first bytes that a client sends. The server answers with its properties.
 const GREETING: &[u8] = b"AMQP\x00\x00\x09\x01";
@@ -21,26 +21,22 @@ const HEARTBEAT: u16 = 4;
 
 /// The addresses of the servers, and the credentials for them.
 pub(crate) struct Access {
-    servers: BTreeMap<String, Server>,
+    servers: Vec<Server>,
     login: Login,
 }
 
 impl Access {
-    pub(crate) fn new(at: Vec<Server>, login: Login) -> Self {
-        Self {
-            servers: at.into_iter().map(|s| (s.node.name.clone(), s)).collect(),
-            login,
-        }
+    pub(crate) fn new(servers: Vec<Server>, login: Login) -> Self {
+        Self { servers, login }
     }
 
     /// Opens a connection to a node.
-    pub(crate) async fn connect(&self, node: &Node) -> Result<Connection, String> {
-        let server = self.servers.get(&node.name).ok_or("no such node")?;
+    pub(crate) async fn connect(&self, node: &Node) -> Result<Connection, ConnectError> {
+        let server = Server::of(&self.servers, node)?;
         if self.login.tls != Tls::Off {
-            return Err(
-                "schism does not support encrypted connections to RabbitMQ: set target.tls=off"
-                    .to_owned(),
-            );
+            return Err(ConnectError::permanent(
+                "schism does not support encrypted connections to RabbitMQ: set target.tls=off",
+            ));
         }
         // On a newly installed server, both the user name and the password are `guest`.
         let usual = || "guest".to_owned();
@@ -62,12 +58,12 @@ impl Access {
             },
         };
         let opened = Connection::connect_uri(to, ConnectionProperties::default()).await;
-        opened.map_err(words)
+        opened.map_err(of_connection)
     }
 
     /// Asks a node for its version. This needs no login.
     pub(crate) async fn version(&self, node: &Node) -> Result<String, String> {
-        let server = self.servers.get(&node.name).ok_or("no such node")?;
+        let server = Server::of(&self.servers, node)?;
         let failed = |e: std::io::Error| e.to_string();
         let to = (node.address.as_str(), server.port);
         let mut stream = TcpStream::connect(to).await.map_err(failed)?;

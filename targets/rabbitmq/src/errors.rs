@@ -1,71 +1,102 @@
 //! Classifies RabbitMQ's errors: decides whether a message may have reached its queue even though the send failed.
 
 use Certainty::{DidNotHappen, MayHaveHappened};
-use kit::{CallError, Certainty, NO_CONNECTION};
+use kit::{CallError, Certainty, ConnectError, ErrorClass, ErrorRow, ErrorTable, NO_CONNECTION};
 use lapin::{Error, ErrorKind};
 
-/// An AMQP reply code that means that the server refused a message.
-#[derive(Debug)]
-pub struct Refusal {
-    /// The code.
-    pub code: u16,
-    /// A short name.
-    pub class: &'static str,
-    /// The evidence, in a document or in source code, that the refused message never reached a queue.
-    pub source: &'static str,
-}
+pub(crate) const CONNECTION_LOST: ErrorClass = ErrorClass::new(
+    "connection-lost",
+    "the connection or the subscription ended; a message that was sent before may be in the queue",
+);
+pub(crate) const NACK: ErrorClass = ErrorClass::new(
+    "nack",
+    "the server answered that it cannot take responsibility for the message, which may still be in the queue",
+);
+pub(crate) const NOT_BEGUN: ErrorClass = ErrorClass::new(
+    "not-begun",
+    "a subscription to a stream did not begin in time, as happens while the stream has no leader",
+);
+pub(crate) const NOT_SENT: ErrorClass = ErrorClass::new(
+    "not-sent",
+    "a client of a log had no connection or channel, so the call did not take effect; the client keeps its position and connects again",
+);
 
-const fn refusal(code: u16, class: &'static str, source: &'static str) -> Refusal {
-    Refusal {
-        code,
-        class,
-        source,
-    }
-}
+/// Every class of errors that the clients record.
+pub(crate) const CLASSES: &[ErrorClass] = &[
+    CONNECTION_LOST,
+    NACK,
+    NOT_BEGUN,
+    NOT_SENT,
+    ErrorClass::new(
+        "no-exchange",
+        "the exchange does not exist, so the message reached no queue",
+    ),
+    ErrorClass::new(
+        "no-queue",
+        "the server found no queue for the message and returned it",
+    ),
+    ErrorClass::new(
+        "refused",
+        "the user may not write to the exchange, so the message reached no queue",
+    ),
+    ErrorClass::new(
+        "too-large",
+        "the server refused the message as too large, so it reached no queue",
+    ),
+];
+
+/// The reply code for a wrong password or a missing permission.
+const ACCESS_REFUSED: u16 = 403;
+
+/// A row of the table. The AMQP reply code identifies the error.
+type Row = ErrorRow<u16>;
 
 /// The replies that prove that a message never reached a queue. After any other reply, the message may be in a queue. For
 /// example, `basic.nack` means "an internal error occurred in the Erlang process responsible for a queue", and that process may
 /// have stored the message before the error.
-pub const REFUSALS: &[Refusal] = &[
-    refusal(
+const ROWS: &[Row] = &[
+    Row::new(
         311,
+        DidNotHappen,
         "too-large",
         "rabbit_channel.erl, basic.publish: check_msg_size comes first",
     ),
-    refusal(
+    Row::new(
         312,
+        DidNotHappen,
         "no-queue",
         "AMQP 0-9-1, basic.return: the message could not be routed",
     ),
-    refusal(
-        403,
+    Row::new(
+        ACCESS_REFUSED,
+        DidNotHappen,
         "refused",
         "rabbit_channel.erl, basic.publish: check_write_permitted comes before routing",
     ),
-    refusal(
+    Row::new(
         404,
+        DidNotHappen,
         "no-exchange",
         "rabbit_channel.erl, basic.publish: the exchange is looked up before routing",
     ),
 ];
 
-/// Creates the error for a message that the server answered with the reply code `code`.
-pub(crate) fn of_reply(code: u16, text: String) -> CallError {
-    let known = REFUSALS.iter().find(|known| known.code == code);
-    CallError {
-        certainty: known.map_or(MayHaveHappened, |_| DidNotHappen),
-        class: known.map_or("error", |known| known.class),
-        text,
-    }
+pub(crate) const TABLE: ErrorTable<u16> = ErrorTable::new(ROWS, CLASSES);
+
+/// Converts an error that occurred while connecting.
+pub(crate) fn of_connection(error: Error) -> ConnectError {
+    let permanent =
+        matches!(error.kind(), ErrorKind::ProtocolError(reply) if reply.get_id() == ACCESS_REFUSED);
+    ConnectError::new(permanent, kit::causes(&error))
 }
 
 /// Converts an error that occurred after a message was sent.
 pub(crate) fn of_message(error: &Error) -> CallError {
     match error.kind() {
-        ErrorKind::ProtocolError(reply) => of_reply(reply.get_id(), error.to_string()),
+        ErrorKind::ProtocolError(reply) => TABLE.of_change(&reply.get_id(), error.to_string()),
         _ => CallError {
             certainty: MayHaveHappened,
-            class: "connection-lost",
+            class: CONNECTION_LOST.name,
             text: error.to_string(),
         },
     }
@@ -77,27 +108,67 @@ pub(crate) fn of_question(error: &Error) -> CallError {
     CallError::unsent(NO_CONNECTION, error.to_string())
 }
 
+/// A row of the table, in the form of earlier releases.
+#[doc(hidden)]
+#[derive(Debug)]
+pub struct Refusal {
+    pub code: u16,
+    pub class: &'static str,
+    pub source: &'static str,
+}
+
+/// The table, in the form of earlier releases.
+#[doc(hidden)]
+pub const REFUSALS: &[Refusal] = &{
+    const fn refusal(at: usize) -> Refusal {
+        let Row {
+            why: code,
+            class,
+            source,
+            ..
+        } = ROWS[at];
+        Refusal {
+            code,
+            class,
+            source,
+        }
+    }
+    let (mut all, mut at) = ([const { refusal(0) }; ROWS.len()], 0);
+    while at < all.len() {
+        all[at] = refusal(at);
+        at += 1;
+    }
+    all
+};
+
 #[cfg(test)]
 mod tests {
     use super::*;
 
     #[test]
+    fn the_table_has_no_mistakes() {
+        assert_eq!(TABLE.mistakes(), [""; 0]);
+    }
+
+    #[test]
     fn only_what_is_in_the_table_certainly_did_not_happen() {
-        for (at, refusal) in REFUSALS.iter().enumerate() {
-            let again = REFUSALS[..at]
-                .iter()
-                .any(|other| other.code == refusal.code);
-            assert!(!again && !refusal.source.is_empty(), "{}", refusal.code);
-            assert_eq!(
-                of_reply(refusal.code, String::new()).certainty,
-                DidNotHappen
-            );
+        for refusal in REFUSALS {
+            assert_eq!(TABLE.classify(&refusal.code), (DidNotHappen, refusal.class));
         }
         // 320 is CONNECTION_FORCED, which a node sends when an operator stops the node. 541 is INTERNAL_ERROR.
         for code in [320, 541] {
-            assert_eq!(of_reply(code, String::new()).certainty, MayHaveHappened);
+            assert_eq!(TABLE.classify(&code).0, MayHaveHappened);
         }
         let lost = Error::from(ErrorKind::MissingHeartbeatError);
         assert_eq!(of_message(&lost).certainty, MayHaveHappened);
+    }
+
+    #[test]
+    fn only_a_refused_login_is_permanent() {
+        let permanent = |code| {
+            let reply = lapin::protocol::AMQPError::from_id(code, "".into());
+            of_connection(ErrorKind::ProtocolError(reply.expect("a reply code")).into()).permanent
+        };
+        assert_eq!([403, 320, 541].map(permanent), [true, false, false]);
     }
 }

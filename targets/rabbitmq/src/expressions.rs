@@ -3,7 +3,7 @@
 
 use kit::{Digest, Node};
 
-/// An expression that returns `healthy`, or a text that says why the node is not healthy. `{size}` is the number of nodes that
+/// An expression that returns the state of a node, which [`problem`] reads. `{size}` is the number of nodes that
 /// must be running in the cluster. `{apart}` says whether nodes may stay separated after a partition.
 ///
 /// RabbitMQ 4.3 has no Mnesia, and lacks the functions that report its members and partitions. Versions before 3.12 lack
@@ -13,19 +13,19 @@ Serves = try
   rabbit:is_running() andalso [L || L <- rabbit_networking:node_listeners(node()), element(3, L) =:= amqp] =/= []
 catch _:_ -> false end,
 case Serves of
-  false -> "it is not accepting clients yet";
+  false -> starting;
   true ->
     Met = length(try rabbit_nodes:list_running() catch error:undef -> rabbit_mnesia:cluster_nodes(running) end),
     case try rabbit_node_monitor:partitions() catch error:undef -> [] end of
       [_ | _] when {apart} -> healthy;
-      [_ | _] = Lost -> lists:flatten(io_lib:format("{split}: it is still partitioned from ~w", [Lost]));
-      [] when Met < {size} -> lists:flatten(io_lib:format("{split}: ~b of {size} nodes have joined it", [Met]));
+      [_ | _] = Lost -> lists:flatten(io_lib:format("partitioned ~w", [Lost]));
+      [] when Met < {size} -> lists:flatten(io_lib:format("joined ~b of {size}", [Met]));
       [] -> healthy
     end
 end.
 "#;
 
-/// The beginning of the answer of a node that serves, but misses other nodes.
+/// The beginning of the message about a node that serves, but misses other nodes.
 pub(crate) const SPLIT: &str = "the cluster is not whole";
 
 /// An expression that reads this node's own replica of each quorum queue. For each, it returns the queue's name, the Raft index
@@ -53,9 +53,33 @@ end, rabbit_amqqueue:list()).
 /// nodes. If `apart` is true, a node that a partition has separated from others also counts as healthy.
 pub(crate) fn healthy(size: usize, apart: bool) -> String {
     let question = HEALTHY.replace("{size}", &size.to_string());
-    question
-        .replace("{apart}", &apart.to_string())
-        .replace("{split}", SPLIT)
+    question.replace("{apart}", &apart.to_string())
+}
+
+/// The reason why a node is not healthy.
+#[derive(Debug, PartialEq, Eq)]
+pub(crate) struct Problem {
+    /// Whether the node serves, and only misses other nodes.
+    pub(crate) is_split: bool,
+    pub(crate) why: String,
+}
+
+/// Reads a node's answer to [`healthy`]. Returns `None` if the node is healthy.
+pub(crate) fn problem(answer: Result<String, String>) -> Option<Problem> {
+    let (is_split, why) = match &answer {
+        Ok(state) => match state.split_once(' ').unwrap_or((state, "")) {
+            ("healthy", _) => return None,
+            ("starting", _) => (false, "it is not accepting clients yet".to_owned()),
+            ("partitioned", lost) => (
+                true,
+                format!("{SPLIT}: it is still partitioned from {lost}"),
+            ),
+            ("joined", some) => (true, format!("{SPLIT}: {some} nodes have joined it")),
+            _ => (false, state.clone()),
+        },
+        Err(why) => (false, why.clone()),
+    };
+    Some(Problem { is_split, why })
 }
 
 /// Reads a node's answer to [`REPLICAS`].
@@ -107,5 +131,16 @@ mod tests {
         assert_eq!(value("{error, {badmatch, 1}}"), None);
         assert!(healthy(3, false).contains("Met < 3"));
         assert!(healthy(3, true).contains("when true -> healthy"));
+    }
+
+    #[test]
+    fn a_node_that_misses_others_is_told_from_one_that_does_not_serve() {
+        let read = |state: &str| problem(Ok(state.to_owned())).map(|p| (p.is_split, p.why));
+        assert_eq!(read("healthy"), None);
+        let why = "the cluster is not whole: 2 of 3 nodes have joined it";
+        assert_eq!(read("joined 2 of 3"), Some((true, why.to_owned())));
+        assert!(matches!(read("partitioned [rabbit@n2]"), Some((true, _))));
+        assert!(matches!(read("starting"), Some((false, _))));
+        assert!(problem(Err("healthy".to_owned())).is_some());
     }
 }

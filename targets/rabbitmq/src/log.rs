@@ -21,7 +21,7 @@ use tokio::time::{Instant, sleep, timeout};
 use crate::{
     RabbitmqClient,
     client::{Clients, number},
-    errors::of_question,
+    errors::{CONNECTION_LOST, NOT_BEGUN, NOT_SENT, of_question},
 };
 
 /// The `x-queue-type` of a log.
@@ -76,7 +76,7 @@ impl Reader {
             return Ok(Arc::clone(client));
         }
         let opened = self.clients.clone().open(self.node.clone()).await;
-        let client = Arc::new(opened.map_err(|why| CallError::unsent("not-sent", why))?);
+        let client = Arc::new(opened.map_err(|why| CallError::unsent(NOT_SENT.name, why))?);
         self.client = Some(Arc::clone(&client));
         Ok(client)
     }
@@ -87,7 +87,7 @@ impl Reader {
             self.client = None;
             self.consumers.clear();
             let class = match error.class {
-                NO_CONNECTION => "not-sent",
+                NO_CONNECTION => NOT_SENT.name,
                 class => class,
             };
             CallError { class, ..error }
@@ -111,7 +111,7 @@ impl Reader {
             async move {
                 let consumer = timeout(BEGINS, client.consume(&name, from)).await;
                 let late =
-                    || CallError::unsent("not-begun", format!("{name} is not available yet"));
+                    || CallError::unsent(NOT_BEGUN.name, format!("{name} is not available yet"));
                 (log, consumer.unwrap_or_else(|_| Err(late())))
             }
         });
@@ -135,7 +135,7 @@ impl Reader {
             let mut records = Vec::new();
             while let Some(delivery) = consumer.next().now_or_never() {
                 let ended =
-                    || CallError::unsent("connection-lost", "the server ended the subscription");
+                    || CallError::unsent(CONNECTION_LOST.name, "the server ended the subscription");
                 let delivery = delivery.ok_or_else(ended)?.map_err(|e| of_question(&e))?;
                 let offset = offset(&delivery);
                 match number(consumer.queue().as_str(), &delivery.data) {

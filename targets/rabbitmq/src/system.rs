@@ -6,7 +6,7 @@ use control::{
     Cluster, Command, Daemon, Daemons, DataFiles, Digest, Error, Excuse, Node, Password, Primaries,
     Processes, RemoteExt as _, Replicas, System,
 };
-use kit::{Login, Server, Tls};
+use kit::{Login, Server, Tls, Unhealthy};
 
 use crate::{
     Options, PartitionHandling, Queues, caveats,
@@ -83,12 +83,9 @@ impl Rabbitmq {
             password: Some(password.clone()),
             tls: Tls::Off,
         };
-        let at = nodes.iter().map(|node| Server {
-            node: node.clone(),
-            port: PORT,
-        });
+        let at = Server::on_each(&nodes, PORT);
         Self {
-            access: Arc::new(Access::new(at.collect(), login)),
+            access: Arc::new(Access::new(at, login)),
             options: options.clone(),
             nodes,
             password,
@@ -122,19 +119,17 @@ impl Rabbitmq {
         self.nodes.iter().zip(answers).collect()
     }
 
-    /// Checks whether each node serves and is connected to all other nodes. The error begins with the name of the node at fault. A
-    /// node that has a problem of its own is named before the nodes that only miss it.
-    fn healthy(&self, cluster: &Cluster) -> Result<(), String> {
+    /// Checks whether each node serves and is connected to all other nodes. A node that has a problem of its own is blamed
+    /// before the nodes that only miss it.
+    fn healthy(&self, cluster: &Cluster) -> Result<(), Unhealthy> {
         // If the partition handling is `ignore`, the nodes do not reconnect after a partition, but each node still serves clients.
         let apart = self.options.partition_handling == PartitionHandling::Ignore;
         let question = expressions::healthy(self.nodes.len(), apart);
         let answers = self.ask_all(cluster, &question).into_iter();
-        let problems = answers.filter_map(|(node, answer)| match answer {
-            Ok(said) if said == "healthy" => None,
-            Ok(why) | Err(why) => Some((node, why)),
-        });
-        match problems.min_by_key(|(_, why)| why.starts_with(expressions::SPLIT)) {
-            Some((node, why)) => Err(format!("{node}: {why}")),
+        let problems =
+            answers.filter_map(|(node, answer)| Some((node, expressions::problem(answer)?)));
+        match problems.min_by_key(|(_, problem)| problem.is_split) {
+            Some((node, problem)) => Err((node.clone(), problem.why).into()),
             None => Ok(()),
         }
     }
@@ -196,10 +191,7 @@ impl System for Rabbitmq {
     }
 
     fn await_healthy(&self, cluster: &Cluster, within: Duration) -> Result<(), Error> {
-        let healthy = || {
-            self.healthy(cluster)
-                .map_err(kit::Unhealthy::among(&self.nodes))
-        };
+        let healthy = || self.healthy(cluster);
         let runs = || kit::all_run(cluster, self, &self.nodes);
         kit::await_all_healthy("RabbitMQ", LOG, within, healthy, runs)
     }

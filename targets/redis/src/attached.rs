@@ -4,7 +4,7 @@
 use std::sync::Arc;
 
 use control::{Cluster, Error};
-use kit::{Attachment, Digest, Excuse, Node, Replicas};
+use kit::{ConnectError, Digest, Excuse, ExternalServers, Node, Replicas};
 use redis::pipe;
 
 use crate::{
@@ -25,31 +25,18 @@ pub(crate) struct RunningServers {
     pub(crate) space: String,
 }
 
-/// The error message for a server that belongs to a Redis Cluster although `target.topology` is not `cluster`.
-const CLUSTERED: &str = "it belongs to a Redis Cluster";
-
-impl Attachment for RunningServers {
+impl ExternalServers for RunningServers {
     const NAME: &'static str = "redis";
 
-    async fn version(&self, node: &Node) -> Result<String, String> {
+    async fn version(&self, node: &Node) -> Result<String, ConnectError> {
         let mut connection = self.access.own(node).await?;
         let said = Info::by(&mut connection, &["INFO", "server"]).await?;
         if said.is_clustered() && self.access.guide() != Guide::Cluster {
-            return Err(format!("{CLUSTERED}: add --set target.topology=cluster"));
+            return Err(ConnectError::permanent(
+                "it belongs to a Redis Cluster: add --set target.topology=cluster",
+            ));
         }
         Ok(said.version())
-    }
-
-    fn stays(error: &str) -> bool {
-        let told = [
-            CLUSTERED,
-            "NOAUTH",
-            "NOPERM",
-            "WRONGPASS",
-            "encrypted",
-            "uthentication",
-        ];
-        told.iter().any(|sign| error.contains(sign))
     }
 
     async fn remove(&self, node: &Node) -> Result<(), String> {
@@ -80,7 +67,7 @@ impl Attachment for RunningServers {
         settings::leads()
     }
 
-    fn made(&self) -> String {
+    fn leftovers(&self) -> String {
         format!("the keys that begin with {}:", self.space)
     }
 }

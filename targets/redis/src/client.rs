@@ -2,14 +2,13 @@
 
 use std::{collections::BTreeMap, sync::Arc};
 
-use kit::{AsClient, CallError, Certainty, Key, Node, Session};
+use kit::{AsClient, CallError, Certainty, Connector, Key, Node, Session};
 use redis::{Cmd, FromRedisValue, Pipeline, cmd};
-use workloads::Workload;
 
 use crate::{
     Options,
     connection::Access,
-    errors::{of_change, of_read},
+    errors::{TOO_FEW_REPLICAS, of_change, of_read},
     lines::{Lines, Question},
     log::Position,
 };
@@ -40,21 +39,25 @@ pub struct RedisClient {
     pub(crate) position: Position,
 }
 
-impl Clients {
-    /// Opens a client for a workload.
-    pub(crate) async fn open<W: Workload>(
-        self,
-        node: Node,
-    ) -> Result<AsClient<RedisClient>, String> {
-        self.connect::<W>(node).await.map(AsClient)
-    }
+impl Connector for Clients {
+    type Client = AsClient<RedisClient>;
 
-    /// Opens a client that becomes a part of another client, as in [`Redlock`](crate::redlock::Redlock).
-    pub(crate) async fn connect<W: Workload>(self, node: Node) -> Result<RedisClient, String> {
+    async fn connect(self, workload: &'static str, node: Node) -> Result<Self::Client, String> {
+        self.open(workload, node).await.map(AsClient)
+    }
+}
+
+impl Clients {
+    /// Opens a client, which may become a part of another client, as in [`Redlock`](crate::redlock::Redlock).
+    pub(crate) async fn open(
+        self,
+        workload: &'static str,
+        node: Node,
+    ) -> Result<RedisClient, String> {
         Ok(RedisClient {
             lines: Lines::open(self.access, node).await?,
             options: self.options,
-            workload: W::NAME,
+            workload,
             space: self.space,
             locks: BTreeMap::new(),
             position: Position::default(),
@@ -128,7 +131,7 @@ impl RedisClient {
             had if had >= wanted => Ok(answer),
             had => Err(CallError {
                 certainty: Certainty::MayHaveHappened,
-                class: "too-few-replicas",
+                class: TOO_FEW_REPLICAS.name,
                 text: format!("{had} of {wanted} replicas acknowledged the change within a second"),
             }),
         }

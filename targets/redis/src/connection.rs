@@ -1,11 +1,8 @@
 //! Opens connections to Redis: finds the server that a client should use, and logs in to it.
 
-use std::{
-    collections::{BTreeMap, BTreeSet},
-    time::Duration,
-};
+use std::{collections::BTreeSet, time::Duration};
 
-use kit::{Login, Node, Server, Tls};
+use kit::{ConnectError, Login, Node, Server, Tls};
 use redis::{
     AsyncConnectionConfig, Client, ConnectionAddr, IntoConnectionInfo as _, RedisConnectionInfo,
     RedisError, aio::MultiplexedConnection, cmd,
@@ -13,6 +10,7 @@ use redis::{
 
 use crate::{
     SENTINEL_PORT, Topology,
+    errors::of_connection,
     slots::{self, Place, Share},
     stored::Stored,
 };
@@ -36,7 +34,7 @@ pub(crate) enum Guide {
 /// The addresses of the servers, and the credentials for them.
 #[derive(Clone)]
 pub(crate) struct Access {
-    servers: BTreeMap<String, Server>,
+    servers: Vec<Server>,
     login: Login,
     guide: Guide,
 }
@@ -53,9 +51,9 @@ impl Guide {
 }
 
 impl Access {
-    pub(crate) fn new(at: Vec<Server>, login: Login, guide: Guide) -> Self {
+    pub(crate) fn new(servers: Vec<Server>, login: Login, guide: Guide) -> Self {
         Self {
-            servers: at.into_iter().map(|s| (s.node.name.clone(), s)).collect(),
+            servers,
             login,
             guide,
         }
@@ -66,21 +64,17 @@ impl Access {
         self.guide
     }
 
-    fn server(&self, node: &Node) -> Result<&Server, String> {
-        let server = self.servers.get(&node.name);
-        server.ok_or_else(|| "no such node".to_owned())
-    }
-
     /// Opens a connection to the server of a node.
-    pub(crate) async fn own(&self, node: &Node) -> Result<MultiplexedConnection, String> {
-        self.open(&node.address, self.server(node)?.port).await
+    pub(crate) async fn own(&self, node: &Node) -> Result<MultiplexedConnection, ConnectError> {
+        self.open(&node.address, Server::of(&self.servers, node)?.port)
+            .await
     }
 
     /// Returns which server holds which keys, according to `node`.
     pub(crate) async fn shares(&self, node: &Node) -> Result<Vec<Share>, String> {
         match self.guide {
             Guide::Nobody => {
-                let port = self.server(node)?.port;
+                let port = Server::of(&self.servers, node)?.port;
                 Ok(vec![Share::all((node.address.clone(), port))])
             }
             Guide::Sentinel => Ok(vec![Share::all(self.leader(node).await?)]),
@@ -98,7 +92,7 @@ impl Access {
     pub(crate) async fn all(&self, node: &Node) -> Result<BTreeSet<Place>, String> {
         if self.guide == Guide::Nobody {
             let place = |server: &Server| (server.node.address.clone(), server.port);
-            return Ok(self.servers.values().map(place).collect());
+            return Ok(self.servers.iter().map(place).collect());
         }
         let shares = self.shares(node).await?.into_iter();
         Ok(shares.map(|share| share.primary).collect())
@@ -113,7 +107,10 @@ impl Access {
     }
 
     /// Opens a connection to the sentinel of a node.
-    pub(crate) async fn sentinel(&self, node: &Node) -> Result<MultiplexedConnection, String> {
+    pub(crate) async fn sentinel(
+        &self,
+        node: &Node,
+    ) -> Result<MultiplexedConnection, ConnectError> {
         self.open(&node.address, SENTINEL_PORT).await
     }
 
@@ -122,15 +119,14 @@ impl Access {
         &self,
         address: &str,
         port: u16,
-    ) -> Result<MultiplexedConnection, String> {
+    ) -> Result<MultiplexedConnection, ConnectError> {
         let host = address.to_owned();
         let to = match &self.login.tls {
             Tls::Off => ConnectionAddr::Tcp(host, port),
             Tls::Verified { .. } | Tls::Unverified => {
-                return Err(
-                    "schism does not support encrypted connections to Redis: set target.tls=off"
-                        .to_owned(),
-                );
+                return Err(ConnectError::permanent(
+                    "schism does not support encrypted connections to Redis: set target.tls=off",
+                ));
             }
         };
         let mut who = RedisConnectionInfo::default();
@@ -147,7 +143,7 @@ impl Access {
             .set_connection_timeout(Some(CONNECT))
             .set_response_timeout(None);
         let opened = client.get_multiplexed_async_connection_with_config(&settings);
-        opened.await.map_err(words)
+        opened.await.map_err(of_connection)
     }
 }
 

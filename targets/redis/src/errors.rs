@@ -5,55 +5,172 @@ use std::fmt::Display;
 use kit::{
     CORRUPT_VALUE, CallError,
     Certainty::{DidNotHappen, MayHaveHappened},
-    NO_CONNECTION,
+    ConnectError, ErrorClass, ErrorRow, ErrorTable, NO_CONNECTION, UNLISTED,
 };
 use redis::{RedisError, ServerError};
 
 use crate::{lines::Failure, stored::Stored};
 
-/// A kind of error from the server. The first word of the message identifies it.
-#[derive(Debug)]
-pub struct Word {
-    /// The first word of the message.
-    pub word: &'static str,
-    /// The error class: a short name for this kind of error.
-    pub class: &'static str,
-    /// The evidence that a command with this error changed nothing. It is usually a place in Redis's source code.
-    pub source: &'static str,
-}
+pub(crate) const CONNECTION_LOST: ErrorClass = ErrorClass::new(
+    "connection-lost",
+    "the connection broke before an answer arrived, so a change may have taken effect",
+);
+pub(crate) const GROUP_EXISTS: ErrorClass = ErrorClass::new(
+    "group-exists",
+    "another client had already created the consumer group, so the command changed nothing",
+);
+pub(crate) const IN_FLIGHT: ErrorClass = ErrorClass::new(
+    "in-flight",
+    "other consumers have received messages but not acknowledged them yet, so it is unknown whether the queue is empty",
+);
+pub(crate) const NO_GROUP: ErrorClass = ErrorClass::new(
+    "no-group",
+    "the stream or its consumer group does not exist, so no message was delivered",
+);
+pub(crate) const NO_MAJORITY: ErrorClass = ErrorClass::new(
+    "no-majority",
+    "the Redis Cluster is down and refused the command, or too few servers of Redlock answered",
+);
+pub(crate) const NO_RESOURCE: ErrorClass = ErrorClass::new(
+    "no-resource",
+    "a Redlock client could not connect to the server of the protected resource, so the call was not sent",
+);
+pub(crate) const NOT_CONNECTED: ErrorClass = ErrorClass::new(
+    "not-connected",
+    "a client of a log had no connection, so the call did not take effect; the client keeps its position and connects again",
+);
+pub(crate) const STRANGE_ANSWER: ErrorClass = ErrorClass::new(
+    "strange-answer",
+    "the answer does not have the expected form, so a change may have taken effect",
+);
+pub(crate) const TOO_FEW_REPLICAS: ErrorClass = ErrorClass::new(
+    "too-few-replicas",
+    "the primary refused a write because too few replicas follow it, or made a change that too few replicas acknowledged in time",
+);
 
-const fn word(word: &'static str, class: &'static str, source: &'static str) -> Word {
-    Word {
-        word,
-        class,
-        source,
-    }
-}
+/// Every class of errors that the clients record.
+pub(crate) const CLASSES: &[ErrorClass] = &[
+    CONNECTION_LOST,
+    GROUP_EXISTS,
+    IN_FLIGHT,
+    NO_GROUP,
+    NO_MAJORITY,
+    NO_RESOURCE,
+    NOT_CONNECTED,
+    STRANGE_ANSWER,
+    TOO_FEW_REPLICAS,
+    ErrorClass::new(
+        "cannot-write",
+        "the server cannot write to its disk, so it refused the change",
+    ),
+    ErrorClass::new(
+        "moved",
+        "another server holds the key, or the key is being migrated, so the command did not run",
+    ),
+    ErrorClass::new(
+        "no-primary",
+        "the replica has lost its primary, so it refused the command",
+    ),
+    ErrorClass::new(
+        "not-ready",
+        "the server is still loading its data, so the command did not run",
+    ),
+    ErrorClass::new(
+        "out-of-memory",
+        "the server has reached its memory limit, so it refused the change",
+    ),
+    ErrorClass::new(
+        "read-only",
+        "the server is a replica, perhaps since a failover, so it refused the change",
+    ),
+    ErrorClass::new(
+        "refused",
+        "the server refused the command or the whole transaction, so nothing changed",
+    ),
+];
 
 const BEFORE: &str = "src/server.c, processCommand: a command is refused before it runs";
 const CLUSTER: &str = "src/cluster.c, getNodeByQuery: a server that does not hold the keys of a command refuses it before it runs";
 const GROUP: &str =
     "src/t_stream.c, xreadCommand: the group is looked up before anything is delivered";
+const BUSY: &str =
+    "src/t_stream.c, streamCreateCG: the name is looked up before a group is created";
+
+/// A row of the table. The first word of the server's message identifies the error.
+type Row = ErrorRow<&'static str>;
 
 /// The errors that prove a command changed nothing. After any other error, a change may have happened. The same is true if a
 /// command fails in the middle of a script or a transaction, because Redis does not undo the commands before it.
-pub const WORDS: &[Word] = &[
-    word("ASK", "moved", CLUSTER),
-    word("CLUSTERDOWN", "no-majority", CLUSTER),
-    word("CROSSSLOT", "refused", CLUSTER),
-    word("ERR", "refused", BEFORE),
-    word("EXECABORT", "refused", BEFORE),
-    word("LOADING", "not-ready", BEFORE),
-    word("MASTERDOWN", "no-primary", BEFORE),
-    word("MISCONF", "cannot-write", BEFORE),
-    word("MOVED", "moved", CLUSTER),
-    word("NOAUTH", "refused", BEFORE),
-    word("NOGROUP", "no-group", GROUP),
-    word("NOREPLICAS", "too-few-replicas", BEFORE),
-    word("OOM", "out-of-memory", BEFORE),
-    word("READONLY", "read-only", BEFORE),
-    word("TRYAGAIN", "moved", CLUSTER),
+const ROWS: &[Row] = &[
+    Row::new("ASK", DidNotHappen, "moved", CLUSTER),
+    Row::new("BUSYGROUP", DidNotHappen, GROUP_EXISTS.name, BUSY),
+    Row::new("CLUSTERDOWN", DidNotHappen, NO_MAJORITY.name, CLUSTER),
+    Row::new("CROSSSLOT", DidNotHappen, "refused", CLUSTER),
+    Row::new("ERR", DidNotHappen, "refused", BEFORE),
+    Row::new("EXECABORT", DidNotHappen, "refused", BEFORE),
+    Row::new("LOADING", DidNotHappen, "not-ready", BEFORE),
+    Row::new("MASTERDOWN", DidNotHappen, "no-primary", BEFORE),
+    Row::new("MISCONF", DidNotHappen, "cannot-write", BEFORE),
+    Row::new("MOVED", DidNotHappen, "moved", CLUSTER),
+    Row::new("NOAUTH", DidNotHappen, "refused", BEFORE),
+    Row::new("NOGROUP", DidNotHappen, NO_GROUP.name, GROUP),
+    Row::new("NOREPLICAS", DidNotHappen, TOO_FEW_REPLICAS.name, BEFORE),
+    Row::new("OOM", DidNotHappen, "out-of-memory", BEFORE),
+    Row::new("READONLY", DidNotHappen, "read-only", BEFORE),
+    Row::new("TRYAGAIN", DidNotHappen, "moved", CLUSTER),
 ];
+
+const TABLE: ErrorTable<&str> = ErrorTable::new(ROWS, CLASSES);
+
+/// What an error message of the server says. The protocol has no codes beyond the first word of the message.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Kind {
+    /// One of schism's scripts found a value that no client wrote. The rest of the message is that value.
+    Garbage,
+    /// A key holds something that the command cannot work with.
+    WrongType,
+    /// A command failed in the middle of a script.
+    InScript,
+    /// Any other error. The table says what its first word means.
+    Other,
+}
+
+impl Kind {
+    fn of(word: &str, rest: &str) -> Self {
+        match word {
+            "GARBAGE" => Self::Garbage,
+            "WRONGTYPE" => Self::WrongType,
+            // Before Redis 7, an error in a script begins with `ERR`, and the original word is part of the rest.
+            _ if rest.contains("WRONGTYPE") || rest.contains("value is not an integer") => {
+                Self::WrongType
+            }
+            "ERR" if rest.contains("user_script") => Self::InScript,
+            _ => Self::Other,
+        }
+    }
+
+    /// Returns an error if the message proves that a key holds something that no client wrote.
+    fn corruption(self, key: &str, word: &str, rest: &str) -> Option<CallError> {
+        match self {
+            Self::Garbage => Some(Stored(rest.into()).corrupt(key)),
+            Self::WrongType => Some(CallError::corrupt(format!(
+                "the server refuses what {key} holds: {word} {rest}"
+            ))),
+            Self::InScript | Self::Other => None,
+        }
+    }
+}
+
+/// Converts an error that occurred while connecting, or while asking a server about itself.
+pub(crate) fn of_connection(error: RedisError) -> ConnectError {
+    // `DENIED` comes from a server in protected mode. The driver's own kind `AuthenticationFailed` would not do, because it
+    // includes a server that has too many clients at the moment.
+    let permanent = matches!(
+        error.code(),
+        Some("DENIED" | "NOAUTH" | "NOPERM" | "WRONGPASS")
+    );
+    ConnectError::new(permanent, kit::causes(&error))
+}
 
 /// Converts the error of a call that changes something. `key` is the key that the call is about.
 pub(crate) fn of_change(key: &str, failure: Failure) -> CallError {
@@ -63,16 +180,18 @@ pub(crate) fn of_change(key: &str, failure: Failure) -> CallError {
         Failure::Partly(error) => return of_transaction(key, error),
     };
     let Some(code) = error.code() else {
-        return unknown(LOST, &error);
+        return unknown(CONNECTION_LOST.name, &error);
     };
     let detail = error.detail().unwrap_or_default();
-    if let Some(corrupt) = corruption(key, code, detail) {
+    let kind = Kind::of(code, detail);
+    if let Some(corrupt) = kind.corruption(key, code, detail) {
         return corrupt;
     }
-    let in_script = code == "ERR" && detail.contains("user_script");
-    match WORDS.iter().find(|known| known.word == code) {
-        Some(known) if !in_script => CallError::unsent(known.class, error.to_string()),
-        _ => unknown("error", &error),
+    let (certainty, class) = TABLE.classify_by(|word| *word == code && kind != Kind::InScript);
+    CallError {
+        certainty,
+        class,
+        text: error.to_string(),
     }
 }
 
@@ -82,7 +201,7 @@ pub(crate) fn of_read(key: &str, failure: Failure) -> CallError {
     match error.class {
         CORRUPT_VALUE => error,
         // The class `NO_CONNECTION` makes schism reconnect.
-        LOST => CallError::unsent(NO_CONNECTION, error.text),
+        class if class == CONNECTION_LOST.name => CallError::unsent(NO_CONNECTION, error.text),
         _ => CallError {
             certainty: DidNotHappen,
             ..error
@@ -90,39 +209,22 @@ pub(crate) fn of_read(key: &str, failure: Failure) -> CallError {
     }
 }
 
-/// The class of an error without an answer from the server.
-const LOST: &str = "connection-lost";
-
 /// Converts the error of a transaction that the server did not refuse as a whole.
 fn of_transaction(key: &str, error: RedisError) -> CallError {
     let Some(each) = error.clone().into_server_errors() else {
-        return unknown(LOST, &error);
+        return unknown(CONNECTION_LOST.name, &error);
     };
     let corrupt = |(_, one): &(usize, ServerError)| {
-        corruption(key, one.code(), one.details().unwrap_or_default())
+        let (word, rest) = (one.code(), one.details().unwrap_or_default());
+        Kind::of(word, rest).corruption(key, word, rest)
     };
     let corrupt = each.iter().find_map(corrupt);
-    corrupt.unwrap_or_else(|| unknown("error", &error))
-}
-
-/// Returns an error if a refusal proves that a key holds something that no client wrote. Schism's scripts answer `GARBAGE`,
-/// followed by the value, when they find such a value.
-fn corruption(key: &str, code: &str, detail: &str) -> Option<CallError> {
-    if code == "GARBAGE" {
-        return Some(Stored(detail.into()).corrupt(key));
-    }
-    // Before Redis 7, an error in a script has the code `ERR`, and the original code is part of the text.
-    let wrong_type = code == "WRONGTYPE" || detail.contains("WRONGTYPE");
-    (wrong_type || detail.contains("value is not an integer")).then(|| {
-        CallError::corrupt(format!(
-            "the server refuses what {key} holds: {code} {detail}"
-        ))
-    })
+    corrupt.unwrap_or_else(|| unknown(UNLISTED, &error))
 }
 
 /// Creates the error for an answer that does not have the expected form. The command may have run.
 pub(crate) fn strange(why: impl Display) -> CallError {
-    unknown("strange-answer", &why)
+    unknown(STRANGE_ANSWER.name, &why)
 }
 
 fn unknown(class: &'static str, error: &impl Display) -> CallError {
@@ -132,6 +234,39 @@ fn unknown(class: &'static str, error: &impl Display) -> CallError {
         text: error.to_string(),
     }
 }
+
+/// A row of the table, in the form of earlier releases.
+#[doc(hidden)]
+#[derive(Debug)]
+pub struct Word {
+    pub word: &'static str,
+    pub class: &'static str,
+    pub source: &'static str,
+}
+
+/// The table, in the form of earlier releases.
+#[doc(hidden)]
+pub const WORDS: &[Word] = &{
+    const fn word(at: usize) -> Word {
+        let Row {
+            why: word,
+            class,
+            source,
+            ..
+        } = ROWS[at];
+        Word {
+            word,
+            class,
+            source,
+        }
+    }
+    let (mut all, mut at) = ([const { word(0) }; ROWS.len()], 0);
+    while at < all.len() {
+        all[at] = word(at);
+        at += 1;
+    }
+    all
+};
 
 #[cfg(test)]
 mod tests {
@@ -177,10 +312,30 @@ mod tests {
     }
 
     #[test]
-    fn no_word_is_there_twice() {
-        for (at, word) in WORDS.iter().enumerate() {
-            let again = WORDS[..at].iter().any(|other| other.word == word.word);
-            assert!(!again && !word.source.is_empty(), "{}", word.word);
-        }
+    fn the_table_has_no_mistakes() {
+        assert_eq!(TABLE.mistakes(), [""; 0]);
+    }
+
+    #[test]
+    fn the_released_list_has_only_errors_that_changed_nothing() {
+        let refusals = ROWS.iter().filter(|row| row.certainty == DidNotHappen);
+        assert!(
+            WORDS
+                .iter()
+                .map(|word| word.word)
+                .eq(refusals.map(|row| row.why))
+        );
+    }
+
+    #[test]
+    fn only_a_refused_login_is_permanent() {
+        let permanent = |line| of_connection(answer(line)).permanent;
+        assert!(permanent("WRONGPASS invalid username-password pair"));
+        assert!(permanent("NOAUTH Authentication required."));
+        assert!(permanent(
+            "NOPERM this user has no permissions to run the 'info' command"
+        ));
+        assert!(!permanent("ERR authentication backend quota exceeded"));
+        assert!(!permanent("LOADING Redis is loading the dataset in memory"));
     }
 }

@@ -1,8 +1,9 @@
 //! Reads the answers that consist of lines of the form `name:value`, such as the answer to `INFO`.
 
+use kit::ConnectError;
 use redis::{aio::MultiplexedConnection, cmd};
 
-use crate::connection::words;
+use crate::errors::of_connection;
 
 /// An answer of a server.
 pub(crate) struct Info(pub(crate) String);
@@ -12,9 +13,9 @@ impl Info {
     pub(crate) async fn by(
         server: &mut MultiplexedConnection,
         command: &[&str],
-    ) -> Result<Self, String> {
+    ) -> Result<Self, ConnectError> {
         let said = cmd(command[0]).arg(&command[1..]).query_async(server).await;
-        said.map(Self).map_err(words)
+        said.map(Self).map_err(of_connection)
     }
 
     /// Returns the value of a field.

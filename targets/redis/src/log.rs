@@ -7,7 +7,11 @@ use history::ops::Record;
 use kit::{CORRUPT_VALUE, CallError, Key, Log, NO_CONNECTION};
 use redis::{Cmd, cmd};
 
-use crate::{RedisClient, errors::strange, stored::Stored};
+use crate::{
+    RedisClient,
+    errors::{NOT_CONNECTED, strange},
+    stored::Stored,
+};
 
 /// The maximum number of messages that one poll returns for a log.
 const MOST: usize = 100;
@@ -73,7 +77,7 @@ fn id(offset: i64) -> String {
 /// how far the old client had read.
 fn keeping(error: CallError) -> CallError {
     match error.class {
-        NO_CONNECTION => CallError::unsent("not-connected", error.text),
+        NO_CONNECTION => CallError::unsent(NOT_CONNECTED.name, error.text),
         _ => error,
     }
 }

@@ -50,6 +50,8 @@ impl kit::Product for Product {
         ),
     ];
 
+    const ERROR_CLASSES: &'static [kit::ErrorClass] = crate::errors::CLASSES;
+
     const ATTACHES: bool = true;
 
     fn service(options: Options, nodes: Vec<Node>) -> Result<Service, String> {
@@ -154,26 +156,20 @@ fn serving(
             .serves::<Locks, _, _>(open)
             .promising::<Locks>("fenced");
     }
-    macro_rules! opens {
-        ($workload:ty) => {{
-            let clients = clients.clone();
-            move |node| clients.clone().open::<$workload>(node)
-        }};
-    }
     Service::new(system)
-        .serves::<Registers, _, _>(opens!(Registers))
-        .serves::<ListAppend, _, _>(opens!(ListAppend))
-        .serves::<RwRegister, _, _>(opens!(RwRegister))
-        .serves::<Banks, _, _>(opens!(Banks))
+        .serves_with::<Registers>(&clients)
+        .serves_with::<ListAppend>(&clients)
+        .serves_with::<RwRegister>(&clients)
+        .serves_with::<Banks>(&clients)
         .promising::<Banks>("no-overdraft")
-        .serves::<Sets, _, _>(opens!(Sets))
+        .serves_with::<Sets>(&clients)
         .promising::<Sets>("linearizable")
-        .serves::<Counters, _, _>(opens!(Counters))
-        .serves::<Queues, _, _>(opens!(Queues))
-        .serves::<Logs, _, _>(opens!(Logs))
-        .serves::<Locks, _, _>(opens!(Locks))
+        .serves_with::<Counters>(&clients)
+        .serves_with::<Queues>(&clients)
+        .serves_with::<Logs>(&clients)
+        .serves_with::<Locks>(&clients)
         .promising::<Locks>("fenced")
-        .serves::<UniqueIds, _, _>(opens!(UniqueIds))
+        .serves_with::<UniqueIds>(&clients)
 }
 
 /// Adds the caveats of the servers' settings, and weakens the guarantees if some clients read from a replica.
@@ -183,7 +179,7 @@ fn explained(service: Service, settings: &Settings) -> Service {
         .into_iter()
         .fold(service, Service::explaining);
     // Redlock serves only locks.
-    if !settings.replica_reads || service.opening::<Registers>().is_none() {
+    if !settings.replica_reads || service.client_factory::<Registers>().is_none() {
         return service;
     }
     service

@@ -10,7 +10,7 @@ use redis::{Cmd, cmd};
 
 use crate::{
     RedisClient,
-    errors::strange,
+    errors::{GROUP_EXISTS, IN_FLIGHT, NO_GROUP, strange},
     log::{Entries, add, message},
     stored::optional,
 };
@@ -74,7 +74,7 @@ impl RedisClient {
             tokio::time::sleep(PAUSE).await;
         }
         let why = "the remaining messages were given to other clients, which have not acknowledged them yet";
-        Err(CallError::unsent("in-flight", why))
+        Err(CallError::unsent(IN_FLIGHT.name, why))
     }
 
     /// Asks for a message that no client has had yet. Creates the consumer group if there is none.
@@ -85,14 +85,13 @@ impl RedisClient {
         // This command counts as a read, because it cannot remove a message: the message stays queued until it is acknowledged.
         let answer = self.read(stream, &ask).await;
         let answer: Option<Vec<(String, Entries)>> = match answer {
-            Err(error) if error.class == "no-group" => {
+            Err(error) if error.class == NO_GROUP.name => {
                 let mut make = cmd("XGROUP");
                 make.arg("CREATE").arg(stream).arg(GROUP);
                 make.arg(0).arg("MKSTREAM");
                 let made: Result<String, _> = self.change(stream, &make).await;
                 match made {
-                    // BUSYGROUP means that another client has already created the group.
-                    Err(error) if !error.text.contains("BUSYGROUP") => return Err(error),
+                    Err(error) if error.class != GROUP_EXISTS.name => return Err(error),
                     _ => self.read(stream, &ask).await?,
                 }
             }

@@ -15,13 +15,13 @@ use futures::future::join_all;
 use kit::{CORRUPT_VALUE, CallError, Certainty, Key, Lock, Node, Session};
 use redis::{Cmd, aio::MultiplexedConnection, cmd};
 use tokio::time::timeout;
-use workloads::Locks;
+use workloads::{Locks, Workload as _};
 
 use crate::{
     RedisClient,
     client::Clients,
     connection::Access,
-    errors::of_change,
+    errors::{NO_MAJORITY, NO_RESOURCE, of_change},
     lines::Failure,
     lock::{LEASE, Names, value},
 };
@@ -63,7 +63,10 @@ impl One {
         let answer = timeout(ANSWER, async {
             let mut connection = match self.connection.take() {
                 Some(connection) => connection,
-                None => access.own(&self.node).await.map_err(Failure::Unsent)?,
+                None => access
+                    .own(&self.node)
+                    .await
+                    .map_err(|e| Failure::Unsent(e.text))?,
             };
             let answer = command.query_async(&mut connection).await;
             let answer = answer.map_err(Failure::Asked)?;
@@ -120,12 +123,12 @@ impl Redlock {
     async fn resource(&mut self) -> Result<&mut RedisClient, CallError> {
         if self.resource.is_none() {
             let first = self.servers[0].node.clone();
-            let opened = self.clients.clone().connect::<Locks>(first).await;
-            self.resource = Some(opened.map_err(|why| CallError::unsent("no-resource", why))?);
+            let opened = self.clients.clone().open(Locks::NAME, first).await;
+            self.resource = Some(opened.map_err(|why| CallError::unsent(NO_RESOURCE.name, why))?);
         }
         let resource = self.resource.as_mut();
         resource.ok_or_else(|| {
-            CallError::unsent("no-resource", "there is no connection to the resource")
+            CallError::unsent(NO_RESOURCE.name, "there is no connection to the resource")
         })
     }
 }
@@ -134,7 +137,7 @@ impl Redlock {
 fn too_few(certainty: Certainty) -> CallError {
     CallError {
         certainty,
-        class: "no-majority",
+        class: NO_MAJORITY.name,
         text: "too few servers answered".to_owned(),
     }
 }

@@ -12,7 +12,7 @@ use control::{
     Cluster, Command, Daemon, Daemons, DataFiles, Digest, Error, Excuse, Node, Password, Primaries,
     Processes, RemoteExt, Replicas, System,
 };
-use kit::{Login, Server, Tls};
+use kit::{Login, Server, Tls, Unhealthy};
 
 use crate::{
     Options, configuration,
@@ -102,13 +102,10 @@ impl Redis {
             password: Some(password.clone()),
             tls: Tls::Off,
         };
-        let at = nodes.iter().map(|node| Server {
-            node: node.clone(),
-            port: PORT,
-        });
+        let at = Server::on_each(&nodes, PORT);
         let guide = Guide::of(options.topology, nodes.len());
         Self {
-            access: Arc::new(Access::new(at.collect(), login, guide)),
+            access: Arc::new(Access::new(at, login, guide)),
             options: options.clone(),
             nodes,
             replicas,
@@ -118,7 +115,7 @@ impl Redis {
 
     /// Waits until all servers answer, and then joins them into a Redis Cluster.
     fn join(&self, cluster: &Cluster) -> Result<(), Error> {
-        let answers = || self.each(async |node| self.access.own(node).await.map(drop));
+        let answers = || self.each(async |node| Ok(self.access.own(node).await.map(drop)?));
         self.await_that(cluster, START, answers)?;
         let places = self.nodes.iter().map(|n| format!("{}:{PORT}", n.address));
         let args = std::iter::once(self.replicas.to_string()).chain(places);
@@ -128,19 +125,18 @@ impl Redis {
     }
 
     /// Checks all nodes at the same time, and returns the first error.
-    fn each(&self, ask: impl AsyncFn(&Node) -> Result<(), String>) -> Result<(), String> {
+    fn each(&self, ask: impl AsyncFn(&Node) -> Result<(), String>) -> Result<(), Unhealthy> {
         let mut answers = kit::ask_all(&self.nodes, ANSWER, ask).into_iter();
-        answers.try_for_each(|(node, answer)| answer.map_err(|why| format!("{node}: {why}")))
+        answers.try_for_each(|(node, answer)| answer.map_err(Unhealthy::at(&node)))
     }
 
     fn await_that(
         &self,
         cluster: &Cluster,
         within: Duration,
-        mut healthy: impl FnMut() -> Result<(), String>,
+        healthy: impl FnMut() -> Result<(), Unhealthy>,
     ) -> Result<(), Error> {
         let runs = || kit::all_run(cluster, self, &self.nodes);
-        let healthy = || healthy().map_err(kit::Unhealthy::among(&self.nodes));
         kit::await_all_healthy("Redis", LOG, within, healthy, runs)
     }
 }

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use control::Cluster;
 use futures::future::join_all;
-use kit::{Attachment, Digest, Excuse, Node, Replicas};
+use kit::{ConnectError, Digest, Excuse, ExternalServers, Node, Replicas};
 use zookeeper_client::{Client, Error};
 
 use crate::{caveats, connection::Access, digest};
@@ -21,29 +21,24 @@ pub(crate) struct RunningServers {
     pub(crate) space: String,
 }
 
-impl Attachment for RunningServers {
+impl ExternalServers for RunningServers {
     const NAME: &'static str = "zookeeper";
 
     /// Returns the version of a server, or an empty text if the server does not report it. This call also serves as the health
     /// check, so it fails if no session can be opened.
-    async fn version(&self, node: &Node) -> Result<String, String> {
+    async fn version(&self, node: &Node) -> Result<String, ConnectError> {
         self.access.open(node).await?;
         let said = self.access.status(node).await;
         Ok(said.map(|status| status.version).unwrap_or_default())
     }
 
-    fn stays(error: &str) -> bool {
-        let told = ["encrypted", "authentication failed"];
-        told.iter().any(|sign| error.contains(sign))
-    }
-
     async fn remove(&self, node: &Node) -> Result<(), String> {
         let session = self.access.open(node).await?;
-        let removed = remove(&session, &self.made()).await;
+        let removed = remove(&session, &self.leftovers()).await;
         removed.map_err(|error| error.to_string())
     }
 
-    fn made(&self) -> String {
+    fn leftovers(&self) -> String {
         format!("/{}", self.space)
     }
 
@@ -62,7 +57,7 @@ impl Attachment for RunningServers {
 
 impl Replicas for RunningServers {
     fn digests(&self, _: &Cluster) -> Result<Vec<Digest>, control::Error> {
-        Ok(digest::all(&self.access, &self.nodes, &self.made()))
+        Ok(digest::all(&self.access, &self.nodes, &self.leftovers()))
     }
 }
 

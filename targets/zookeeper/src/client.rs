@@ -2,8 +2,7 @@
 
 use std::{collections::BTreeMap, sync::Arc};
 
-use kit::{AsClient, CallError, Certainty, Key, NO_CONNECTION, Node, Session};
-use workloads::Workload;
+use kit::{AsClient, CallError, Certainty, Connector, Key, NO_CONNECTION, Node, Session};
 use zookeeper_client::{Acls, Client, CreateMode, CreateSequence, Error, SessionState, Stat};
 
 use crate::{
@@ -37,18 +36,16 @@ pub struct ZookeeperClient {
     pub(crate) candidate: Option<String>,
 }
 
-impl Clients {
-    /// Opens a client for a workload.
-    pub(crate) async fn open<W: Workload>(
-        self,
-        node: Node,
-    ) -> Result<AsClient<ZookeeperClient>, String> {
+impl Connector for Clients {
+    type Client = AsClient<ZookeeperClient>;
+
+    async fn connect(self, workload: &'static str, node: Node) -> Result<Self::Client, String> {
         let session = self.access.open(&node).await?;
         Ok(AsClient(ZookeeperClient {
             name: format!("{}/{}", node.name, session.session_id()),
             session,
             sync: self.sync,
-            space: format!("/{}/{}", self.space, W::NAME),
+            space: format!("/{}/{workload}", self.space),
             revision: None,
             locks: BTreeMap::new(),
             candidate: None,

@@ -20,13 +20,8 @@ pub(crate) fn text(nodes: &[Node], data: &str) -> String {
     // A single server needs no `server.N` lines: without them, it runs standalone.
     if nodes.len() > 1 {
         for (number, node) in (1..).zip(nodes) {
-            let address = match node.address.contains(':') {
-                true => format!("[{}]", node.address),
-                false => node.address.clone(),
-            };
-            text.push_str(&format!(
-                "server.{number}={address}:{PEER_PORT}:{ELECTION_PORT}\n"
-            ));
+            let peer = kit::host_port(&node.address, PEER_PORT);
+            text.push_str(&format!("server.{number}={peer}:{ELECTION_PORT}\n"));
         }
     }
     text

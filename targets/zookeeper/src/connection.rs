@@ -1,13 +1,13 @@
 //! Opens ZooKeeper sessions, with the right server and credentials.
 
-use std::{collections::BTreeMap, time::Duration};
+use std::time::Duration;
 
-use kit::{Login, Node, Server, Tls};
+use kit::{ConnectError, Login, Node, Server, Tls};
 use tokio::{
     io::{AsyncReadExt as _, AsyncWriteExt as _},
     net::TcpStream,
 };
-use zookeeper_client::Client;
+use zookeeper_client::{Client, Error};
 
 use crate::status::Status;
 
@@ -18,32 +18,22 @@ pub(crate) const SESSION: Duration = Duration::from_secs(4);
 /// The addresses of the servers, and the credentials for them.
 #[derive(Clone)]
 pub(crate) struct Access {
-    servers: BTreeMap<String, Server>,
+    servers: Vec<Server>,
     login: Login,
 }
 
 impl Access {
-    pub(crate) fn new(at: Vec<Server>, login: Login) -> Self {
-        Self {
-            servers: at.into_iter().map(|s| (s.node.name.clone(), s)).collect(),
-            login,
-        }
-    }
-
-    /// Returns the port on which a node's server listens.
-    fn port(&self, node: &Node) -> Result<u16, String> {
-        let server = self.servers.get(&node.name).ok_or("no such node")?;
-        Ok(server.port)
+    pub(crate) fn new(servers: Vec<Server>, login: Login) -> Self {
+        Self { servers, login }
     }
 
     /// Opens a session with a node's server. Creating a session requires a quorum of the servers.
-    pub(crate) async fn open(&self, node: &Node) -> Result<Client, String> {
-        let port = self.port(node)?;
+    pub(crate) async fn open(&self, node: &Node) -> Result<Client, ConnectError> {
+        let server = Server::of(&self.servers, node)?;
         if self.login.tls != Tls::Off {
-            return Err(
-                "schism does not support encrypted connections to ZooKeeper: set target.tls=off"
-                    .to_owned(),
-            );
+            return Err(ConnectError::permanent(
+                "schism does not support encrypted connections to ZooKeeper: set target.tls=off",
+            ));
         }
         let mut connector = Client::connector()
             .with_session_timeout(SESSION)
@@ -52,11 +42,8 @@ impl Access {
             let password = self.login.password.as_ref().map_or("", |p| p.reveal());
             connector = connector.with_auth("digest", format!("{user}:{password}").as_bytes());
         }
-        let at = match node.address.contains(':') {
-            true => format!("[{}]:{port}", node.address),
-            false => format!("{}:{port}", node.address),
-        };
-        connector.connect(&at).await.map_err(|e| e.to_string())
+        let opened = connector.connect(&server.address()).await;
+        opened.map_err(|e| ConnectError::new(e == Error::AuthFailed, e.to_string()))
     }
 
     /// Asks the server of a node for its status.
@@ -68,7 +55,7 @@ impl Access {
     /// Sends a four-letter command to the server of a node, and returns the answer.
     pub(crate) async fn command(&self, node: &Node, command: &str) -> Result<String, String> {
         let words = |e: std::io::Error| e.to_string();
-        let to = (node.address.as_str(), self.port(node)?);
+        let to = (node.address.as_str(), Server::of(&self.servers, node)?.port);
         let mut server = TcpStream::connect(to).await.map_err(words)?;
         server.write_all(command.as_bytes()).await.map_err(words)?;
         let mut said = String::new();

@@ -1,26 +1,58 @@
 //! Decides whether a ZooKeeper call that ended with an error may have taken effect.
 
-use Certainty::{DidNotHappen, MayHaveHappened};
-use kit::{CallError, Certainty, NO_CONNECTION};
+use kit::{
+    CallError, Certainty::DidNotHappen, ErrorClass, ErrorRow, ErrorTable, NO_CONNECTION, UNLISTED,
+};
 use zookeeper_client::Error;
 
-/// An error which proves that the server has changed nothing.
+const CONNECTION_LOST: ErrorClass = ErrorClass::new(
+    "connection-lost",
+    "the connection or the session ended, or the server failed in an unknown way, so the change may have taken effect",
+);
+
+/// Every class of errors that the clients record.
+pub(crate) const CLASSES: &[ErrorClass] = &[
+    CONNECTION_LOST,
+    ErrorClass::new(
+        "cas-mismatch",
+        "the znode was not at the expected version, so nothing changed",
+    ),
+    ErrorClass::new(
+        "no-node",
+        "the znode or its parent does not exist, so nothing changed",
+    ),
+    ErrorClass::new(
+        "no-space",
+        "a quota of the znode is used up, so nothing changed",
+    ),
+    ErrorClass::new(
+        "node-exists",
+        "the znode exists already, so it was not created",
+    ),
+    ErrorClass::new("not-empty", "the znode has children, so it was not deleted"),
+    ErrorClass::new(
+        "refused",
+        "the server refused the request, usually for lack of permission, so nothing changed",
+    ),
+];
+
+/// A row of the table, in the form of earlier releases.
+#[doc(hidden)]
 #[derive(Debug)]
 pub struct Refusal {
-    /// The error.
     pub error: Error,
-    /// A short name.
     pub class: &'static str,
-    /// The place in ZooKeeper's source code that shows that nothing was changed.
     pub source: &'static str,
 }
 
-const fn refusal(error: Error, class: &'static str, source: &'static str) -> Refusal {
-    Refusal {
-        error,
-        class,
-        source,
-    }
+/// Defines `ROWS`, and the same rows in the form of earlier releases. A constant cannot copy an `Error` from another one.
+macro_rules! refusals {
+    ($(($error:expr, $class:expr, $source:expr),)*) => {
+        const ROWS: &[ErrorRow<Error>] = &[$(ErrorRow::new($error, DidNotHappen, $class, $source)),*];
+
+        #[doc(hidden)]
+        pub static REFUSALS: &[Refusal] = &[$(Refusal { error: $error, class: $class, source: $source }),*];
+    };
 }
 
 const CREATE: &str =
@@ -28,42 +60,42 @@ const CREATE: &str =
 const CHANGE: &str =
     "server/PrepRequestProcessor.java, pRequest2Txn: checked before a transaction is created";
 
-/// The errors that prove that nothing was changed. After any other error, a change may have happened. Two errors are left out on
-/// purpose. The first is "marshalling error", which a server can report either before or after a change. The second is the error
-/// for an ended session: the client library returns it for all calls of the session, whether or not they changed something.
-pub static REFUSALS: &[Refusal] = &[
-    refusal(Error::BadVersion, "cas-mismatch", CHANGE),
-    refusal(Error::InvalidAcl, "refused", CREATE),
-    refusal(Error::NoAuth, "refused", CHANGE),
-    refusal(Error::NoChildrenForEphemerals, "refused", CREATE),
-    refusal(Error::NoNode, "no-node", CHANGE),
-    refusal(Error::NodeExists, "node-exists", CREATE),
-    refusal(Error::NotEmpty, "not-empty", CHANGE),
-    refusal(Error::QuotaExceeded, "no-space", CHANGE),
+// The errors that prove that nothing was changed. After any other error, a change may have happened. Two errors are left out on
+// purpose. The first is "marshalling error", which a server can report either before or after a change. The second is the error
+// for an ended session: the client library returns it for all calls of the session, whether or not they changed something.
+refusals![
+    (Error::BadVersion, "cas-mismatch", CHANGE),
+    (Error::InvalidAcl, "refused", CREATE),
+    (Error::NoAuth, "refused", CHANGE),
+    (Error::NoChildrenForEphemerals, "refused", CREATE),
+    (Error::NoNode, "no-node", CHANGE),
+    (Error::NodeExists, "node-exists", CREATE),
+    (Error::NotEmpty, "not-empty", CHANGE),
+    (Error::QuotaExceeded, "no-space", CHANGE),
 ];
 
-fn known(error: &Error) -> Option<&'static Refusal> {
-    REFUSALS.iter().find(|known| known.error == *error)
-}
+const TABLE: ErrorTable<Error> = ErrorTable::new(ROWS, CLASSES);
 
 /// Converts the error of a request that changes something.
 pub(crate) fn of_change(error: Error) -> CallError {
-    let (certainty, class) = match known(&error) {
-        Some(known) => (DidNotHappen, known.class),
-        None => (MayHaveHappened, "connection-lost"),
-    };
-    CallError {
-        certainty,
-        class,
-        text: error.to_string(),
-    }
+    or_class(
+        TABLE.of_change(&error, error.to_string()),
+        CONNECTION_LOST.name,
+    )
 }
 
 /// Converts the error of a request that cannot make the call take effect: a read, or a step that prepares a later change.
 pub(crate) fn of_read(error: Error) -> CallError {
     // Any error other than a refusal gets the class `NO_CONNECTION`, which makes schism open a new session.
-    let class = known(&error).map_or(NO_CONNECTION, |known| known.class);
-    CallError::unsent(class, error.to_string())
+    or_class(TABLE.of_read(&error, error.to_string()), NO_CONNECTION)
+}
+
+/// Gives this class to an error that is not in the table.
+fn or_class(error: CallError, class: &'static str) -> CallError {
+    match error.class {
+        UNLISTED => CallError { class, ..error },
+        _ => error,
+    }
 }
 
 /// The maximum number of bytes of a value that an error quotes.
@@ -84,6 +116,8 @@ pub(crate) fn number(path: &str, text: &str) -> Result<i64, CallError> {
 
 #[cfg(test)]
 mod tests {
+    use kit::Certainty::MayHaveHappened;
+
     use super::*;
 
     #[test]
@@ -102,11 +136,8 @@ mod tests {
     }
 
     #[test]
-    fn each_refusal_is_listed_once_and_has_a_source() {
-        for (at, refusal) in REFUSALS.iter().enumerate() {
-            let again = REFUSALS[..at].iter().any(|o| o.error == refusal.error);
-            assert!(!again && !refusal.source.is_empty(), "{}", refusal.error);
-        }
+    fn the_table_has_no_mistakes() {
+        assert_eq!(TABLE.mistakes(), [""; 0]);
     }
 
     #[test]
@@ -124,6 +155,7 @@ mod tests {
                 MayHaveHappened,
                 "{error}"
             );
+            assert_eq!(of_change(error.clone()).class, "connection-lost");
             assert_eq!(of_read(error).class, NO_CONNECTION);
         }
         assert_eq!(of_change(Error::BadVersion).certainty, DidNotHappen);

@@ -44,6 +44,8 @@ impl kit::Product for Product {
         "whether a server catches up with the leader before it answers a read",
     )];
 
+    const ERROR_CLASSES: &'static [kit::ErrorClass] = crate::errors::CLASSES;
+
     const ATTACHES: bool = true;
 
     fn service(options: Options, nodes: Vec<Node>) -> Result<Service, String> {
@@ -95,24 +97,18 @@ fn serving(
         sync: options.sync,
         space: space.into(),
     };
-    macro_rules! opens {
-        ($workload:ty) => {{
-            let clients = clients.clone();
-            move |node| clients.clone().open::<$workload>(node)
-        }};
-    }
     let service = Service::new(system)
-        .serves::<Registers, _, _>(opens!(Registers))
-        .serves::<Sets, _, _>(opens!(Sets))
-        .serves::<Counters, _, _>(opens!(Counters))
-        .serves::<Queues, _, _>(opens!(Queues))
+        .serves_with::<Registers>(&clients)
+        .serves_with::<Sets>(&clients)
+        .serves_with::<Counters>(&clients)
+        .serves_with::<Queues>(&clients)
         .promising::<Queues>("exactly-once")
-        .serves::<Locks, _, _>(opens!(Locks))
+        .serves_with::<Locks>(&clients)
         // After a pause, a client may believe that it still has a lock although its session has ended. The fencing tokens keep
         // such a client from writing.
         .promising::<Locks>("fenced")
-        .serves::<Elections, _, _>(opens!(Elections))
-        .serves::<UniqueIds, _, _>(opens!(UniqueIds));
+        .serves_with::<Elections>(&clients)
+        .serves_with::<UniqueIds>(&clients);
     // ZooKeeper Programmer's Guide, "Consistency Guarantees": writes are linearizable. Reads see the writes in order, but may be
     // stale.
     let service = match options.sync || standalone {

@@ -6,7 +6,7 @@ use control::{
     Cluster, Command, Daemon, Daemons, DataFiles, Digest, Error, Excuse, Node, Primaries,
     Processes, RemoteExt as _, Replicas, System,
 };
-use kit::{Login, Server};
+use kit::{Login, Server, Unhealthy};
 
 use crate::{
     CLIENT_PORT, caveats, configuration,
@@ -51,12 +51,9 @@ pub struct Zookeeper {
 impl Zookeeper {
     /// Returns the system with one server on each of these nodes. Does nothing on the nodes yet.
     pub fn new(nodes: Vec<Node>) -> Self {
-        let at = nodes.iter().map(|node| Server {
-            node: node.clone(),
-            port: CLIENT_PORT,
-        });
+        let at = Server::on_each(&nodes, CLIENT_PORT);
         Self {
-            access: Arc::new(Access::new(at.collect(), Login::default())),
+            access: Arc::new(Access::new(at, Login::default())),
             nodes,
         }
     }
@@ -68,16 +65,15 @@ impl Zookeeper {
     /// Opens a session at each server. Opening a session is a write: the server forwards it to the leader, and applies it locally
     /// before it answers. So the answer shows that the server is not behind.
     ///
-    /// The error begins with the name of the node at fault. A server that does not answer at all is named before the servers that
-    /// only wait for a quorum.
-    fn healthy(&self) -> Result<(), String> {
+    /// A server that does not answer at all is blamed before the servers that only wait for a quorum.
+    fn healthy(&self) -> Result<(), Unhealthy> {
         let ask = async |node: &Node| self.access.command(node, "srvr").await;
         for (node, answer) in kit::ask_all(&self.nodes, SESSION, ask) {
-            answer.map_err(|why| format!("{node}: {why}"))?;
+            answer.map_err(Unhealthy::at(&node))?;
         }
-        let open = async |node: &Node| self.access.open(node).await.map(drop);
+        let open = async |node: &Node| Ok(self.access.open(node).await.map(drop)?);
         let mut answers = kit::ask_all(&self.nodes, SESSION, open).into_iter();
-        answers.try_for_each(|(node, answer)| answer.map_err(|why| format!("{node}: {why}")))
+        answers.try_for_each(|(node, answer)| answer.map_err(Unhealthy::at(&node)))
     }
 }
 
@@ -127,9 +123,8 @@ impl System for Zookeeper {
     }
 
     fn await_healthy(&self, cluster: &Cluster, within: Duration) -> Result<(), Error> {
-        let healthy = || self.healthy().map_err(kit::Unhealthy::among(&self.nodes));
         let runs = || kit::all_run(cluster, self, &self.nodes);
-        kit::await_all_healthy("ZooKeeper", LOG, within, healthy, runs)
+        kit::await_all_healthy("ZooKeeper", LOG, within, || self.healthy(), runs)
     }
 
     fn replicas(&self) -> Option<&dyn Replicas> {
