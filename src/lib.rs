@@ -49,7 +49,7 @@ use crate::{
 /// Add your own targets and workloads with `target::<MyDatabase>()` and `workload::<MyQuestion>()`.
 #[derive(Default)]
 pub struct Registry {
-    targets: Vec<fn() -> registry::Entry>,
+    targets: Vec<fn() -> registry::RegisteredTarget>,
     workloads: Vec<subject::Subject>,
 }
 
@@ -57,7 +57,7 @@ impl Registry {
     /// Adds a target (a system to test), which `schism run NAME` then runs.
     #[must_use]
     pub fn target<P: kit::Product>(mut self) -> Self {
-        self.targets.push(registry::Entry::of::<P>);
+        self.targets.push(registry::RegisteredTarget::of::<P>);
         self
     }
 

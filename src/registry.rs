@@ -5,261 +5,239 @@ use std::{path::Path, sync::OnceLock};
 
 use adapter::AdapterFile;
 use control::Node;
-use kit::{Product, Servers, Service};
+use kit::{ErrorClass, Product, Servers, Service};
+use serde::de::DeserializeOwned;
 use serde_yaml::{Mapping, Value};
 
 use crate::exit::Failure;
 
-/// The ways in which a target gets its nodes.
-#[derive(Clone, Copy)]
-pub(crate) enum Target {
-    /// The target runs as processes of this program, on loopback.
-    Embedded,
-    /// The target is started on the nodes of a cluster.
-    Product(Made),
-    /// Copies of a user's program run on this machine, with a simulated network between them.
-    Program(Made),
-    /// The target is described by the file of an adapter.
-    Adapter,
+/// Defines `OPTIONAL` and `LACKING` from a list of cargo features, each with the targets that it builds.
+macro_rules! optional_targets {
+    ($($feature:literal => $($product:ty),+;)*) => {
+        /// The targets that are built only with their cargo feature.
+        const OPTIONAL: &[fn() -> RegisteredTarget] = &[
+            $($(#[cfg(feature = $feature)] RegisteredTarget::of::<$product>,)+)*
+        ];
+        /// The names of the targets that this build lacks. They are also the names of their cargo features.
+        pub(crate) const LACKING: &[&str] = &[$(#[cfg(not(feature = $feature))] $feature,)*];
+        #[cfg(test)]
+        const FEATURES: &[&str] = &[$($feature),*];
+    };
 }
 
-/// The functions of a [`Product`], with the type of its options erased. A product is a system that schism knows how to run.
-#[derive(Clone, Copy)]
-pub(crate) struct Made {
-    service: fn(&Mapping, Vec<Node>) -> Result<Service, String>,
-    attached: fn(&Mapping, Servers) -> Result<Service, String>,
-    variant: fn(&Mapping) -> Option<String>,
-    usual: fn() -> Mapping,
-    about: &'static [(&'static str, &'static str)],
-    defaults: &'static [(&'static str, &'static str)],
-    error_classes: &'static [kit::ErrorClass],
-}
-
-/// A target, and its description for users.
-pub(crate) struct Entry {
-    /// The way in which the target gets its nodes.
-    pub(crate) target: Target,
-    /// The name of the target.
-    pub(crate) name: &'static str,
-    /// The description of the target, in one line.
-    pub(crate) about: &'static str,
-    /// The keys that the target accepts in the `target:` section of a configuration, apart from `adapter`.
-    pub(crate) options: Vec<&'static str>,
-    /// True if the target runs on the nodes of a cluster, false if it runs on this machine.
-    pub(crate) needs_cluster: bool,
-}
-
-impl Entry {
-    /// Creates the entry of a system that is started on the nodes of a cluster.
-    pub(crate) fn of<P: Product>() -> Self {
-        let made = Made {
-            service: |options, nodes| P::service(read::<P>(options)?, nodes),
-            attached: |options, servers| P::attached(read::<P>(options)?, servers),
-            variant: |options| P::variant(&read::<P>(options).ok()?),
-            usual: usual::<P>,
-            about: P::OPTIONS,
-            defaults: P::DEFAULTS,
-            error_classes: P::ERROR_CLASSES,
-        };
-        // The option names are leaked to make them `'static`, like the option names that are literals in this file.
-        let options = (made.usual)().into_iter().filter_map(|(name, _)| {
-            let name: &'static str = name.as_str()?.to_owned().leak();
-            Some(name)
-        });
-        let attaches: &[&str] = match P::ATTACHES {
-            true => &ATTACHED,
-            false => &[],
-        };
-        Self {
-            target: Target::Product(made),
-            name: P::NAME,
-            about: P::ABOUT,
-            options: options.chain(attaches.iter().copied()).collect(),
-            needs_cluster: true,
-        }
-    }
-
-    /// Creates the entry of the user's own program.
-    fn program() -> Self {
-        let mut entry = Self::of::<program::Product>();
-        if let Target::Product(made) = entry.target {
-            entry.target = Target::Program(made);
-        }
-        entry.options.push("nodes");
-        entry.needs_cluster = false;
-        entry
-    }
-
-    /// Creates the system with these options on these nodes. Returns `None` for the embedded target and for adapters.
-    pub(crate) fn service(
-        &self,
-        options: &Mapping,
-        nodes: Vec<Node>,
-    ) -> Option<Result<Service, Failure>> {
-        let (Target::Product(made) | Target::Program(made)) = self.target else {
-            return None;
-        };
-        let service = (made.service)(&self.own(options), nodes);
-        Some(service.map_err(|why| Failure::usage(format!("target: {}: {why}", self.name))))
-    }
-
-    /// Creates the system with these options for servers that are already running.
-    pub(crate) fn attached(&self, options: &Mapping, servers: Servers) -> Result<Service, Failure> {
-        let Target::Product(made) = self.target else {
-            let why = format!("{} does not support --at", self.name);
-            return Err(Failure::usage(why));
-        };
-        let service = (made.attached)(&self.own(options), servers);
-        service.map_err(|why| Failure::usage(format!("target: {}: {why}", self.name)))
-    }
-
-    /// Returns a word for the guarantee that the options select, such as `serializable`. Returns `None` if the options do not change
-    /// what the target promises. The word becomes part of the name of a run.
-    pub(crate) fn variant(&self, options: &Mapping) -> Option<String> {
-        match self.target {
-            Target::Product(made) | Target::Program(made) => (made.variant)(&self.own(options)),
-            Target::Embedded | Target::Adapter => None,
-        }
-    }
-
-    /// Returns the general defaults that this target overrides, as pairs of a configuration key and a value, such as
-    /// `("run.time", "2m")`.
-    pub(crate) fn defaults(&self) -> &'static [(&'static str, &'static str)] {
-        match self.target {
-            Target::Product(made) | Target::Program(made) => made.defaults,
-            Target::Embedded | Target::Adapter => &[],
-        }
-    }
-
-    /// Returns the classes of errors that the target's clients record, apart from those that all targets share.
-    #[allow(dead_code)]
-    pub(crate) fn error_classes(&self) -> &'static [kit::ErrorClass] {
-        match self.target {
-            Target::Product(made) | Target::Program(made) => made.error_classes,
-            Target::Embedded | Target::Adapter => &[],
-        }
-    }
-
-    /// Deserializes the entries of `options` that belong to this target.
-    pub(crate) fn options<T: serde::de::DeserializeOwned>(
-        &self,
-        options: &Mapping,
-    ) -> Result<T, Failure> {
-        let own = Value::Mapping(self.own(options));
-        let read = serde_yaml::from_value(own);
-        read.map_err(|why| Failure::usage(format!("target: {}: {why}", self.name)))
-    }
-
-    /// Returns the entries of `options` that belong to this target. `options` also contains the defaults of all other targets.
-    fn own(&self, options: &Mapping) -> Mapping {
-        let own = options.iter().filter(|(name, _)| {
-            let name = name.as_str().unwrap_or_default();
-            self.options.contains(&name)
-        });
-        own.map(|(name, value)| (name.clone(), value.clone()))
-            .collect()
-    }
+optional_targets! {
+    "etcd" => etcd::Product;
+    "postgres" => postgres::Product, postgres::patroni::Product;
+    "artemis" => artemis::Product;
+    "bittorrent" => bittorrent::Product;
+    "cassandra" => cassandra::Product;
+    "ethereum" => ethereum::Product;
+    "hbase" => hbase::Product;
+    "hdfs" => hdfs::Product;
+    "kafka" => kafka::Product;
+    "mariadb" => mariadb::Product;
+    "mongodb" => mongodb::Product;
+    "rabbitmq" => rabbitmq::Product;
+    "nats" => nats::Product;
+    "redis" => redis::Product;
+    "mapreduce" => jobs::MapReduce;
+    "spark" => jobs::Spark;
+    "storm" => jobs::Storm;
+    "sqs" => sqs::Product;
+    "zookeeper" => zookeeper::Product;
 }
 
 /// The options for servers that are already running.
 pub(crate) const ATTACHED: [&str; 5] = ["at", "user", "password", "tls", "ca"];
 
-fn read<P: Product>(options: &Mapping) -> Result<P::Options, String> {
-    serde_yaml::from_value(Value::Mapping(options.clone())).map_err(|e| e.to_string())
+/// The option that sets the number of nodes of a target that runs on this machine.
+pub(crate) const NODES: &str = "nodes";
+/// The default of [`NODES`].
+pub(crate) const DEFAULT_NODES: u8 = 5;
+
+/// The ways in which a target is run.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum TargetKind {
+    /// The target runs as processes of this program, on loopback.
+    Embedded,
+    /// Copies of a user's program run on this machine, with a simulated network between them.
+    Program,
+    /// The target runs on the nodes of a cluster.
+    Product,
+    /// The target is described by the file of an adapter.
+    Adapter,
 }
 
-fn usual<P: Product>() -> Mapping {
-    match serde_yaml::to_value(P::Options::default()) {
-        Ok(Value::Mapping(options)) => options,
-        _ => Mapping::new(),
+/// The items of a [`Product`], with the type of its options erased.
+struct ErasedProduct {
+    service: fn(&Mapping, Vec<Node>) -> Result<Service, String>,
+    attached: fn(&Mapping, Servers) -> Result<Service, String>,
+    variant: fn(&Mapping) -> Option<String>,
+    check: fn(&Mapping) -> Result<(), String>,
+    default_options: Mapping,
+    descriptions: &'static [(&'static str, &'static str)],
+    run_defaults: &'static [(&'static str, &'static str)],
+    error_classes: &'static [ErrorClass],
+}
+
+/// A target, and its description for users.
+pub(crate) struct RegisteredTarget {
+    /// The way in which the target is run.
+    pub(crate) kind: TargetKind,
+    /// The name of the target.
+    pub(crate) name: &'static str,
+    /// The description of the target, in one line.
+    pub(crate) about: &'static str,
+    /// The keys that the target accepts in the `target:` section of a configuration. The first one is `adapter`.
+    pub(crate) keys: Vec<&'static str>,
+    /// `None` for adapters.
+    product: Option<ErasedProduct>,
+}
+
+impl RegisteredTarget {
+    /// Describes a system that runs on the nodes of a cluster.
+    pub(crate) fn of<P: Product>() -> Self {
+        let default_options = match serde_yaml::to_value(P::Options::default()) {
+            Ok(Value::Mapping(options)) => options,
+            _ => Mapping::new(),
+        };
+        let mut keys = vec!["adapter"];
+        for name in default_options.keys().filter_map(Value::as_str) {
+            // Serde's errors about unknown keys need names that are `'static`.
+            keys.push(name.to_owned().leak());
+        }
+        if P::ATTACHES {
+            keys.extend(ATTACHED);
+        }
+        Self {
+            kind: TargetKind::Product,
+            name: P::NAME,
+            about: P::ABOUT,
+            keys,
+            product: Some(ErasedProduct {
+                service: |options, nodes| P::service(read(options)?, nodes),
+                attached: |options, servers| P::attached(read(options)?, servers),
+                variant: |options| P::variant(&read(options).ok()?),
+                check: |options| read::<P::Options>(options).map(drop),
+                default_options,
+                descriptions: P::OPTIONS,
+                run_defaults: P::DEFAULTS,
+                error_classes: P::ERROR_CLASSES,
+            }),
+        }
+    }
+
+    /// Describes a system that runs on this machine. Besides its own options, it has [`NODES`].
+    fn local<P: Product>(kind: TargetKind) -> Self {
+        let mut target = Self::of::<P>();
+        target.kind = kind;
+        target.keys.insert(1, NODES);
+        target
+    }
+
+    /// Returns true if the target runs on the nodes of a cluster, false if it runs on this machine.
+    pub(crate) fn needs_cluster(&self) -> bool {
+        matches!(self.kind, TargetKind::Product | TargetKind::Adapter)
+    }
+
+    /// Returns the names of the target's options.
+    pub(crate) fn option_names(&self) -> &[&'static str] {
+        &self.keys[1..]
+    }
+
+    /// Returns the options that have a default, with their defaults.
+    pub(crate) fn default_options(&self) -> Mapping {
+        let nodes = (!self.needs_cluster()).then(|| (Value::from(NODES), DEFAULT_NODES.into()));
+        let own = self.product.iter().flat_map(|p| p.default_options.clone());
+        nodes.into_iter().chain(own).collect()
+    }
+
+    /// Returns the name, the default and the description of each option that has a default.
+    pub(crate) fn described(&self) -> Vec<(String, Value, &'static str)> {
+        let nodes = [(NODES, "the number of nodes")];
+        let own = self.product.as_ref().map_or(&[][..], |p| p.descriptions);
+        let describe = |(name, default): (Value, Value)| {
+            let name = name.as_str()?;
+            let about = own.iter().chain(&nodes).find(|(known, _)| *known == name);
+            Some((name.to_owned(), default, about.map_or("", |known| known.1)))
+        };
+        let options = self.default_options().into_iter();
+        options.filter_map(describe).collect()
+    }
+
+    /// Checks that the option `name` can have this value. Accepts anything for the options of other targets.
+    pub(crate) fn check_option(&self, name: &str, value: &Value) -> Result<(), String> {
+        if name == NODES && !self.needs_cluster() {
+            let nodes = serde_yaml::from_value::<u8>(value.clone());
+            return nodes.map(drop).map_err(|e| e.to_string());
+        }
+        let Some(product) = &self.product else {
+            return Ok(());
+        };
+        let mut options = product.default_options.clone();
+        options.insert(name.into(), value.clone());
+        (product.check)(&self.own(&options))
+    }
+
+    /// Creates the system with these options on these nodes. Returns `None` for adapters. The service of a target that runs on
+    /// this machine only describes it.
+    pub(crate) fn service(
+        &self,
+        options: &Mapping,
+        nodes: Vec<Node>,
+    ) -> Option<Result<Service, Failure>> {
+        let service = (self.product.as_ref()?.service)(&self.own(options), nodes);
+        Some(service.map_err(|why| self.refusal(&why)))
+    }
+
+    /// Creates the system with these options for servers that are already running.
+    pub(crate) fn attached(&self, options: &Mapping, servers: Servers) -> Result<Service, Failure> {
+        let Some(product) = &self.product else {
+            let why = format!("{} does not support --at", self.name);
+            return Err(Failure::usage(why));
+        };
+        (product.attached)(&self.own(options), servers).map_err(|why| self.refusal(&why))
+    }
+
+    /// Returns a word for the guarantee that the options select, such as `serializable`. Returns `None` if the options do not change
+    /// what the target promises. The word becomes part of the name of a run.
+    pub(crate) fn variant(&self, options: &Mapping) -> Option<String> {
+        (self.product.as_ref()?.variant)(&self.own(options))
+    }
+
+    /// Returns the general defaults that this target overrides, as pairs of a configuration key and a value, such as
+    /// `("run.time", "2m")`.
+    pub(crate) fn run_defaults(&self) -> &'static [(&'static str, &'static str)] {
+        self.product.as_ref().map_or(&[], |p| p.run_defaults)
+    }
+
+    /// Returns the classes of errors that the target's clients record, apart from those that all targets share.
+    pub(crate) fn error_classes(&self) -> &'static [ErrorClass] {
+        self.product.as_ref().map_or(&[], |p| p.error_classes)
+    }
+
+    /// Deserializes `options` into the type of this target's options.
+    pub(crate) fn options<T: DeserializeOwned>(&self, options: &Mapping) -> Result<T, Failure> {
+        read(&self.own(options)).map_err(|why| self.refusal(&why))
+    }
+
+    /// Returns the entries of `options` that the product's own type has. That leaves out [`NODES`], and the options of other
+    /// targets, which the records of old runs contain.
+    fn own(&self, options: &Mapping) -> Mapping {
+        let mut own = options.clone();
+        let product = self.product.as_ref();
+        own.retain(|name, _| product.is_some_and(|p| p.default_options.contains_key(name)));
+        own
+    }
+
+    fn refusal(&self, why: &str) -> Failure {
+        Failure::usage(format!("target: {}: {why}", self.name))
     }
 }
 
-/// The targets that are built only with their cargo feature.
-const OPTIONAL: &[fn() -> Entry] = &[
-    #[cfg(feature = "etcd")]
-    Entry::of::<etcd::Product>,
-    #[cfg(feature = "postgres")]
-    Entry::of::<postgres::Product>,
-    #[cfg(feature = "postgres")]
-    Entry::of::<postgres::patroni::Product>,
-    #[cfg(feature = "artemis")]
-    Entry::of::<artemis::Product>,
-    #[cfg(feature = "bittorrent")]
-    Entry::of::<bittorrent::Product>,
-    #[cfg(feature = "cassandra")]
-    Entry::of::<cassandra::Product>,
-    #[cfg(feature = "ethereum")]
-    Entry::of::<ethereum::Product>,
-    #[cfg(feature = "hbase")]
-    Entry::of::<hbase::Product>,
-    #[cfg(feature = "hdfs")]
-    Entry::of::<hdfs::Product>,
-    #[cfg(feature = "kafka")]
-    Entry::of::<kafka::Product>,
-    #[cfg(feature = "mariadb")]
-    Entry::of::<mariadb::Product>,
-    #[cfg(feature = "mongodb")]
-    Entry::of::<mongodb::Product>,
-    #[cfg(feature = "rabbitmq")]
-    Entry::of::<rabbitmq::Product>,
-    #[cfg(feature = "nats")]
-    Entry::of::<nats::Product>,
-    #[cfg(feature = "redis")]
-    Entry::of::<redis::Product>,
-    #[cfg(feature = "mapreduce")]
-    Entry::of::<jobs::MapReduce>,
-    #[cfg(feature = "spark")]
-    Entry::of::<jobs::Spark>,
-    #[cfg(feature = "storm")]
-    Entry::of::<jobs::Storm>,
-    #[cfg(feature = "sqs")]
-    Entry::of::<sqs::Product>,
-    #[cfg(feature = "zookeeper")]
-    Entry::of::<zookeeper::Product>,
-];
-
-/// The names of the targets that this build lacks. They are also the names of their cargo features.
-pub(crate) const LACKING: &[&str] = &[
-    #[cfg(not(feature = "etcd"))]
-    "etcd",
-    #[cfg(not(feature = "postgres"))]
-    "postgres",
-    #[cfg(not(feature = "artemis"))]
-    "artemis",
-    #[cfg(not(feature = "bittorrent"))]
-    "bittorrent",
-    #[cfg(not(feature = "cassandra"))]
-    "cassandra",
-    #[cfg(not(feature = "ethereum"))]
-    "ethereum",
-    #[cfg(not(feature = "hbase"))]
-    "hbase",
-    #[cfg(not(feature = "hdfs"))]
-    "hdfs",
-    #[cfg(not(feature = "kafka"))]
-    "kafka",
-    #[cfg(not(feature = "mariadb"))]
-    "mariadb",
-    #[cfg(not(feature = "mongodb"))]
-    "mongodb",
-    #[cfg(not(feature = "rabbitmq"))]
-    "rabbitmq",
-    #[cfg(not(feature = "nats"))]
-    "nats",
-    #[cfg(not(feature = "redis"))]
-    "redis",
-    #[cfg(not(feature = "mapreduce"))]
-    "mapreduce",
-    #[cfg(not(feature = "spark"))]
-    "spark",
-    #[cfg(not(feature = "storm"))]
-    "storm",
-    #[cfg(not(feature = "sqs"))]
-    "sqs",
-    #[cfg(not(feature = "zookeeper"))]
-    "zookeeper",
-];
+fn read<T: DeserializeOwned>(options: &Mapping) -> Result<T, String> {
+    serde_yaml::from_value(Value::Mapping(options.clone())).map_err(|e| e.to_string())
+}
 
 /// Returns the command that installs this program with the cargo feature of a target.
 pub(crate) fn adding(name: &str) -> String {
@@ -267,109 +245,69 @@ pub(crate) fn adding(name: &str) -> String {
 }
 
 /// The targets that other crates add.
-static OTHERS: OnceLock<Vec<fn() -> Entry>> = OnceLock::new();
+static OTHERS: OnceLock<Vec<fn() -> RegisteredTarget>> = OnceLock::new();
 
 /// Adds targets to the built-in ones. Call it once, before any other function of this module.
-pub(crate) fn add(others: Vec<fn() -> Entry>) {
+pub(crate) fn add(others: Vec<fn() -> RegisteredTarget>) {
     // A second call has no effect.
     let _ = OTHERS.set(others);
 }
 
 /// Returns the targets that users select by name. These are all targets except those described by an adapter file.
-pub(crate) fn targets() -> &'static [Entry] {
-    static ALL: OnceLock<Vec<Entry>> = OnceLock::new();
+pub(crate) fn targets() -> &'static [RegisteredTarget] {
+    static ALL: OnceLock<Vec<RegisteredTarget>> = OnceLock::new();
     ALL.get_or_init(|| {
         let mut all = vec![
-            Entry {
-                target: Target::Embedded,
-                name: "embedded",
-                about: "a small replicated store that runs as real processes on this machine; no prerequisites",
-                options: vec![
-                    "nodes",
-                    "mode",
-                    "read_quorum",
-                    "write_quorum",
-                    "conflicts",
-                    "quorums",
-                    "delivery",
-                    "reads",
-                    "commits",
-                    "sharding",
-                    "reshard",
-                ],
-                needs_cluster: false,
-            },
-            Entry::program(),
+            RegisteredTarget::local::<embedded::Product>(TargetKind::Embedded),
+            RegisteredTarget::local::<program::Product>(TargetKind::Program),
         ];
-        all.extend(OPTIONAL.iter().map(|entry| entry()));
-        all.extend(OTHERS.get().into_iter().flatten().map(|entry| entry()));
+        all.extend(OPTIONAL.iter().map(|target| target()));
+        #[cfg(test)]
+        all.push(RegisteredTarget::of::<tests::Namesake>());
+        all.extend(OTHERS.get().into_iter().flatten().map(|target| target()));
         all
     })
 }
 
 /// Returns the one entry that stands for all targets described by an adapter's file. The name of such a target is in its file.
-fn adapter() -> &'static Entry {
-    static ADAPTER: OnceLock<Entry> = OnceLock::new();
-    ADAPTER.get_or_init(|| Entry {
-        target: Target::Adapter,
+fn adapter() -> &'static RegisteredTarget {
+    static ADAPTER: OnceLock<RegisteredTarget> = OnceLock::new();
+    ADAPTER.get_or_init(|| RegisteredTarget {
+        kind: TargetKind::Adapter,
         name: "adapter",
         about: "your own database, described by an adapter file",
-        options: vec!["at"],
-        needs_cluster: true,
+        keys: vec!["adapter", "at"],
+        product: None,
     })
 }
 
 /// Returns all targets, including the entry for adapters.
-pub(crate) fn all() -> impl Iterator<Item = &'static Entry> {
+pub(crate) fn all() -> impl Iterator<Item = &'static RegisteredTarget> {
     targets().iter().chain([adapter()])
+}
+
+/// Returns the targets that have an option with this name.
+pub(crate) fn owners(option: &str) -> Vec<&'static RegisteredTarget> {
+    let has = |target: &&RegisteredTarget| target.option_names().contains(&option);
+    all().filter(has).collect()
 }
 
 /// Returns the keys that `target:` may have, for all targets together.
 pub(crate) fn keys() -> &'static [&'static str] {
     static KEYS: OnceLock<Vec<&'static str>> = OnceLock::new();
     KEYS.get_or_init(|| {
-        let options = all().flat_map(|entry| entry.options.iter().copied());
-        let mut keys: Vec<&str> = vec!["adapter"];
-        for option in options {
-            if !keys.contains(&option) {
-                keys.push(option);
+        let mut keys = Vec::new();
+        for key in all().flat_map(|target| &target.keys) {
+            if !keys.contains(key) {
+                keys.push(*key);
             }
         }
         keys
     })
 }
 
-/// Returns the options of all products. Each item is (name of the target, name of the option, default, description).
-pub(crate) fn described() -> impl Iterator<Item = (&'static str, String, Value, &'static str)> {
-    targets().iter().flat_map(|entry| {
-        let made = match entry.target {
-            Target::Product(made) | Target::Program(made) => Some(made),
-            Target::Embedded | Target::Adapter => None,
-        };
-        let options = made.into_iter().flat_map(|made| {
-            let about = |name: &str| made.about.iter().find(|(known, _)| *known == name);
-            let usual = (made.usual)().into_iter();
-            usual.filter_map(move |(name, usual)| {
-                let name = name.as_str()?.to_owned();
-                let about = about(&name).map_or("", |(_, about)| about);
-                Some((name, usual, about))
-            })
-        });
-        options.map(|(name, usual, about)| (entry.name, name, usual, about))
-    })
-}
-
-/// Returns the defaults of the options of all products.
-pub(crate) fn usual_options() -> Mapping {
-    let made = targets().iter().filter_map(|entry| match entry.target {
-        Target::Product(made) | Target::Program(made) => Some((made.usual)()),
-        Target::Embedded | Target::Adapter => None,
-    });
-    made.flatten().collect()
-}
-
 /// Returns the target called `name`. If `name` is the path of an adapter file, returns the entry for adapters.
-pub(crate) fn find(name: &str) -> Option<&'static Entry> {
+pub(crate) fn find(name: &str) -> Option<&'static RegisteredTarget> {
     let named = targets().iter().find(|t| t.name == name);
     named.or_else(|| is_adapter(name).then(adapter))
 }
@@ -397,11 +335,16 @@ pub(crate) fn name_of(target: &str) -> String {
     }
 }
 
-/// Returns the message that there is no such target, with a list of all targets.
-pub(crate) fn unknown(name: &str) -> String {
+/// Returns the cargo feature that this build lacks for the target called `name`, if any.
+pub(crate) fn lacking_feature(name: &str) -> Option<&str> {
     // The feature `postgres` also builds the target `patroni`.
     let feature = if name == "patroni" { "postgres" } else { name };
-    if LACKING.contains(&feature) {
+    LACKING.contains(&feature).then_some(feature)
+}
+
+/// Returns the message that there is no such target, with a list of all targets.
+pub(crate) fn unknown(name: &str) -> String {
+    if let Some(feature) = lacking_feature(name) {
         return format!(
             "this build does not include {name}; to add it, run this in the schism checkout: {}",
             adding(feature)
@@ -426,17 +369,77 @@ pub(crate) fn unknown(name: &str) -> String {
 
 #[cfg(test)]
 mod tests {
+    use std::collections::BTreeSet;
+
     use super::*;
 
-    /// Tests that an option has the same default in all targets that have it. The section `target:` has one set of defaults for
-    /// all targets, because the target may be chosen after the defaults have been filled in.
+    /// A target for unit tests. Its options have the names of other targets' options, but other types and defaults.
+    pub(super) struct Namesake;
+
+    #[derive(Default, serde::Serialize, serde::Deserialize)]
+    #[serde(default)]
+    pub(super) struct Options {
+        mode: u32,
+        reads: bool,
+        nodes: String,
+        isolation: u32,
+    }
+
+    impl Product for Namesake {
+        type Options = Options;
+        const NAME: &'static str = "namesake";
+        const ABOUT: &'static str = "a target for unit tests";
+        const OPTIONS: &'static [(&'static str, &'static str)] = &[
+            ("mode", "a number"),
+            ("reads", "a switch"),
+            ("nodes", "a text"),
+            ("isolation", "a number"),
+        ];
+        fn service(_: Options, _: Vec<Node>) -> Result<Service, String> {
+            Err("this target cannot run".to_owned())
+        }
+        fn variant(options: &Options) -> Option<String> {
+            Some(format!(
+                "{}-{}-{}",
+                options.mode, options.reads, options.nodes
+            ))
+        }
+    }
+
+    /// Returns the features that a feature of the manifest turns on.
+    fn included_in(feature: &str) -> BTreeSet<&'static str> {
+        let manifest = include_str!("../Cargo.toml");
+        let (_, rest) = manifest.split_once(&format!("\n{feature} = [")).unwrap();
+        let (list, _) = rest.split_once(']').unwrap();
+        list.split('"').skip(1).step_by(2).collect()
+    }
+
     #[test]
-    fn options_with_the_same_name_have_the_same_default() {
-        let all: Vec<_> = described().collect();
-        for (target, name, usual, _) in &all {
-            let other = all.iter().find(|(_, other, ..)| other == name);
-            let (first, _, known, _) = other.expect("the search finds at least this option");
-            assert_eq!(usual, known, "{name} of {target} and of {first}");
+    fn the_feature_all_names_every_target_that_the_default_build_lacks() {
+        let default = included_in("usual");
+        let mut others = BTreeSet::from_iter(FEATURES.iter().copied());
+        others.retain(|feature| !default.contains(feature));
+        assert_eq!(included_in("all"), others);
+    }
+
+    #[test]
+    fn a_feature_has_the_name_of_its_target() {
+        for feature in FEATURES {
+            assert_ne!(
+                find(feature).is_some(),
+                LACKING.contains(feature),
+                "{feature}"
+            );
+        }
+    }
+
+    #[test]
+    fn every_option_is_described_and_accepts_its_default() {
+        for target in targets() {
+            for (name, default, about) in target.described() {
+                assert!(!about.is_empty(), "{}: {name}", target.name);
+                assert_eq!(target.check_option(&name, &default), Ok(()));
+            }
         }
     }
 }

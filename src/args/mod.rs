@@ -4,6 +4,7 @@ mod adapter;
 mod campaign;
 mod choices;
 mod demo;
+mod embedded_flags;
 mod findings;
 mod histories;
 mod loudness;
@@ -22,6 +23,7 @@ pub(crate) use self::{
     campaign::{CampaignArgs, CaseArgs},
     choices::{CiChoice, Shell},
     demo::{DemoArgs, Topic},
+    embedded_flags::EmbeddedFlags,
     findings::{AcceptArgs, ReproArgs, ShrinkArgs},
     histories::{CheckArgs, ExportArgs, ExportTo, ImportArgs, KeysAre, NilMeans, ReadingArgs},
     loudness::Loudness,

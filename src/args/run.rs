@@ -4,14 +4,14 @@ use std::path::PathBuf;
 
 use clap::{Args, ValueEnum};
 
-use super::{CampaignArgs, CiChoice};
+use super::{CampaignArgs, CiChoice, EmbeddedFlags};
 
 /// The arguments of `schism run`.
 #[derive(Debug, Clone, Default, Args)]
 #[command(after_help = "\
 Examples:
     schism run                                 the built-in store, or ./schism.yaml if it exists
-    schism run embedded --mode quorum --read-quorum 1 --write-quorum 1 --faults partition
+    schism run embedded --set target.mode=quorum --faults partition
     schism run --program ./my-node --workload echo --nodes 3     your own node
     sudo schism run etcd --lab 5 --faults partition,kill,pause --time 60s
     schism run etcd --node db1 --node db2 --node db3 --ssh-user admin --faults kill
@@ -75,49 +75,6 @@ pub(crate) struct RunArgs {
     /// node and simulates the network between them.
     #[arg(long, value_name = "PROGRAM", help_heading = "Target")]
     pub(crate) program: Option<String>,
-    /// Replication mode of the embedded store.
-    #[arg(
-        long,
-        value_name = "consensus|quorum|single|primary|multi-primary|sharded|gossip",
-        help_heading = "Target"
-    )]
-    pub(crate) mode: Option<String>,
-    /// Number of answers that a read waits for (embedded store in quorum mode).
-    #[arg(long, value_name = "R", help_heading = "Target")]
-    pub(crate) read_quorum: Option<u8>,
-    /// Number of acknowledgements that a write waits for (embedded store in quorum mode).
-    #[arg(long, value_name = "W", help_heading = "Target")]
-    pub(crate) write_quorum: Option<u8>,
-    /// How concurrent writes are resolved: the later one wins by wall clock, or the store keeps both until a client merges them,
-    /// which works only for sets (embedded store in quorum mode).
-    #[arg(long, value_name = "last-write-wins|keep", help_heading = "Target")]
-    pub(crate) conflicts: Option<String>,
-    /// Which nodes count for --read-quorum and --write-quorum. With strict, all nodes count. With sloppy, each key has three
-    /// replicas, and other nodes stand in for replicas that do not answer (embedded store in quorum mode).
-    #[arg(long, value_name = "strict|sloppy", help_heading = "Target")]
-    pub(crate) quorums: Option<String>,
-    /// Delivery guarantee for the messages of a queue (embedded store in consensus mode).
-    #[arg(
-        long,
-        value_name = "exactly-once|at-least-once|at-most-once",
-        help_heading = "Target"
-    )]
-    pub(crate) delivery: Option<String>,
-    /// How a read is known to be current: by asking a majority, by the leader's clock, or not at all (embedded store in
-    /// consensus mode).
-    #[arg(long, value_name = "log|lease|local", help_heading = "Target")]
-    pub(crate) reads: Option<String>,
-    /// When the embedded store commits a write. With asynchronous, immediately. With synchronous, once a majority has the write
-    /// (primary mode), or once all participants of the transaction have prepared (sharded mode).
-    #[arg(long, value_name = "asynchronous|synchronous", help_heading = "Target")]
-    pub(crate) commits: Option<String>,
-    /// How keys are divided among the nodes: by hash, or in ranges of adjacent keys (embedded store in sharded mode).
-    #[arg(long, value_name = "hash|range", help_heading = "Target")]
-    pub(crate) sharding: Option<String>,
-    /// Whether keys move from the busiest node to another one during the run. With careless, the node keeps accepting writes
-    /// while it copies the keys, and loses those writes (embedded store in sharded mode).
-    #[arg(long, value_name = "never|careless|careful", help_heading = "Target")]
-    pub(crate) reshard: Option<String>,
     /// Let each etcd member answer reads from its own state. etcd documents that such reads may be stale.
     #[arg(long, help_heading = "Target")]
     pub(crate) serializable: bool,
@@ -128,6 +85,8 @@ pub(crate) struct RunArgs {
     /// the adapter's port.
     #[arg(long, value_name = "HOST:PORT", help_heading = "Target")]
     pub(crate) at: Vec<String>,
+    #[command(flatten)]
+    pub(crate) embedded: EmbeddedFlags,
 
     /// Workload to run, such as register, bank or list-append; `schism list workloads` shows all.
     #[arg(long, value_name = "WORKLOAD", help_heading = "Workload")]

@@ -75,7 +75,7 @@ impl Case {
     /// Returns true if the case creates its own cluster, so that other cases can run at the same time.
     pub(crate) fn has_own_cluster(&self) -> bool {
         let embedded =
-            registry::find(&self.config.target.adapter).is_some_and(|t| !t.needs_cluster);
+            registry::find(&self.config.target.adapter).is_some_and(|t| !t.needs_cluster());
         embedded || matches!(self.config.cluster.lab, Some(LabChoice::Nodes(_)))
     }
 }

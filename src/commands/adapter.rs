@@ -18,7 +18,7 @@ use crate::{
     args::{AdapterCommand, AdapterTestArgs, AdapterTryArgs},
     exit::{Exit, Failure},
     output::terminal::Terminal,
-    run::reach::read_adapter,
+    run::provision::read_adapter,
     runs::tested_adapters,
 };
 

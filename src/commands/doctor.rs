@@ -12,9 +12,9 @@ use crate::{
     exit::{Exit, Failure},
     output::{terminal::Terminal, ui::Ui},
     process::current_exe::ourselves,
-    registry::{self, Entry, Target},
+    registry::{self, RegisteredTarget, TargetKind},
     results::broken_run,
-    run::reach,
+    run::provision,
 };
 
 /// The largest number of characters in a line that quotes the output of a node.
@@ -44,13 +44,13 @@ pub(crate) fn doctor(args: &DoctorArgs, terminal: &Terminal) -> Result<Exit, Fai
     let (config, _) = Config::resolve(&said)?;
     let entry = registry::find(&config.target.adapter)
         .ok_or_else(|| Failure::usage(registry::unknown(&config.target.adapter)))?;
-    if !entry.needs_cluster {
-        reach::only_here(&config, entry.name)?;
+    if !entry.needs_cluster() {
+        provision::only_here(&config, entry.name)?;
     }
     if config.cluster.nodes.is_empty() {
-        match entry.needs_cluster {
+        match entry.needs_cluster() {
             true if config.cluster.has_containers() => {
-                match containers::answers(&config, reach::usual_port(entry, &config)?) {
+                match containers::answers(&config, provision::usual_port(entry, &config)?) {
                     Ok(engine) => {
                         page.good(engine, "answers, and its containers can be used as nodes")
                     }
@@ -115,7 +115,7 @@ impl Page<'_> {
 
     /// Checks that this machine can host a lab. If the configuration asks for a lab, also checks that the configured faults are
     /// possible in that lab. Installs nothing.
-    fn lab(&mut self, entry: &Entry, config: &Config) -> Result<(), Failure> {
+    fn lab(&mut self, entry: &RegisteredTarget, config: &Config) -> Result<(), Failure> {
         let possible = self.has_all_for_lab(needs::partitions(config));
         self.server(entry, config, "this machine", needs::is_here)?;
         if !possible {
@@ -124,14 +124,14 @@ impl Page<'_> {
         self.good("a lab", "possible on this machine");
         if config.cluster.lab.is_some() {
             let ui = Ui::new(self.terminal, Progress::None, Loudness::Quiet, false);
-            let (access, _lab) = reach::nodes(config, &ui, || Ok(()))?;
+            let (access, _lab) = provision::nodes(config, &ui, || Ok(()))?;
             self.faults(entry, config, &access.connect()?)?;
         }
         Ok(())
     }
 
-    fn hosts(&mut self, entry: &Entry, config: &Config) -> Result<(), Failure> {
-        let Reached { cluster, failures } = reach::hosts(config).reach()?;
+    fn hosts(&mut self, entry: &RegisteredTarget, config: &Config) -> Result<(), Failure> {
+        let Reached { cluster, failures } = provision::hosts(config).reach()?;
         for e in &failures {
             self.bad(&format!("{}: no access", e.node()), &e.to_string());
         }
@@ -148,7 +148,7 @@ impl Page<'_> {
     /// Checks one host. Returns whether commands can run there as root.
     fn host(
         &mut self,
-        entry: &Entry,
+        entry: &RegisteredTarget,
         config: &Config,
         remote: &dyn Remote,
     ) -> Result<bool, Failure> {
@@ -183,7 +183,7 @@ impl Page<'_> {
     /// Checks that a machine has the system under test, or that a run can install it.
     fn server(
         &mut self,
-        entry: &Entry,
+        entry: &RegisteredTarget,
         config: &Config,
         machine: &str,
         has: impl Fn(&str) -> bool,
@@ -191,10 +191,10 @@ impl Page<'_> {
         // The program that a system needs may depend on the number of nodes, but not on their addresses, so any address will do.
         let names = broken_run::names(config).into_iter();
         let nodes: Vec<Node> = names.map(|name| Node::new(name, "127.0.0.1")).collect();
-        let own = matches!(entry.target, Target::Adapter);
+        let own = entry.kind == TargetKind::Adapter;
         let program = match own {
-            true => Some(reach::program(config)?),
-            false => reach::system(entry, config, &nodes)?
+            true => Some(provision::program(config)?),
+            false => provision::system(entry, config, &nodes)?
                 .server()
                 .map(str::to_owned),
         };
@@ -221,8 +221,13 @@ impl Page<'_> {
     }
 
     /// Checks whether the configured faults are possible on the nodes. A run makes the same check.
-    fn faults(&mut self, entry: &Entry, config: &Config, cluster: &Cluster) -> Result<(), Failure> {
-        let system = reach::system(entry, config, cluster.nodes())?;
+    fn faults(
+        &mut self,
+        entry: &RegisteredTarget,
+        config: &Config,
+        cluster: &Cluster,
+    ) -> Result<(), Failure> {
+        let system = provision::system(entry, config, cluster.nodes())?;
         match nemesis::preflight(&config.faults, cluster, &*system, &ourselves()?) {
             Ok(prepared) => {
                 for kind in prepared.faults.kinds() {

@@ -11,7 +11,7 @@ use crate::{
     cluster::{access::Access, namespaces},
     exit::{Exit, Failure},
     output::terminal::Terminal,
-    run::reach::PLACE,
+    run::provision::PLACE,
     runs::record::{ACCESS, LEDGER},
 };
 

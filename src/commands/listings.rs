@@ -210,15 +210,15 @@ fn options(asked: &[Asked]) -> String {
 
 /// Lists all targets with their options. `FILE.yaml` stands for any target that is defined in an adapter file.
 pub(crate) fn adapters(args: &ListArgs, terminal: &Terminal) -> Result<Exit, Failure> {
-    let named = |entry: &registry::Entry| match entry.target {
-        registry::Target::Adapter => "FILE.yaml",
+    let named = |entry: &registry::RegisteredTarget| match entry.kind {
+        registry::TargetKind::Adapter => "FILE.yaml",
         _ => entry.name,
     };
     if args.json {
         let all: Vec<Value> = registry::all()
             .map(|t| {
                 json!({
-                    "adapter": named(t), "about": t.about, "options": t.options, "needs_cluster": t.needs_cluster,
+                    "adapter": named(t), "about": t.about, "options": t.option_names(), "needs_cluster": t.needs_cluster(),
                 })
             })
             .collect();
@@ -230,7 +230,7 @@ pub(crate) fn adapters(args: &ListArgs, terminal: &Terminal) -> Result<Exit, Fai
             "{}: {}\n    options  {}\n",
             named(entry),
             entry.about,
-            entry.options.join(", ")
+            entry.option_names().join(", ")
         ));
     }
     terminal.print("\nTo create an adapter file: schism new. To read about its format: schism man adapter.yaml\n");

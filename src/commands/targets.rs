@@ -6,19 +6,17 @@ use kit::Service;
 use serde_json::{Value, json};
 
 use crate::{
-    args::{ListArgs, Loudness, Progress, RunArgs},
-    config::Config,
+    args::ListArgs,
     exit::{Exit, Failure},
-    output::{terminal::Terminal, ui::Ui},
-    registry::{self, Entry, Target},
-    run::reach::reach,
+    output::terminal::Terminal,
+    registry::{self, RegisteredTarget},
     runs::track_record::{TrackRecord, Tried},
     subject,
 };
 
 /// A target and its description.
 struct Known {
-    entry: &'static Entry,
+    entry: &'static RegisteredTarget,
     /// The workloads that the target serves, as pairs of a workload's name and the consistency level that the target promises.
     workloads: Vec<(&'static str, &'static str)>,
     /// The parts of the target that faults can act on, such as `its leader`. The network, the machines and the clocks are left
@@ -35,7 +33,7 @@ pub(crate) fn list(args: &ListArgs, terminal: &Terminal) -> Result<Exit, Failure
     let record = TrackRecord::published();
     let known: Result<Vec<Known>, Failure> = registry::targets()
         .iter()
-        .map(|entry| known(entry, &record, terminal))
+        .map(|entry| known(entry, &record))
         .collect();
     let known = known?;
     terminal.print(&match args.json {
@@ -45,42 +43,23 @@ pub(crate) fn list(args: &ListArgs, terminal: &Terminal) -> Result<Exit, Failure
     Ok(Exit::Pass)
 }
 
-fn known(
-    entry: &'static Entry,
-    record: &TrackRecord,
-    terminal: &Terminal,
-) -> Result<Known, Failure> {
-    let (workloads, faults) = match entry.target {
-        Target::Embedded => {
-            let said = RunArgs {
-                what: vec![entry.name.to_owned()],
-                ..RunArgs::default()
-            };
-            let (config, _) = Config::resolve(&said)?;
-            let ui = Ui::new(terminal, Progress::None, Loudness::Quiet, false);
-            let reached = reach(entry, &config, &ui)?;
-            looked_at(&reached.service)
-        }
-        Target::Product(_) | Target::Program(_) | Target::Adapter => {
-            // No node is contacted: a system can describe itself without running.
-            let on = |nodes: u32| {
-                let nodes = (1..=nodes).map(|n| Node::new(format!("n{n}"), format!("n{n}")));
-                let service = entry.service(&registry::usual_options(), nodes.collect());
-                service.expect("adapters are not listed as targets")
-            };
-            // Try three nodes first. Fall back to one node, because some systems consist of a single server.
-            let service = on(3).or_else(|_| on(1))?;
-            looked_at(&service)
-        }
+fn known(entry: &'static RegisteredTarget, record: &TrackRecord) -> Result<Known, Failure> {
+    // No node is contacted: a system can describe itself without running.
+    let on = |nodes: u32| {
+        let nodes = (1..=nodes).map(|n| Node::new(format!("n{n}"), format!("n{n}")));
+        let service = entry.service(&entry.default_options(), nodes.collect());
+        service.expect("adapters are not listed as targets")
     };
-    let settings = registry::described().filter(|(target, ..)| *target == entry.name);
+    // Try three nodes first. Fall back to one node, because some systems consist of a single server.
+    let (workloads, faults) = looked_at(&on(3).or_else(|_| on(1))?);
+    let settings = entry.described().into_iter();
     Ok(Known {
         entry,
         workloads,
         faults,
         tried: record.tried(entry.name),
         settings: settings
-            .map(|(_, name, usual, about)| {
+            .map(|(name, usual, about)| {
                 let usual = serde_json::to_string(&usual).unwrap_or_default();
                 (name, usual.trim_matches('"').to_owned(), about)
             })

@@ -20,10 +20,10 @@ use serde::Serialize;
 use crate::{
     args::RunArgs,
     campaign::{self, Case, Flags},
-    config::{Mode, Sources},
+    config::Sources,
     exit::{Exit, Failure},
     output::terminal::Terminal,
-    registry,
+    registry::{self, TargetKind},
     runs::track_record::TrackRecord,
 };
 
@@ -174,36 +174,20 @@ fn row(config: &Path, case: &Case, entries: &[&Entry]) -> String {
 
 /// Returns the settings of the target that differ from the defaults.
 fn settings(case: &Case) -> String {
-    let target = &case.config.target;
-    let mode = match target.mode {
-        Mode::Consensus => None,
-        Mode::Quorum => {
-            let (r, w) = (target.read_quorum, target.write_quorum);
-            let n = target.quorums.homes(target.nodes.into());
-            Some(format!("mode=quorum, R={r}, W={w}, N={n}"))
-        }
-        mode => Some(format!("mode={}", plain(&mode))),
+    let config = &case.config.target;
+    let Some(target) = registry::find(&config.adapter) else {
+        return String::new();
     };
-    let embedded = [
-        mode,
-        unusual("conflicts", &target.conflicts),
-        unusual("quorums", &target.quorums),
-        unusual("delivery", &target.delivery),
-        unusual("reads", &target.reads),
-        unusual("commits", &target.commits),
-        unusual("sharding", &target.sharding),
-        unusual("reshard", &target.reshard),
-    ];
-    let usual = registry::usual_options();
-    let said = target.options.iter();
-    let said = said.filter(|(name, value)| usual.get(*name) != Some(*value));
-    let said = said.map(|(name, value)| format!("{}={}", plain(name), plain(value)));
-    Vec::from_iter(embedded.into_iter().flatten().chain(said)).join(", ")
-}
-
-/// Returns a setting as `name=value`, or `None` if the value is the default.
-fn unusual<T: Default + PartialEq + Serialize>(name: &str, value: &T) -> Option<String> {
-    (*value != T::default()).then(|| format!("{name}={}", plain(value)))
+    if target.kind == TargetKind::Embedded
+        && let Ok(options) = target.options::<embedded::Options>(&config.options)
+    {
+        return options.summary(config.nodes.into());
+    }
+    let defaults = target.default_options();
+    let options = config.options.iter();
+    let changed = options.filter(|(name, value)| defaults.get(*name) != Some(*value));
+    let changed = changed.map(|(name, value)| format!("{}={}", plain(name), plain(value)));
+    Vec::from_iter(changed).join(", ")
 }
 
 /// Formats a value as it is written in a configuration file, without quotes.

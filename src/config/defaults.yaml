@@ -2,19 +2,7 @@
 version: 1
 
 target:
-  adapter: embedded      # name of a target (schism list targets), or the file of an adapter
-  nodes: 5               # number of nodes of the embedded store or of your program; other targets use the nodes of their cluster
-  mode: consensus        # replication mode of the embedded store: consensus, quorum, single, primary, multi-primary, sharded or gossip
-  read_quorum: 1         # answers that a read waits for (embedded store in quorum mode)
-  write_quorum: 1        # acknowledgements that a write waits for (embedded store in quorum mode)
-  conflicts: last-write-wins  # how concurrent writes are resolved: last-write-wins, or keep (both stay until a client merges them) (embedded store in quorum mode)
-  quorums: strict        # strict (all nodes are replicas), or sloppy (three nodes are replicas, and other nodes may stand in for them) (embedded store in quorum mode)
-  delivery: exactly-once # the delivery guarantee of queues: exactly-once, at-least-once or at-most-once (embedded store in consensus mode)
-  reads: log             # how a leader confirms that a read is current: log, lease, or local (no check) (embedded store in consensus mode)
-  commits: asynchronous  # when a write is committed: asynchronous (immediately), or synchronous (once other nodes have agreed) (embedded store in primary and sharded mode)
-  sharding: hash         # how keys are divided among the nodes: hash, or range (adjacent keys stay together) (embedded store in sharded mode)
-  reshard: never         # whether keys move from busy nodes to others: never, careful, or careless, which loses writes (embedded store in sharded mode)
-  at: []                 # addresses of nodes that are already running, such as [localhost:7000]
+  adapter: embedded      # name of a target, or the file of an adapter; its options go beside this key (schism list targets)
 
 cluster:                 # { lab: 5 }, or { nodes: [db1, db2, db3], ssh: { user: admin } }, or { compose: docker-compose.yml }
   lease: 15s             # if schism dies, each node undoes its own faults after this time

@@ -1,5 +1,5 @@
-//! Reads three maps of the configuration: the target's options, the workloads' settings, and the workloads' expected consistency
-//! levels. Other modules define the valid keys of these maps. An unknown key causes an error that gives the key's position in the
+//! Reads two maps of the configuration: the workloads' settings, and the workloads' expected consistency levels.
+//! Other modules define the valid keys of these maps. An unknown key causes an error that gives the key's position in the
 //! file.
 
 use std::{collections::BTreeMap, fmt};
@@ -8,10 +8,8 @@ use serde::{
     Deserialize, Deserializer,
     de::{self, DeserializeSeed, Error as _, MapAccess, Visitor},
 };
-use serde_yaml::{Mapping, Value};
 
-use super::{Mode, TargetConfig, listed::Listed};
-use crate::{registry, subject, subject::settings::Settings};
+use crate::{subject, subject::settings::Settings};
 
 /// A deserializer for a name that must be in the given list.
 struct OneOf(&'static [&'static str], Sort);
@@ -154,55 +152,5 @@ impl<'de> Deserialize<'de> for Expect {
             }
         }
         from.deserialize_map(Each)
-    }
-}
-
-/// Accepts `target: etcd` as a short form of `target: { adapter: etcd }`.
-impl<'de> Deserialize<'de> for TargetConfig {
-    fn deserialize<D: Deserializer<'de>>(from: D) -> Result<Self, D::Error> {
-        struct NameOrMap;
-        impl<'de> Visitor<'de> for NameOrMap {
-            type Value = TargetConfig;
-            fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-                f.write_str("the name of a target, or a map with `adapter` and its options")
-            }
-            fn visit_str<E: de::Error>(self, name: &str) -> Result<TargetConfig, E> {
-                Ok(TargetConfig {
-                    adapter: name.to_owned(),
-                    ..TargetConfig::default()
-                })
-            }
-            fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<TargetConfig, A::Error> {
-                let mut target = TargetConfig::default();
-                let mut options = Mapping::new();
-                while let Some(name) = map.next_key_seed(OneOf(registry::keys(), Sort::Key))? {
-                    match name {
-                        "adapter" => target.adapter = map.next_value()?,
-                        "nodes" => target.nodes = map.next_value()?,
-                        "mode" => target.mode = map.next_value::<Mode>()?,
-                        "read_quorum" => target.read_quorum = map.next_value()?,
-                        "write_quorum" => target.write_quorum = map.next_value()?,
-                        "conflicts" => target.conflicts = map.next_value()?,
-                        "quorums" => target.quorums = map.next_value()?,
-                        "delivery" => target.delivery = map.next_value()?,
-                        "reads" => target.reads = map.next_value()?,
-                        "commits" => target.commits = map.next_value()?,
-                        "sharding" => target.sharding = map.next_value()?,
-                        "reshard" => target.reshard = map.next_value()?,
-                        "at" => target.at = map.next_value::<Listed<_>>()?.0,
-                        "user" => target.login.user = map.next_value()?,
-                        "password" => target.login.password = map.next_value()?,
-                        "tls" => target.login.tls = map.next_value()?,
-                        "ca" => target.login.ca = map.next_value()?,
-                        other => {
-                            options.insert(Value::from(other), map.next_value()?);
-                        }
-                    }
-                }
-                target.options = options;
-                Ok(target)
-            }
-        }
-        from.deserialize_any(NameOrMap)
     }
 }

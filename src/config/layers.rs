@@ -10,9 +10,9 @@ use serde::Deserialize as _;
 use serde_yaml::{Mapping, Value};
 
 use super::{
-    Config, WorkloadName,
+    Config, NodeSource, WorkloadName,
     complaint::{explain, said},
-    suited,
+    old_options, suited,
 };
 use crate::{args::RunArgs, exit::Failure, registry, subject};
 
@@ -68,9 +68,6 @@ impl Layers {
     pub(crate) fn defaults() -> Self {
         let mut tree: Value =
             serde_yaml::from_str(DEFAULTS).expect("the built-in defaults are YAML");
-        for (name, usual) in registry::usual_options() {
-            tree["target"][name] = usual;
-        }
         let mut workloads = Mapping::new();
         for subject in subject::workloads().iter().filter(|s| s.is_driven()) {
             if let Some(asked) = subject.workload {
@@ -106,6 +103,7 @@ impl Layers {
             }
         };
         beside(path, &mut tree);
+        old_options::trim_file(&mut tree);
         self.add(tree, &Origin::File(path.to_owned()));
         Ok(())
     }
@@ -113,7 +111,8 @@ impl Layers {
     /// Adds the configuration that a run recorded.
     pub(crate) fn add_recorded(&mut self, text: &str, path: &Path) -> Result<(), Failure> {
         let complain = |e: serde_yaml::Error| Failure::usage(explain(path, text, &e));
-        let tree = serde_yaml::from_str(text).map_err(complain)?;
+        let mut tree = serde_yaml::from_str(text).map_err(complain)?;
+        old_options::trim_record(&mut tree);
         self.add(tree, &Origin::File(path.to_owned()));
         Ok(())
     }
@@ -163,24 +162,12 @@ impl Layers {
             set("--program", "target.adapter", adapter)?;
             set("--program", "target.program", text(&args.program))?;
         }
-        set("--mode", "target.mode", text(&args.mode))?;
-        set(
-            "--read-quorum",
-            "target.read_quorum",
-            args.read_quorum.map(Value::from),
-        )?;
-        set(
-            "--write-quorum",
-            "target.write_quorum",
-            args.write_quorum.map(Value::from),
-        )?;
-        set("--conflicts", "target.conflicts", text(&args.conflicts))?;
-        set("--quorums", "target.quorums", text(&args.quorums))?;
-        set("--delivery", "target.delivery", text(&args.delivery))?;
-        set("--reads", "target.reads", text(&args.reads))?;
-        set("--commits", "target.commits", text(&args.commits))?;
-        set("--sharding", "target.sharding", text(&args.sharding))?;
-        set("--reshard", "target.reshard", text(&args.reshard))?;
+        for (flag, option, value) in args.embedded.options() {
+            let value = value
+                .parse::<u64>()
+                .map_or_else(|_| value.into(), Value::from);
+            set(flag, &format!("target.{option}"), Some(value))?;
+        }
         set("--nodes", "target.nodes", args.nodes.map(Value::from))?;
         set(
             "--serializable",
@@ -297,7 +284,13 @@ impl Layers {
         let tree = path.rsplit('.').fold(value, |value, key| {
             Value::Mapping(Mapping::from_iter([(Value::from(key), value)]))
         });
-        Config::deserialize(&tree).map_err(|e| {
+        let mut checked = tree.clone();
+        // Flags come last, so the target is known, and an error can list only its options.
+        if let (Origin::Flag(_), Some(Value::Mapping(set))) = (&origin, checked.get_mut("target")) {
+            let adapter = ("adapter".into(), self.tree["target"]["adapter"].clone());
+            *set = std::iter::once(adapter).chain(set.clone()).collect();
+        }
+        Config::deserialize(&checked).map_err(|e| {
             let said = said(&e.to_string());
             // The message begins with the path of the value. Strip the path, because the user has just typed it.
             let why = said
@@ -328,7 +321,12 @@ impl Layers {
 
     /// Validates and returns the merged configuration.
     pub(crate) fn config(&self) -> Result<Config, Failure> {
-        Config::deserialize(&self.tree).map_err(|e| Failure::usage(said(&e.to_string())))
+        let layers = self.with_target_defaults();
+        let config = Config::deserialize(&layers.tree);
+        let mut config = config.map_err(|e| Failure::usage(said(&e.to_string())))?;
+        layers.check_options(&mut config.target)?;
+        config.source = NodeSource::of(&config);
+        Ok(config)
     }
 
     /// Returns the source of the value at this path.
@@ -363,10 +361,10 @@ impl Layers {
     }
 
     fn render(&self, seed: &str, all: bool) -> String {
-        let mut tree = self.tree.clone();
-        tree["run"]["seed"] = Value::from(seed);
+        let mut layers = self.with_target_defaults();
+        layers.tree["run"]["seed"] = Value::from(seed);
         let mut text = String::new();
-        self.write(&tree, 0, "", all, &mut text);
+        layers.write(&layers.tree, 0, "", all, &mut text);
         text
     }
 
@@ -467,7 +465,7 @@ const WHOLE: [&str; 2] = ["faults", "schedule"];
 /// Merges `over` into `tree`. Lists are replaced as a whole, and so are `faults` and `schedule`, because nobody wants half of
 /// one list and half of another. The keys in [`WAYS`] exclude each other, so setting one of them removes the others. A value
 /// keeps its source if it is set again to the same value.
-fn merge(
+pub(super) fn merge(
     tree: &mut Value,
     over: Value,
     path: &str,

@@ -13,16 +13,17 @@ mod layers;
 mod listed;
 mod names;
 pub(crate) mod nodes;
+mod old_options;
 mod oracles;
 mod overlays;
 mod sources;
-mod store;
 mod suited;
+mod target;
+mod target_keys;
 mod values;
 
 use std::{collections::BTreeMap, path::PathBuf, time::Duration};
 
-use embedded::{Commits, Conflicts, Delivery, Quorums, Reads, Reshard, Sharding};
 use nemesis::{Faults, ScheduleSpec, Time};
 use serde::{Deserialize, Serialize};
 use serde_yaml::Mapping;
@@ -35,7 +36,6 @@ pub(crate) use self::{
     layers::{DEFAULTS, Layers, Origin},
     overlays::RecordedLayers,
     sources::{EntryOf, Sources},
-    store::Mode,
     values::{Concurrency, Rate, Secret, SeedChoice},
 };
 use crate::{
@@ -55,6 +55,9 @@ pub(crate) struct Config {
     pub(crate) target: TargetConfig,
     /// The nodes on which the target runs.
     pub(crate) cluster: ClusterConfig,
+    /// Where the nodes come from, according to `cluster` and `target`.
+    #[serde(skip)]
+    pub(crate) source: NodeSource,
     /// The workload.
     pub(crate) workload: WorkloadName,
     /// The settings of each workload.
@@ -95,44 +98,49 @@ fn once() -> u32 {
 pub(crate) struct TargetConfig {
     /// The name of the target, or the file of an adapter.
     pub(crate) adapter: String,
-    /// The number of nodes of the embedded store or of a user's program.
+    /// The number of nodes of a target that runs on this machine.
     pub(crate) nodes: u8,
-    /// The replication mode of the embedded store.
-    pub(crate) mode: Mode,
-    /// The number of answers that a read waits for in quorum mode.
-    pub(crate) read_quorum: u8,
-    /// The number of acknowledgements that a write waits for in quorum mode.
-    pub(crate) write_quorum: u8,
-    /// How two concurrent writes are resolved in quorum mode.
-    pub(crate) conflicts: Conflicts,
-    /// The rule for which nodes count as replicas of a key in quorum mode: strict or sloppy.
-    pub(crate) quorums: Quorums,
-    /// The delivery guarantee of queues in consensus mode, such as at-least-once.
-    pub(crate) delivery: Delivery,
-    /// How a node in consensus mode makes sure that a read is current.
-    pub(crate) reads: Reads,
-    /// The moment at which a primary acknowledges a write.
-    pub(crate) commits: Commits,
-    /// How keys are divided among the nodes in sharded mode.
-    pub(crate) sharding: Sharding,
-    /// Whether and how keys move between nodes in sharded mode.
-    pub(crate) reshard: Reshard,
     /// The addresses of nodes that are already running.
     pub(crate) at: Vec<At>,
     /// How clients log in to nodes that are already running.
     pub(crate) login: LoginConfig,
-    /// The options of targets other than the embedded store.
+    /// The other options of the target, with its defaults.
     pub(crate) options: Mapping,
 }
 
+/// Where the nodes of a run come from.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub(crate) enum NodeSource {
+    /// The configuration names no nodes. That suits only a target that runs on this machine.
+    #[default]
+    Unnamed,
+    /// A lab or remote hosts, on which schism starts the system.
+    Machines,
+    /// Containers or pods, in which the system already runs.
+    Containers,
+    /// Servers that are already running. Schism only sends calls to them, and does not control them.
+    Attached,
+}
+
+impl NodeSource {
+    fn of(config: &Config) -> Self {
+        let (cluster, target) = (&config.cluster, &config.target);
+        if cluster.has_containers() {
+            Self::Containers
+        } else if cluster.lab.is_some() || !cluster.nodes.is_empty() {
+            Self::Machines
+        } else if !target.at.is_empty() || registry::is_adapter(&target.adapter) {
+            Self::Attached
+        } else {
+            Self::Unnamed
+        }
+    }
+}
+
 impl Config {
-    /// Returns true if the nodes were already running. Schism only sends calls to such nodes, and does not control them.
+    /// Returns true if the nodes were already running.
     pub(crate) fn is_attached(&self) -> bool {
-        let cluster = &self.cluster;
-        (registry::is_adapter(&self.target.adapter) || !self.target.at.is_empty())
-            && cluster.lab.is_none()
-            && cluster.nodes.is_empty()
-            && !cluster.has_containers()
+        self.source == NodeSource::Attached
     }
 }
 
@@ -358,11 +366,6 @@ impl Config {
                 "applies only to nodes that are already running, so it cannot be combined with the nodes in `cluster`"
                     .to_owned(),
             );
-        }
-        if self.target.adapter == "embedded"
-            && let Some((option, why)) = self.target.misplaced()
-        {
-            return bad(option, why);
         }
         if let [one, other, ..] = self.cluster.said()[..] {
             return bad(

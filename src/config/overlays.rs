@@ -10,6 +10,7 @@ use super::{
     Layers, Origin,
     cases::{self, OWN},
     layers::relocate,
+    old_options,
     sources::EntryOf,
 };
 use crate::exit::Failure;
@@ -96,7 +97,7 @@ impl Layers {
 
     /// Returns true if no value was set explicitly.
     pub(crate) fn is_silent(&self) -> bool {
-        self.origins.is_empty()
+        self.with_target_defaults().origins.is_empty()
     }
 
     /// Returns the layers for a single run, without the keys that concern several runs.
@@ -115,9 +116,10 @@ impl Layers {
 
     /// Converts the layers to the form in which they are stored in the record of a campaign.
     pub(crate) fn record(&self) -> RecordedLayers {
-        let origins = self.origins.iter();
+        let Self { tree, origins, .. } = self.with_target_defaults();
+        let origins = origins.iter();
         RecordedLayers {
-            tree: self.tree.clone(),
+            tree,
             origins: origins
                 .map(|(path, o)| (path.clone(), o.to_string()))
                 .collect(),
@@ -129,6 +131,7 @@ impl Layers {
         let origins = recorded.origins.iter();
         let mut tree = recorded.tree.clone();
         relocate(&mut tree);
+        old_options::trim_record(&mut tree);
         Self {
             tree,
             added: Vec::new(),

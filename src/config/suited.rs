@@ -2,8 +2,7 @@
 
 use serde_yaml::{Mapping, Value};
 
-use super::Layers;
-use crate::registry;
+use super::{Layers, target::target_of};
 
 /// The default faults for Kubernetes pods. Most pods cannot be paused.
 const FOR_PODS: &str = "partition,kill";
@@ -16,12 +15,10 @@ impl Layers {
         if pods {
             self.replace_default("faults", FOR_PODS);
         }
-        let target = self.tree.get("target").and_then(|t| t.get("adapter"));
-        let name = target.and_then(Value::as_str);
-        let Some(target) = registry::targets().iter().find(|t| Some(t.name) == name) else {
+        let Some(target) = target_of(&self.tree) else {
             return;
         };
-        for &(path, value) in target.defaults() {
+        for &(path, value) in target.run_defaults() {
             self.replace_default(path, value);
         }
     }

@@ -2,9 +2,9 @@
 //! run in this order:
 //!
 //! ```text
-//! order ─► reach ─► refuse ─► start ─► drive ─► heal ─► judge ─► seal
+//! order ─► provision ─► refuse ─► start ─► drive ─► heal ─► judge ─► seal
 //! ```
-//! `order` describes the requested run. `reach` creates or finds the nodes, and `refuse` rejects workloads and faults that cannot
+//! `order` describes the requested run. `provision` creates or finds the nodes, and `refuse` rejects workloads and faults that cannot
 //! work with the target. `start` starts the system, `drive` runs the workload and the faults, and `heal` undoes the faults.
 //! `watch` records what happens to the nodes meanwhile. `judge` checks the records, and `seal` writes the verdict of a run that ended early.
 //!
@@ -16,7 +16,7 @@ mod heal;
 mod judge;
 mod nemesis;
 mod order;
-pub(crate) mod reach;
+pub(crate) mod provision;
 pub(crate) mod refuse;
 mod seal;
 mod silence;
@@ -39,7 +39,7 @@ pub(crate) use self::order::{Called, Order, Strict, choose, random, seed_text};
 use self::{
     drive::{Concluded, Ready},
     order::{Intended, Known},
-    reach::Reached,
+    provision::Provisioned,
 };
 use crate::{
     args::OnUnknown,
@@ -48,7 +48,7 @@ use crate::{
     exit::{Exit, Failure},
     output::{terminal::Terminal, ui::Ui},
     process::{bug_report, signals::Signals},
-    registry::{self, Entry, Target},
+    registry::{self, RegisteredTarget, TargetKind},
     results::{
         baseline, broken_run,
         ci::CiRun,
@@ -172,7 +172,7 @@ type Open<'a> = dyn Fn(&Known) -> Result<(RunDir, RunMeta), Failure> + 'a;
 
 /// Connects to the nodes, deploys the system, runs the workload, and removes what it deployed.
 fn deploy(
-    entry: &Entry,
+    entry: &RegisteredTarget,
     mut config: Config,
     seed: Seed,
     open: &Open<'_>,
@@ -182,7 +182,7 @@ fn deploy(
     config.run.seed = SeedChoice::Fixed(seed);
     // Variables are dropped in reverse order of declaration. `held` keeps the nodes alive and is declared first, so the nodes
     // outlive the system that runs on them.
-    let Reached {
+    let Provisioned {
         held,
         space,
         cluster,
@@ -190,7 +190,7 @@ fn deploy(
         service,
         adapter,
         complaints,
-    } = reach::reach(entry, &config, ui)?;
+    } = provision::provision(entry, &config, ui)?;
     refuse::unserved(&config, &service)?;
     refuse::misspelt(&**service.system())?;
     let ours = !config.is_attached();
@@ -212,7 +212,7 @@ fn deploy(
             ui.aside(&missing);
         }
     }
-    let deadman = match ours && entry.needs_cluster {
+    let deadman = match ours && entry.needs_cluster() {
         true => DeadMan::new(cluster.clone(), &dir.id(), config.cluster.lease.0),
         false => DeadMan::none(),
     };
@@ -256,9 +256,9 @@ fn attempt(
     let entry = registry::find(&config.target.adapter)
         .ok_or_else(|| Failure::usage(registry::unknown(&config.target.adapter)))?;
     layers.refuse_foreign_options(entry)?;
-    if matches!(entry.target, Target::Adapter) {
+    if entry.kind == TargetKind::Adapter {
         let path = Path::new(&config.target.adapter);
-        let file = reach::read_adapter(path)?;
+        let file = provision::read_adapter(path)?;
         if !tested_adapters::is_noted(terminal.runs(), path, &file) {
             ui.note(&format!(
                 "{} has not passed its tests in its current form; to test it: schism adapter test {}",

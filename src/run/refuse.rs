@@ -8,10 +8,10 @@ use std::{
 use control::{Cluster, System};
 use nemesis::{Arrangement, Capabilities, Faults, Kind, Refusal, TimeRange, preflight};
 
-use super::reach::{Reached, reach};
+use super::provision::{Provisioned, provision};
 use crate::{
     config::Config, exit::Failure, output::ui::Ui, process::current_exe::ourselves,
-    registry::Entry, subject,
+    registry::RegisteredTarget, subject,
 };
 
 /// Refuses a target whose excuses name a kind of fault that does not exist. Such an excuse would silently never apply.
@@ -27,7 +27,7 @@ pub(super) fn misspelt(system: &dyn System) -> Result<(), Failure> {
 /// Returns which faults this target supports on this cluster, and which it does not. To find out, the function may
 /// temporarily create the embedded store or a lab (a cluster on this machine). It starts no other system.
 pub(crate) fn possible(
-    entry: &Entry,
+    entry: &RegisteredTarget,
     config: &Config,
     ui: &Ui,
 ) -> Result<(Vec<Kind>, Vec<Refusal>), Failure> {
@@ -36,12 +36,12 @@ pub(crate) fn possible(
             "schism cannot inject faults into nodes that it did not start; choose nodes with --lab 3 or --node HOST",
         ));
     }
-    let Reached {
+    let Provisioned {
         cluster,
         service,
         held,
         ..
-    } = reach(entry, config, ui)?;
+    } = provision(entry, config, ui)?;
     let all = preflight(&Faults::all(), &cluster, &**service.system(), &ourselves()?);
     let looked = match all {
         Ok(prepared) => {

@@ -8,14 +8,12 @@ use super::{
     lesson::{Exhibit, Lesson, Scene},
     stage::Stage,
 };
-use crate::args::RunArgs;
+use crate::args::{EmbeddedFlags, RunArgs};
 
 /// Returns the arguments for a store without a leader, where each read and each write reaches three of five nodes.
 fn majorities(stage: &Stage<'_>) -> RunArgs {
     RunArgs {
-        mode: Some("quorum".to_owned()),
-        read_quorum: Some(3),
-        write_quorum: Some(3),
+        embedded: EmbeddedFlags::quorum(3, 3),
         time: Some(stage.half()),
         ..RunArgs::default()
     }

@@ -1,7 +1,7 @@
 //! Lists several designs of a replicated store, which `schism demo --all` compares. Each entry says how the design should behave
 //! during a network partition, and why.
 
-use crate::args::RunArgs;
+use crate::args::{EmbeddedFlags, RunArgs};
 
 /// The number of promises. A promise is a property that a design may keep or break during a partition, such as losing no writes.
 pub(super) const PROMISES: usize = 5;
@@ -31,16 +31,15 @@ pub(super) struct Design {
 
 fn mode(name: &str) -> RunArgs {
     RunArgs {
-        mode: Some(name.to_owned()),
+        embedded: EmbeddedFlags::mode(name),
         ..RunArgs::default()
     }
 }
 
 fn quorum(of: u8) -> RunArgs {
     RunArgs {
-        read_quorum: Some(of),
-        write_quorum: Some(of),
-        ..mode("quorum")
+        embedded: EmbeddedFlags::quorum(of, of),
+        ..RunArgs::default()
     }
 }
 

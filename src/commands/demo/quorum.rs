@@ -7,14 +7,12 @@ use super::{
     lesson::{Exhibit, Lesson, Scene},
     stage::{Played, Stage},
 };
-use crate::args::RunArgs;
+use crate::args::{EmbeddedFlags, RunArgs};
 
 fn quorum(stage: &Stage<'_>, r: u8, w: u8) -> RunArgs {
     RunArgs {
-        mode: Some("quorum".to_owned()),
+        embedded: EmbeddedFlags::quorum(r, w),
         nodes: Some(3),
-        read_quorum: Some(r),
-        write_quorum: Some(w),
         time: Some(stage.half()),
         set: vec![Stage::once("partition@one", stage.whole / 2)],
         ..RunArgs::default()

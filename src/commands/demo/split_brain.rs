@@ -8,7 +8,7 @@ use super::{
     lesson::{Exhibit, Lesson, Scene},
     stage::Stage,
 };
-use crate::args::RunArgs;
+use crate::args::{EmbeddedFlags, RunArgs};
 
 pub(super) const LESSON: Lesson = Lesson {
     title: "Split brain",
@@ -19,9 +19,7 @@ pub(super) const LESSON: Lesson = Lesson {
         says: "There are five nodes and no leader. Any single node may acknowledge a write (W=1) or answer a read (R=1). For half \
                of the run, two of them cannot reach the other three.",
         run: |stage| RunArgs {
-            mode: Some("quorum".to_owned()),
-            read_quorum: Some(1),
-            write_quorum: Some(1),
+            embedded: EmbeddedFlags::quorum(1, 1),
             // With many keys, each key has few writes, so it is easier to see what became of each write.
             keys: Some(100),
             set: vec![Stage::once("partition@halves", stage.whole)],

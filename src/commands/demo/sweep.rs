@@ -8,7 +8,7 @@ use super::{
     stage::{Played, Stage},
 };
 use crate::{
-    args::RunArgs,
+    args::{EmbeddedFlags, RunArgs},
     exit::{Exit, Failure},
 };
 
@@ -128,10 +128,8 @@ fn measure(stage: &Stage<'_>, quorum: Quorum) -> Result<Result<Row, Exit>, Failu
     let mut row = None;
     for time in [stage.whole / 2, stage.whole] {
         let played = stage.play(RunArgs {
-            mode: Some("quorum".to_owned()),
+            embedded: EmbeddedFlags::quorum(quorum.r, quorum.w),
             nodes: Some(quorum.n),
-            read_quorum: Some(quorum.r),
-            write_quorum: Some(quorum.w),
             // With few keys, a read often follows a write of the same key.
             keys: Some(8),
             time: Some(nemesis::Time(time).to_string()),

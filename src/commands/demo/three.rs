@@ -6,7 +6,7 @@ use nemesis::Time;
 
 use super::stage::Stage;
 use crate::{
-    args::RunArgs,
+    args::{EmbeddedFlags, RunArgs},
     exit::{Exit, Failure},
     run::Done,
 };
@@ -102,7 +102,7 @@ pub(super) fn three(stage: &Stage<'_>) -> Result<Exit, Failure> {
 
 fn go(stage: &Stage<'_>, scene: &Scene) -> Result<Done, Failure> {
     stage.run(RunArgs {
-        mode: Some(scene.mode.to_owned()),
+        embedded: EmbeddedFlags::mode(scene.mode),
         workload: Some(scene.workload.to_owned()),
         faults: Some(scene.faults.to_owned()),
         time: Some(Time(stage.whole / scene.divisor).to_string()),

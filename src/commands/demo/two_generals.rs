@@ -10,7 +10,7 @@ use super::{
     lesson::{Exhibit, Lesson, Scene},
     stage::Stage,
 };
-use crate::args::RunArgs;
+use crate::args::{EmbeddedFlags, RunArgs};
 
 pub(super) const LESSON: Lesson = Lesson {
     title: "Two generals",
@@ -21,7 +21,7 @@ pub(super) const LESSON: Lesson = Lesson {
         says: "Five nodes replicate with Raft. While clients read and write, the leader is cut off from the other nodes, and calls \
                time out after one second.",
         run: |stage| RunArgs {
-            mode: Some("consensus".to_owned()),
+            embedded: EmbeddedFlags::mode("consensus"),
             // With many keys, a write is rarely replaced before a client reads its value.
             keys: Some(50),
             set: vec![Stage::once("partition@leader", stage.whole)],

@@ -21,6 +21,25 @@ fn read(file: &str) -> String {
     std::fs::read_to_string(here(file)).unwrap_or_else(|error| panic!("{file}: {error}"))
 }
 
+/// Returns the README and all pages under `docs`.
+fn pages() -> Vec<String> {
+    let (mut pages, mut folders) = (vec!["README.md".to_owned()], vec!["docs".to_owned()]);
+    while let Some(folder) = folders.pop() {
+        for entry in std::fs::read_dir(here(&folder)).expect("a folder") {
+            let path = format!(
+                "{folder}/{}",
+                entry.expect("an entry").file_name().display()
+            );
+            if here(&path).is_dir() {
+                folders.push(path);
+            } else if path.ends_with(".md") {
+                pages.push(path);
+            }
+        }
+    }
+    pages
+}
+
 fn blocks(file: &str) -> Vec<Block> {
     let mut blocks: Vec<Block> = Vec::new();
     let mut open = false;
@@ -73,37 +92,8 @@ fn assert_taken(place: &str, words: &[String]) {
 
 #[test]
 fn commands_in_the_documents_are_accepted() {
-    for (file, least) in [
-        ("README.md", 15),
-        ("docs/guides/first-hour.md", 11),
-        ("docs/guides/reports.md", 3),
-        ("docs/guides/nodes.md", 1),
-        ("docs/guides/from-jepsen.md", 4),
-        ("docs/guides/workloads.md", 3),
-        ("docs/guides/faults.md", 3),
-        ("docs/guides/campaigns.md", 14),
-        ("docs/guides/histories.md", 9),
-        ("docs/guides/hosts.md", 6),
-        ("docs/guides/containers.md", 3),
-        ("docs/guides/adapters.md", 5),
-        ("docs/targets/postgres.md", 8),
-        ("docs/targets/mariadb.md", 4),
-        ("docs/targets/redis.md", 4),
-        ("docs/targets/rabbitmq.md", 4),
-        ("docs/targets/zookeeper.md", 4),
-        ("docs/targets/nats.md", 5),
-        ("docs/targets/kafka.md", 3),
-        ("docs/targets/mongodb.md", 3),
-        ("docs/targets/cassandra.md", 3),
-        ("docs/targets/hdfs.md", 3),
-        ("docs/targets/sqs.md", 4),
-        ("docs/targets/artemis.md", 3),
-        ("docs/targets/bittorrent.md", 2),
-        ("docs/targets/ethereum.md", 2),
-        ("docs/targets/hbase.md", 2),
-        ("docs/targets/jobs.md", 4),
-        ("docs/guides/theory.md", 3),
-    ] {
+    let mut total = 0;
+    for file in &pages() {
         let mut seen = 0;
         for block in blocks(file).iter().filter(|b| b.language == "console") {
             for (number, line) in block.text.lines().enumerate() {
@@ -114,8 +104,11 @@ fn commands_in_the_documents_are_accepted() {
                 seen += 1;
             }
         }
-        assert!(seen >= least, "{file}: only {seen} commands were found");
+        let is_target = file.starts_with("docs/targets/");
+        assert!(seen > 0 || !is_target, "{file} shows no command");
+        total += seen;
     }
+    assert!(total >= 150, "only {total} commands were found");
 }
 
 #[test]
@@ -146,22 +139,8 @@ fn commands_in_the_ci_examples_are_accepted() {
 #[test]
 fn yaml_examples_in_the_documents_are_accepted() {
     let folder = tempfile::tempdir().expect("a temporary folder");
-    for (file, least) in [
-        ("README.md", 2),
-        ("docs/guides/first-hour.md", 2),
-        ("docs/guides/workloads.md", 1),
-        ("docs/guides/faults.md", 6),
-        ("docs/guides/nodes.md", 1),
-        ("docs/guides/campaigns.md", 1),
-        ("docs/guides/hosts.md", 1),
-        ("docs/guides/containers.md", 1),
-        ("docs/guides/adapters.md", 2),
-        ("docs/targets/postgres.md", 2),
-        ("docs/targets/redis.md", 1),
-        ("docs/targets/rabbitmq.md", 1),
-        ("docs/targets/nats.md", 1),
-    ] {
-        let mut seen = 0;
+    let mut seen = 0;
+    for file in &pages() {
         for block in blocks(file).iter().filter(|b| b.language == "yaml") {
             let path = folder.path().join("block.yaml");
             std::fs::write(&path, &block.text).expect("the temporary file is writable");
@@ -178,8 +157,8 @@ fn yaml_examples_in_the_documents_are_accepted() {
             assert!(read.is_ok(), "{file}:{}: {}", block.line, read.unwrap_err());
             seen += 1;
         }
-        assert!(seen >= least, "{file}: only {seen} files were found");
     }
+    assert!(seen >= 20, "only {seen} files were found");
 }
 
 #[test]

@@ -6,7 +6,11 @@ use clap_mangen::roff::{Roff, bold, roman};
 use crate::{config::DEFAULTS, registry, subject};
 
 /// The keys without a default value, with their descriptions. The built-in defaults do not contain these keys.
-const WITHOUT_DEFAULT: [(&str, &str); 21] = [
+const WITHOUT_DEFAULT: [(&str, &str); 22] = [
+    (
+        "target.at",
+        "addresses of nodes that are already running, such as [localhost:7000]",
+    ),
     (
         "target.user",
         "user to log in as, for servers that are already running",
@@ -156,13 +160,14 @@ fn keys() -> Vec<Key> {
         }
     }
     let flow = |value| serde_json::to_string(&value).unwrap_or_default();
-    keys.extend(
-        registry::described().map(|(target, name, usual, about)| Key {
+    for target in registry::targets() {
+        let options = target.described().into_iter();
+        keys.extend(options.map(|(name, default, about)| Key {
             path: format!("target.{name}"),
-            default: flow(usual),
-            about: format!("{target} only: {about}"),
-        }),
-    );
+            default: flow(default),
+            about: format!("{} only: {about}", target.name),
+        }));
+    }
     for subject in subject::workloads().iter().filter(|s| s.is_driven()) {
         let Some(workload) = subject.workload else {
             continue;

@@ -3,7 +3,7 @@
 //! reaches a later process with the same PID.
 
 use std::{
-    fs, io,
+    io,
     os::fd::OwnedFd,
     path::Path,
     time::{Duration, Instant},
@@ -128,11 +128,8 @@ fn wait(fd: &OwnedFd, within: Option<Duration>) -> io::Result<()> {
 
 /// Returns the state letter and the start time of a process.
 fn stat(pid: i32) -> Option<(char, u64)> {
-    let text = fs::read_to_string(format!("/proc/{pid}/stat")).ok()?;
-    // The process's name is in parentheses, and may itself contain any character. So split at the last closing parenthesis.
-    let mut fields = text.rsplit_once(") ")?.1.split(' ');
-    let state = fields.next()?.chars().next()?;
-    Some((state, fields.nth(18)?.parse().ok()?))
+    let stat = files::ProcStat::read(pid).ok()?;
+    Some((stat.state, stat.started))
 }
 
 /// Makes this process die when the thread that created it dies, even while this process is stopped. Fails if the parent process

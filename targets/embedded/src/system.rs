@@ -20,7 +20,7 @@ use serde::de::DeserializeOwned;
 
 use crate::{
     Client, ClientError, guard,
-    layout::{Layout, Mode, node_dir},
+    layout::{Layout, Member, Mode, node_dir},
     links::{CLIENTS, Links},
     peers::{Peers, Reply},
     process::Identity,
@@ -106,6 +106,24 @@ impl Embedded {
             nodes,
             guard: Some(guard),
         })
+    }
+    /// Returns a cluster that can describe itself, but has no directory and no processes.
+    pub(crate) fn described(mode: Mode, nodes: Vec<Node>) -> Self {
+        let member = |node: &Node| Member {
+            name: node.name.clone(),
+            port: 0,
+        };
+        Self {
+            dir: PathBuf::new(),
+            exe: PathBuf::new(),
+            layout: Layout {
+                token: String::new(),
+                mode,
+                members: nodes.iter().map(member).collect(),
+            },
+            nodes,
+            guard: None,
+        }
     }
     /// Returns the nodes of the cluster. They share one address and differ in their [`System::client_port`].
     pub fn nodes(&self) -> &[Node] {

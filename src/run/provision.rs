@@ -1,6 +1,10 @@
 //! Step 1 of a run: creates or finds the nodes, and determines which system runs on them. Nothing is deployed yet.
 
-use std::{path::Path, sync::Arc};
+use std::{
+    hash::{BuildHasher, RandomState},
+    path::Path,
+    sync::Arc,
+};
 
 use adapter::{AdapterFile, AdapterTarget, Address, Attached, BadAdapter, Complaints, Launched};
 use control::{Cluster, Command, Node, Remote, RemoteExt, System};
@@ -14,19 +18,19 @@ use crate::{
         namespaces::Space,
         needs,
     },
-    config::{At, Config, LabChoice, SeedChoice, TlsChoice},
+    config::{At, Config, LabChoice, NodeSource, SeedChoice, TlsChoice},
     containers,
     exit::Failure,
     output::ui::Ui,
     process::current_exe::ourselves,
-    registry::{Entry, Target},
+    registry::{RegisteredTarget, TargetKind},
 };
 
 /// The name prefix of the temporary directories for nodes on this machine. The process id of the run follows the prefix.
 pub(crate) const PLACE: &str = "schism-";
 
 /// The nodes of a run, and the system on them.
-pub(crate) struct Reached {
+pub(crate) struct Provisioned {
     /// The connections to the nodes.
     pub(crate) cluster: Cluster,
     /// The description of how to reach the nodes, as it is saved in the run's directory.
@@ -52,61 +56,77 @@ pub(crate) struct Held {
     _place: Option<tempfile::TempDir>,
 }
 
-/// Connects to the nodes that a configuration names, or creates them.
-pub(crate) fn reach(entry: &Entry, config: &Config, ui: &Ui) -> Result<Reached, Failure> {
-    match entry.target {
-        Target::Embedded => embedded(config),
-        Target::Program(_) => simulated(entry, config),
-        Target::Product(_) | Target::Adapter if config.cluster.has_containers() => {
-            contained(entry, config, ui)
+impl Provisioned {
+    /// Returns nodes with a system that needs nothing else.
+    fn new(cluster: Cluster, access: Access, service: Service) -> Self {
+        Self {
+            cluster,
+            access,
+            service,
+            adapter: None,
+            complaints: Complaints::default(),
+            space: None,
+            held: Held::default(),
         }
-        Target::Product(_) if config.is_attached() => served(config, ui),
-        Target::Product(_) => product(entry, config, ui),
-        Target::Adapter if config.is_attached() => attached(config, ui),
-        Target::Adapter => launched(config, ui),
+    }
+
+    /// Returns nodes that are processes on this machine, with their files in `place`.
+    fn local(
+        nodes: Vec<Node>,
+        place: tempfile::TempDir,
+        service: Service,
+    ) -> Result<Self, Failure> {
+        let access = Access::Embedded {
+            nodes,
+            place: place.path().to_owned(),
+        };
+        let mut local = Self::new(access.connect()?, access, service);
+        local.held._place = Some(place);
+        Ok(local)
+    }
+}
+
+/// Connects to the nodes that a configuration names, or creates them.
+pub(crate) fn provision(
+    entry: &RegisteredTarget,
+    config: &Config,
+    ui: &Ui,
+) -> Result<Provisioned, Failure> {
+    match (entry.kind, config.source) {
+        (TargetKind::Embedded, _) => embedded(entry, config),
+        (TargetKind::Program, _) => simulated(entry, config),
+        (_, NodeSource::Containers) => contained(entry, config, ui),
+        (TargetKind::Product, NodeSource::Attached) => served(config, ui),
+        (TargetKind::Product, _) => product(entry, config, ui),
+        (TargetKind::Adapter, NodeSource::Attached) => attached(config, ui),
+        (TargetKind::Adapter, _) => launched(config, ui),
     }
 }
 
 /// Starts the processes of the embedded store in a directory of their own.
-fn embedded(config: &Config) -> Result<Reached, Failure> {
+fn embedded(entry: &RegisteredTarget, config: &Config) -> Result<Provisioned, Failure> {
     only_here(config, "the embedded store")?;
+    let options: embedded::Options = entry.options(&config.target.options)?;
     let place = place()?;
     let launch = EmbeddedConfig {
         dir: place.path().join("store"),
         exe: ourselves()?,
         nodes: config.target.nodes.into(),
-        mode: config.target.embedded_mode(),
+        mode: options.mode(),
     };
     let store = Embedded::launch(launch).map_err(|e| match e {
         LaunchError::Config(why) => Failure::usage(why),
         other => Failure::infrastructure(other.to_string()),
     })?;
-    let access = Access::Embedded {
-        nodes: store.nodes().to_vec(),
-        place: place.path().to_owned(),
-    };
-    Ok(Reached {
-        cluster: access.connect()?,
-        access,
-        service: store.service(),
-        adapter: None,
-        complaints: Complaints::default(),
-        space: None,
-        held: Held {
-            _place: Some(place),
-            ..Held::default()
-        },
-    })
+    Provisioned::local(store.nodes().to_vec(), place, store.service())
 }
 
 /// Refuses a configuration that names a cluster, if the target can run only on this machine.
 pub(crate) fn only_here(config: &Config, what: &str) -> Result<(), Failure> {
-    let elsewhere = if config.cluster.lab.is_some() || !config.cluster.nodes.is_empty() {
-        " and does not support --lab or --node"
-    } else if config.cluster.has_containers() {
-        ", not in containers"
-    } else {
-        return Ok(());
+    let elsewhere = match config.source {
+        NodeSource::Machines => " and does not support --lab or --node",
+        NodeSource::Containers => ", not in containers",
+        NodeSource::Unnamed | NodeSource::Attached => return Ok(()),
     };
     Err(Failure::usage(format!(
         "{what} runs on this machine{elsewhere}; set the number of its nodes with --nodes",
@@ -126,7 +146,7 @@ fn place() -> Result<tempfile::TempDir, Failure> {
 }
 
 /// Starts the network between the copies of a user's program. The seed decides what happens to their messages.
-fn simulated(entry: &Entry, config: &Config) -> Result<Reached, Failure> {
+fn simulated(entry: &RegisteredTarget, config: &Config) -> Result<Provisioned, Failure> {
     only_here(config, "your program")?;
     let options: program::Options = entry.options(&config.target.options)?;
     let seed = match config.run.seed {
@@ -144,26 +164,11 @@ fn simulated(entry: &Entry, config: &Config) -> Result<Reached, Failure> {
         .map_err(Failure::usage)?;
     let nodes = program::Program::launch(&launch)
         .map_err(|e| Failure::infrastructure(format!("cannot start the network of nodes: {e}")))?;
-    let access = Access::Embedded {
-        nodes: nodes.nodes().to_vec(),
-        place: place.path().to_owned(),
-    };
-    Ok(Reached {
-        cluster: access.connect()?,
-        access,
-        service: nodes.service(),
-        adapter: None,
-        complaints: Complaints::default(),
-        space: None,
-        held: Held {
-            _place: Some(place),
-            ..Held::default()
-        },
-    })
+    Provisioned::local(nodes.nodes().to_vec(), place, nodes.service())
 }
 
 /// Prepares a system that schism can start itself, on the nodes of a cluster.
-fn product(entry: &Entry, config: &Config, ui: &Ui) -> Result<Reached, Failure> {
+fn product(entry: &RegisteredTarget, config: &Config, ui: &Ui) -> Result<Provisioned, Failure> {
     let service = |nodes| {
         let made = entry.service(&config.target.options, nodes);
         made.expect("every product has a service")
@@ -187,22 +192,14 @@ fn product(entry: &Entry, config: &Config, ui: &Ui) -> Result<Reached, Failure> 
     let cluster = access.connect()?;
     become_root(&cluster)?;
     have_tools(&cluster)?;
-    Ok(Reached {
-        service: service(cluster.nodes().to_vec())?,
-        cluster,
-        access,
-        adapter: None,
-        complaints: Complaints::default(),
-        space: None,
-        held: Held {
-            _lab: lab,
-            ..Held::default()
-        },
-    })
+    let service = service(cluster.nodes().to_vec())?;
+    let mut provisioned = Provisioned::new(cluster, access, service);
+    provisioned.held._lab = lab;
+    Ok(provisioned)
 }
 
 /// Prepares a built-in target on servers that are already running. Schism only sends calls to the servers, and injects no faults.
-fn served(config: &Config, ui: &Ui) -> Result<Reached, Failure> {
+fn served(config: &Config, ui: &Ui) -> Result<Provisioned, Failure> {
     let space = Space::new(&config.target);
     let service = space.service()?;
     ui.note(&format!(
@@ -215,23 +212,18 @@ fn served(config: &Config, ui: &Ui) -> Result<Reached, Failure> {
             .map(|(i, at)| Node::new(format!("n{}", i + 1), &at.address.host))
             .collect(),
     };
-    Ok(Reached {
-        cluster: access.connect()?,
-        access,
-        service,
-        adapter: None,
-        complaints: Complaints::default(),
+    Ok(Provisioned {
         space: Some(space),
-        held: Held::default(),
+        ..Provisioned::new(access.connect()?, access, service)
     })
 }
 
 /// Prepares a system that runs in containers. Schism does not install the system. It only sends calls to the system and injects
 /// faults into the containers.
-fn contained(entry: &Entry, config: &Config, ui: &Ui) -> Result<Reached, Failure> {
-    let file = match entry.target {
-        Target::Adapter => Some(adapter_file(config)?),
-        Target::Embedded | Target::Product(_) | Target::Program(_) => None,
+fn contained(entry: &RegisteredTarget, config: &Config, ui: &Ui) -> Result<Provisioned, Failure> {
+    let file = match entry.kind {
+        TargetKind::Adapter => Some(adapter_file(config)?),
+        TargetKind::Embedded | TargetKind::Product | TargetKind::Program => None,
     };
     let usual = usual_port(entry, config)?;
     containers::guard_password(config)?;
@@ -260,7 +252,7 @@ fn contained(entry: &Entry, config: &Config, ui: &Ui) -> Result<Reached, Failure
         }
     };
     let names = nodes.iter().map(|node| node.name.clone());
-    let mut reached = match &file {
+    let mut provisioned = match &file {
         Some(file) => {
             let system = Attached::named(Arc::clone(file), names.zip(at));
             let target = AdapterTarget::new(
@@ -272,7 +264,7 @@ fn contained(entry: &Entry, config: &Config, ui: &Ui) -> Result<Reached, Failure
             let system: Arc<dyn System> = Arc::new(system);
             let each = vec![Arc::clone(&system)];
             let around = found.around(&system, each);
-            Reached {
+            Provisioned {
                 service: target.keys_from(fresh_keys()).service(around),
                 cluster,
                 access,
@@ -307,38 +299,27 @@ fn contained(entry: &Entry, config: &Config, ui: &Ui) -> Result<Reached, Failure
                 space = Space::new(&target).named(names);
                 space.name = name;
             }
-            Reached {
-                service: service.on(around),
-                cluster,
-                access,
-                adapter: None,
-                complaints: Complaints::default(),
+            Provisioned {
                 space: Some(space),
-                held: Held::default(),
+                ..Provisioned::new(cluster, access, service.on(around))
             }
         }
     };
-    reached.held._containers = found.started;
-    Ok(reached)
+    provisioned.held._containers = found.started;
+    Ok(provisioned)
 }
 
 /// Returns the port at which a target usually serves clients.
-pub(crate) fn usual_port(entry: &Entry, config: &Config) -> Result<u16, Failure> {
-    match (
-        &entry.target,
-        entry.service(&config.target.options, Vec::new()),
-    ) {
-        (Target::Adapter, _) => Ok(adapter_file(config)?.here().port),
-        (_, Some(service)) => {
-            let anywhere = Node::new("n1", "127.0.0.1");
-            Ok(service?.system().client_port(&anywhere))
-        }
-        (_, None) => Ok(0),
+pub(crate) fn usual_port(entry: &RegisteredTarget, config: &Config) -> Result<u16, Failure> {
+    let anywhere = Node::new("n1", "127.0.0.1");
+    match entry.service(&config.target.options, Vec::new()) {
+        Some(service) => Ok(service?.system().client_port(&anywhere)),
+        None => Ok(adapter_file(config)?.here().port),
     }
 }
 
 /// Prepares the user's own database on the nodes of a cluster.
-fn launched(config: &Config, ui: &Ui) -> Result<Reached, Failure> {
+fn launched(config: &Config, ui: &Ui) -> Result<Provisioned, Failure> {
     let file = adapter_file(config)?;
     launchable(&file, &[])?;
     let (access, lab) = nodes(config, ui, || Ok(()))?;
@@ -351,7 +332,7 @@ fn launched(config: &Config, ui: &Ui) -> Result<Reached, Failure> {
         system.addresses(),
         config.run.op_timeout.0,
     );
-    Ok(Reached {
+    Ok(Provisioned {
         cluster,
         access,
         complaints: target.complaints(),
@@ -366,7 +347,7 @@ fn launched(config: &Config, ui: &Ui) -> Result<Reached, Failure> {
 }
 
 /// Prepares the user's own database on servers that are already running. Schism only sends calls to it, and injects no faults.
-fn attached(config: &Config, ui: &Ui) -> Result<Reached, Failure> {
+fn attached(config: &Config, ui: &Ui) -> Result<Provisioned, Failure> {
     let file = adapter_file(config)?;
     let said = config.target.at.iter();
     let at: Result<Vec<Address>, Failure> = said
@@ -400,7 +381,7 @@ fn attached(config: &Config, ui: &Ui) -> Result<Reached, Failure> {
     let access = Access::Attached {
         nodes: system.nodes().to_vec(),
     };
-    Ok(Reached {
+    Ok(Provisioned {
         cluster: access.connect()?,
         access,
         complaints: target.complaints(),
@@ -447,7 +428,7 @@ pub(crate) fn program(config: &Config) -> Result<String, Failure> {
 
 /// Returns the system that a run would start on these nodes.
 pub(crate) fn system(
-    entry: &Entry,
+    entry: &RegisteredTarget,
     config: &Config,
     nodes: &[Node],
 ) -> Result<Arc<dyn System>, Failure> {
@@ -500,7 +481,9 @@ pub(crate) fn nodes(
                 return Err(LabError::Missing(missing).into());
             }
             install()?;
-            let name = format!("run-{}", std::process::id());
+            // The process ID alone is not unique: runs in different PID namespaces may share the folder for the data of labs.
+            let random = RandomState::new().hash_one(()) & 0xff_ffff;
+            let name = format!("run-{}-{random:06x}", std::process::id());
             let lab = Lab::up(&LabConfig::new(name, *nodes, ourselves()?).owned())?;
             (lab, true)
         }
