@@ -8,7 +8,7 @@ use std::{
 
 use schism::{
     control::{Cluster, Command, Daemon, Daemons, Error, Node, Processes, RemoteExt as _, System},
-    kit::{self, AsClient, Certainty, Counter, Key, Service, Session, WorkloadClient},
+    kit::{self, AsClient, Certainty, Counter, ErrorClass, Key, Service, Session, WorkloadClient},
     workloads::Counters,
 };
 use serde::{Deserialize, Serialize};
@@ -41,6 +41,8 @@ impl kit::Product for Product {
         "one Redis, on the first node; needs a lab (root) or hosts with redis-server";
     const OPTIONS: &'static [(&'static str, &'static str)] =
         &[("durable", "answers only once the change is on disk")];
+    /// `tickets explain refused` prints the meaning of that class.
+    const ERROR_CLASSES: &'static [ErrorClass] = &[REFUSED, LOST];
 
     fn service(options: Options, nodes: Vec<Node>) -> Result<Service, String> {
         // schism assigns a node to each client. This example ignores that node, and connects every client to the first node.
@@ -68,6 +70,15 @@ impl kit::Product for Product {
 
 /// A connection to the server.
 struct Client(BufReader<TcpStream>);
+
+const REFUSED: ErrorClass = ErrorClass::new(
+    "refused",
+    "Redis refused the command, so the call did not take effect",
+);
+const LOST: ErrorClass = ErrorClass::new(
+    "connection-lost",
+    "no complete answer came, so a change may have taken effect",
+);
 
 /// An error of a call.
 #[derive(Debug)]
@@ -107,7 +118,8 @@ impl Client {
             .map_err(lost)?;
         let line = self.line().await?;
         match line.split_at_checked(1) {
-            Some(("-", why)) if why.contains("not an integer") => Err(corrupt(why)),
+            // Redis has no code for this error, only a fixed message.
+            Some(("-", why @ "ERR value is not an integer or out of range")) => Err(corrupt(why)),
             Some(("-", why)) => Err(Wrong::Refused(why.to_owned())),
             Some((":", number)) => number
                 .parse()
@@ -142,8 +154,8 @@ impl Session for Client {
     /// client knows what the errors of the database mean.
     fn classify(error: &Wrong) -> (Certainty, &'static str) {
         match error {
-            Wrong::Refused(_) => (Certainty::DidNotHappen, "refused"),
-            Wrong::Lost(_) => (Certainty::MayHaveHappened, "connection-lost"),
+            Wrong::Refused(_) => (Certainty::DidNotHappen, REFUSED.name),
+            Wrong::Lost(_) => (Certainty::MayHaveHappened, LOST.name),
             // This class fails the run.
             Wrong::Corrupt(_) => (Certainty::MayHaveHappened, kit::CORRUPT_VALUE),
         }

@@ -83,7 +83,7 @@ impl Asked<Value> {
         Self {
             request: String::new(),
             response: String::new(),
-            outcome: Outcome::Fail(Reason::new("unsupported")),
+            outcome: Outcome::Fail(Reason::new(crate::errors::UNSUPPORTED.name)),
             rule,
         }
     }

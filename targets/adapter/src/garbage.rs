@@ -5,10 +5,8 @@ use history::{Outcome, Reason};
 use serde::Deserialize;
 use serde_json::{Value, json};
 
-use crate::call::Call;
+use crate::{call::Call, errors::STRANGE};
 
-/// The error class for an answer that cannot be read, and that is not known to be a stored value.
-pub(crate) const STRANGE: &str = "strange-answer";
 /// The functions that return values which clients have stored.
 const STORED: [&str; 8] = [
     "read",
@@ -102,5 +100,5 @@ pub(crate) fn corrupt<R>(call: &Call, said: &str) -> Outcome<R> {
 
 /// Returns the outcome of a call whose answer makes no sense.
 pub(crate) fn strange<R>(call: &Call, why: &str) -> Outcome<R> {
-    call.without_result(Reason::with_detail(STRANGE, why))
+    call.without_result(Reason::with_detail(STRANGE.name, why))
 }

@@ -3,13 +3,13 @@
 use std::{sync::Arc, time::Duration};
 
 use history::{Key, Outcome, Reason};
-use reqwest::redirect::Policy;
 use serde_json::{Value, json};
 use tokio::{net::TcpStream, time::timeout};
 
 use crate::{
     Address, Ops, Outcomes, Symptom, Verdict,
     call::{Asked, Call},
+    errors::{CAS_MISMATCH, REFUSED},
     garbage::{self, Unreadable},
     ops::{Body, Functions, PREPARE, Request},
 };
@@ -19,9 +19,6 @@ use crate::{
 const CONNECT: Duration = Duration::from_secs(1);
 /// The maximum size of an answer in bytes. The value in a longer answer is not read.
 const LIMIT: usize = 1 << 20;
-/// The error class for a call that the database refused because of the stored data, such as a transfer without enough money.
-/// A report groups errors by their class.
-const REFUSED: &str = "refused";
 /// The maximum number of characters of a request or an answer that are quoted in a message.
 const TOLD: usize = 300;
 
@@ -54,13 +51,7 @@ impl HttpClient {
             Ok(connected) => drop(connected.map_err(|e| e.to_string())?),
             Err(_) => return Err(format!("connection not accepted within {CONNECT:?}")),
         }
-        let mut builder = reqwest::Client::builder()
-            .connect_timeout(CONNECT)
-            .pool_max_idle_per_host(1)
-            .redirect(Policy::none())
-            .retry(reqwest::retry::never())
-            .tcp_nodelay(true)
-            .no_proxy();
+        let mut builder = kit::http::client(CONNECT).pool_max_idle_per_host(1);
         if let Some(time) = own_timeout {
             builder = builder.timeout(time);
         }
@@ -110,7 +101,7 @@ impl HttpClient {
             match asked.outcome {
                 Outcome::Ok(_) => {}
                 // The object exists already.
-                Outcome::Fail(why) if why.class() == REFUSED => {}
+                Outcome::Fail(why) if why.class() == REFUSED.name => {}
                 Outcome::Fail(why) | Outcome::Info(why) => {
                     return Err(format!("{}: {why}", asked.request));
                 }
@@ -255,8 +246,8 @@ impl HttpClient {
         }
         if request.mismatch.contain(symptom) {
             let reason = match call.f {
-                "cas" => Reason::new("cas-mismatch"),
-                _ => Reason::with_detail(REFUSED, &detail),
+                "cas" => Reason::new(CAS_MISMATCH.name),
+                _ => Reason::with_detail(REFUSED.name, &detail),
             };
             return (Outcome::Fail(reason), format!("mismatch: {symptom}"));
         }

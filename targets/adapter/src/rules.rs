@@ -9,6 +9,8 @@ use std::{collections::BTreeMap, fmt, str::FromStr};
 
 use serde::{Deserialize, de};
 
+use crate::errors::{CLIENT_TIMEOUT, CONNECTION_LOST};
+
 /// The way in which a request ended, as the client sees it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Symptom {
@@ -31,8 +33,8 @@ impl Symptom {
             Self::Status(status) => format!("http-{status}"),
             Self::Class(class) => format!("http-{class}xx"),
             Self::Refused => kit::NO_CONNECTION.to_owned(),
-            Self::Timeout => "client-timeout".to_owned(),
-            Self::Reset => "connection-lost".to_owned(),
+            Self::Timeout => CLIENT_TIMEOUT.name.to_owned(),
+            Self::Reset => CONNECTION_LOST.name.to_owned(),
         }
     }
 }

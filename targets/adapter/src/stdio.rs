@@ -33,6 +33,7 @@
 use std::{fs, io, path::Path, process::Stdio, time::Duration};
 
 use history::{Outcome, Reason};
+use kit::ErrorClass;
 use rustix::process::{Pid, Signal, kill_process_group};
 use serde::Deserialize;
 use serde_json::{Value, json};
@@ -45,6 +46,7 @@ use tokio::{
 use crate::{
     Address,
     call::{Asked, Call},
+    errors::{CAS_MISMATCH, ENDED, FAIL, INFO},
     garbage,
     spoken::Spoken,
 };
@@ -339,7 +341,7 @@ impl StdioClient {
         let reads = call.only_reads();
         let (response, outcome, rule) = match reply {
             Err(why) => {
-                let reason = Reason::with_detail("adapter-ended", &why);
+                let reason = Reason::with_detail(ENDED.name, &why);
                 let rule = "no reply: it may have happened".to_owned();
                 (why, Outcome::Info(reason), rule)
             }
@@ -348,7 +350,7 @@ impl StdioClient {
                 (told, Outcome::Ok(value), "it says ok".to_owned())
             }
             Ok(Reply::Fail(why)) => {
-                let reason = reason("fail", &why);
+                let reason = reason(FAIL, &why);
                 (
                     json!({ "fail": why }).to_string(),
                     Outcome::Fail(reason),
@@ -365,12 +367,12 @@ impl StdioClient {
                     .to_owned();
                 (
                     json!({ "info": why }).to_string(),
-                    Outcome::Fail(reason("info", &why)),
+                    Outcome::Fail(reason(INFO, &why)),
                     rule,
                 )
             }
             Ok(Reply::Info(why)) => {
-                let reason = reason("info", &why);
+                let reason = reason(INFO, &why);
                 (
                     json!({ "info": why }).to_string(),
                     Outcome::Info(reason),
@@ -511,7 +513,7 @@ fn read(line: &str) -> Option<(u64, Reply)> {
 
 /// Creates the reason of an outcome from the program's error message `why`. The start of the message becomes the error class, so
 /// that reports can count similar errors together. For example, `timed out: db1` has the class `timed-out`.
-fn reason(verdict: &str, why: &str) -> Reason {
+fn reason(unnamed: ErrorClass, why: &str) -> Reason {
     let word: String = why
         .chars()
         .map(|c| {
@@ -528,10 +530,10 @@ fn reason(verdict: &str, why: &str) -> Reason {
         .next()
         .unwrap_or_default();
     match word {
-        "mismatch" => Reason::new("cas-mismatch"),
-        "" => Reason::new(&format!("adapter-{verdict}")),
+        "mismatch" => Reason::new(CAS_MISMATCH.name),
+        "" => Reason::new(unnamed.name),
         // Only the reply `corrupt` fails a run, whatever the words of an error are.
-        kit::CORRUPT_VALUE => Reason::with_detail(&format!("adapter-{verdict}"), why),
+        kit::CORRUPT_VALUE => Reason::with_detail(unnamed.name, why),
         word => {
             let short: String = word.chars().take(40).collect();
             Reason::with_detail(short.trim_end_matches('-'), why)
@@ -578,18 +580,18 @@ mod tests {
 
     #[test]
     fn the_class_of_an_error_is_the_start_of_its_text() {
-        assert_eq!(reason("fail", "mismatch").class(), "cas-mismatch");
+        assert_eq!(reason(FAIL, "mismatch").class(), "cas-mismatch");
         assert_eq!(
-            reason("info", "timed out: db1, after 3 s").class(),
+            reason(INFO, "timed out: db1, after 3 s").class(),
             "timed-out"
         );
         assert_eq!(
-            reason("info", "[Errno 111] Connection refused").class(),
+            reason(INFO, "[Errno 111] Connection refused").class(),
             "errno-111"
         );
-        assert_eq!(reason("fail", "").class(), "adapter-fail");
+        assert_eq!(reason(FAIL, "").class(), "adapter-fail");
         assert_eq!(
-            reason("info", "corrupt value: in the response").class(),
+            reason(INFO, "corrupt value: in the response").class(),
             "adapter-info"
         );
     }

@@ -4,14 +4,16 @@
 use std::{collections::BTreeMap, time::Duration};
 
 use control::Password;
-use kit::Node;
-use reqwest::{Client, header::HeaderValue};
+use kit::{
+    Node,
+    http::{self, Client, header::HeaderValue},
+};
 use serde::Deserialize;
 use serde_json::{Value, json};
 
 use crate::{PORT, configuration::USER, errors::RpcError, file::File};
 
-/// The time limit for opening a connection. If a node is cut off, an attempt to connect hangs instead of being refused.
+/// The time limit for opening a connection.
 const CONNECT: Duration = Duration::from_secs(2);
 /// The time limit for a whole answer. A paused daemon answers only after it is resumed.
 const ANSWER: Duration = Duration::from_secs(10);
@@ -78,17 +80,16 @@ impl Access {
 
     /// Connects to the daemon of a node.
     pub(crate) async fn open(&self, node: &Node) -> Result<Link, String> {
-        let http = Client::builder()
-            .no_proxy()
-            .redirect(reqwest::redirect::Policy::none())
-            .retry(reqwest::retry::never())
-            .connect_timeout(CONNECT)
+        let http = http::client(CONNECT)
             .timeout(ANSWER)
             .pool_max_idle_per_host(1)
             .build();
         let mut link = Link {
             http: http.map_err(|e| kit::causes(&e))?,
-            base: format!("http://{}:{PORT}/transmission/", node.address),
+            base: format!(
+                "http://{}/transmission/",
+                kit::host_port(&node.address, PORT)
+            ),
             password: self.password.clone(),
             daemon: HeaderValue::from_static("unknown"),
         };
@@ -109,17 +110,13 @@ impl Link {
                 .basic_auth(USER, Some(self.password.reveal()))
                 .header(DAEMON, &self.daemon)
                 .body(body.clone());
-            let answer = request.send().await.map_err(|e| match e.is_connect() {
-                true => RpcError::Unconnected(kit::causes(&e)),
-                false => lost(e),
-            })?;
-            let status = answer.status().as_u16();
-            let daemon = answer.headers().get(DAEMON).cloned();
-            let body = answer.text().await.map_err(lost)?;
+            let answer = http::send::<String>(request).await?;
+            let status = answer.status.as_u16();
+            let daemon = answer.headers.get(DAEMON).cloned();
             match daemon {
                 // The daemon refused the request because it has a new session ID, as after a restart. Retry with the new ID.
                 Some(daemon) if status == 409 && daemon != self.daemon => self.daemon = daemon,
-                _ => return read(status, &body),
+                _ => return read(status, &answer.text),
             }
         }
     }
@@ -129,7 +126,7 @@ impl Link {
         let fields = ["hashString", "status", "leftUntilDone", "desiredAvailable"];
         let mut answer = self.ask("torrent-get", json!({ "fields": fields })).await?;
         let all = serde_json::from_value::<Vec<Torrent>>(answer["torrents"].take());
-        let all = all.map_err(|e| strange(200, &e.to_string()))?;
+        let all = all.map_err(|e| RpcError::malformed(200, e))?;
         Ok(all
             .into_iter()
             .map(|t| (t.hash_string.clone(), t))
@@ -140,11 +137,7 @@ impl Link {
     /// Otherwise, the daemon downloads the file.
     pub(crate) async fn add(&mut self, file: &File) -> Result<(), RpcError> {
         let added = self.ask("torrent-add", json!({ "metainfo": file.torrent }));
-        match added.await {
-            // The daemon already has the torrent. Some versions report this as an error, and others as a success.
-            Err(RpcError::Refused(why)) if why == "duplicate torrent" => Ok(()),
-            added => added.map(drop),
-        }
+        added.await.map(drop)
     }
 
     /// Removes a torrent, but keeps its file.
@@ -175,7 +168,7 @@ impl Link {
         let checked = tokio::time::timeout(ANSWER, checked).await;
         checked.unwrap_or_else(|_| {
             let why = format!("the daemon has not checked the file within {ANSWER:?}");
-            Err(RpcError::Unanswered(why))
+            Err(RpcError::NoAnswer(why))
         })
     }
 
@@ -183,22 +176,11 @@ impl Link {
     pub(crate) async fn lists_peers(&self) -> Result<(), String> {
         let list = self.http.get(format!("{}web/peers", self.base));
         let list = list.basic_auth(USER, Some(self.password.reveal()));
-        let answer = list.send().await.map_err(|e| kit::causes(&e))?;
-        match answer.status().as_u16() {
+        let answer = http::send::<String>(list).await;
+        match answer.map_err(|e| e.to_string())?.status.as_u16() {
             200 => Ok(()),
             status => Err(format!("no list of peers: HTTP {status}")),
         }
-    }
-}
-
-fn lost(error: reqwest::Error) -> RpcError {
-    RpcError::Unanswered(kit::causes(&error))
-}
-
-fn strange(status: u16, body: &str) -> RpcError {
-    RpcError::Strange {
-        status,
-        body: body.chars().take(200).collect(),
     }
 }
 
@@ -206,12 +188,13 @@ fn strange(status: u16, body: &str) -> RpcError {
 fn read(status: u16, body: &str) -> Result<Value, RpcError> {
     let answer = serde_json::from_str::<Value>(body).ok();
     let (200, Some(mut answer)) = (status, answer) else {
-        return Err(strange(status, body));
+        return Err(RpcError::malformed(status, body));
     };
     match answer["result"].as_str() {
-        Some("success") => Ok(answer["arguments"].take()),
+        // Only some versions report it as an error that the daemon already has the torrent which it is asked to add.
+        Some("success" | "duplicate torrent") => Ok(answer["arguments"].take()),
         Some(why) => Err(RpcError::Refused(why.to_owned())),
-        None => Err(strange(status, body)),
+        None => Err(RpcError::malformed(status, body)),
     }
 }
 
@@ -231,7 +214,7 @@ mod tests {
             (401, "{\"result\":\"success\"}"),
         ] {
             let strange = read(status, body).unwrap_err();
-            assert!(matches!(strange, RpcError::Strange { .. }), "{strange}");
+            assert!(matches!(strange, RpcError::Malformed { .. }), "{strange}");
         }
     }
 }

@@ -5,7 +5,7 @@ use std::{collections::BTreeMap, sync::Arc};
 
 use kit::{CallError, Node};
 
-use crate::{file::File, swarm::Swarm};
+use crate::{errors::NO_DISK, file::File, swarm::Swarm};
 
 /// Reads `files` from the disk of a node, whose daemon reports them as complete. Returns the messages of those that are there.
 pub(crate) async fn messages(
@@ -18,7 +18,7 @@ pub(crate) async fn messages(
     }
     let names = files.iter().map(|file| file.name.clone()).collect();
     let sums = swarm.disks.sums(node, names).await;
-    let sums = sums.map_err(|why| CallError::unsent("not-sent", why))?;
+    let sums = sums.map_err(|why| CallError::unsent(NO_DISK.name, why))?;
     for file in files.iter().filter(|file| !sums.contains_key(&file.name)) {
         swarm.remark(format!(
             "{node}: the file {} cannot be read, but Transmission reports it as complete",

@@ -1,34 +1,11 @@
 //! Decides whether a call that ended with an error may have taken effect.
 
-use std::fmt;
-
 use Certainty::{DidNotHappen, MayHaveHappened};
 use Why::{Refused, Status, Unanswered, Unconnected};
-use kit::{CallError, Certainty, NO_CONNECTION};
+use kit::{CallError, Certainty, ErrorClass, ErrorTable, NO_CONNECTION, http};
 
-/// An error of a request to a Transmission daemon.
-#[derive(Debug)]
-pub(crate) enum RpcError {
-    /// Nothing was sent.
-    Unconnected(String),
-    /// The request was sent, perhaps only in part, but there was no complete answer.
-    Unanswered(String),
-    /// The answer has this HTTP status, and is not a valid RPC response.
-    Strange { status: u16, body: String },
-    /// The daemon refused the request, and this is its reason.
-    Refused(String),
-}
-
-impl fmt::Display for RpcError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Unconnected(why) => write!(f, "no connection: {why}"),
-            Self::Unanswered(why) => write!(f, "no answer: {why}"),
-            Self::Strange { status, body } => write!(f, "unexpected answer, HTTP {status}: {body}"),
-            Self::Refused(why) => f.write_str(why),
-        }
-    }
-}
+/// An error of a request to a Transmission daemon. A refusal is the `result` with which the daemon answered.
+pub(crate) type RpcError = http::Error<String>;
 
 /// The reason why a request failed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -46,11 +23,15 @@ pub enum Why {
 /// A row of the error table: an error, and whether a call with this error may have taken effect.
 pub type Row = kit::ErrorRow<Why>;
 
+/// The kind of every error that has no row of its own.
+const OTHER: Why = Refused("");
+
 const NOT_SENT: &str = "reqwest, Error::is_connect: there was no connection yet";
 const LATE: &str = "Transmission, rpcimpl.c, addTorrentImpl: the torrent is added first, whether or not the client waits for the answer";
 const CHECKED: &str =
     "Transmission, rpc-server.c, handle_request: this is checked before the request is read";
 const CORRUPT: &str = "Transmission, rpcimpl.c, addTorrentImpl: no torrent is added in this case";
+const UNSURE: &str = "an error that is not known to come before the change proves nothing";
 
 /// The errors of a request that adds a torrent. After any error that is not listed here, the torrent may have been added.
 pub const ROWS: &[Row] = &[
@@ -65,16 +46,42 @@ pub const ROWS: &[Row] = &[
         "rejected",
         CORRUPT,
     ),
+    Row::new(OTHER, MayHaveHappened, "server-error", UNSURE),
 ];
+
+pub(crate) const NO_DISK: ErrorClass = ErrorClass::new(
+    "not-sent",
+    "schism could not write or read the files on the node's disk, so the call did not take effect",
+);
+pub(crate) const ABORTED: ErrorClass = ErrorClass::new(
+    "abort",
+    "schism's own task that publishes the file ended early, so the message may have been published",
+);
+
+/// Every class of errors that a client records.
+pub(crate) const CLASSES: &[ErrorClass] = &[
+    http::CONNECTION_LOST,
+    NO_DISK,
+    ABORTED,
+    ErrorClass::new(
+        "permission-denied",
+        "the daemon refused the client's password or address, so it did not carry out the request",
+    ),
+    ErrorClass::new(
+        "rejected",
+        "the daemon refused the request's session ID or torrent, so it did not carry out the request",
+    ),
+    ErrorClass::new(
+        "server-error",
+        "the daemon gave an error or an unexpected answer that does not say whether it added the torrent",
+    ),
+];
+
+const TABLE: ErrorTable<Why> = ErrorTable::new(ROWS, CLASSES);
 
 /// Converts an error into a `CallError`. The failed request was the one that adds the torrent.
 pub(crate) fn of_addition(error: &RpcError) -> CallError {
-    let (certainty, class) = judge(error);
-    CallError {
-        certainty,
-        class,
-        text: error.to_string(),
-    }
+    TABLE.of_change(&why(error), error.to_string())
 }
 
 /// Converts an error into a `CallError`. The failed request was sent after the torrent had been added, so the torrent may be
@@ -86,17 +93,15 @@ pub(crate) fn after_addition(error: &RpcError) -> CallError {
     }
 }
 
-fn judge(error: &RpcError) -> (Certainty, &'static str) {
-    let is = |row: &&Row| match (row.why, error) {
-        (Unconnected, RpcError::Unconnected(_)) | (Unanswered, RpcError::Unanswered(_)) => true,
-        (Status(known), RpcError::Strange { status, .. }) => known == *status,
-        (Refused(known), RpcError::Refused(why)) => known == why,
+/// Returns the kind of an error.
+fn why(error: &RpcError) -> Why {
+    let is = |why: &Why| match (why, error) {
+        (Unconnected, RpcError::NotConnected(_)) | (Unanswered, RpcError::NoAnswer(_)) => true,
+        (Status(known), RpcError::Malformed { status, .. }) => known == status,
+        (Refused(known), RpcError::Refused(result)) => known == result,
         _ => false,
     };
-    let known = ROWS.iter().find(is);
-    known.map_or((MayHaveHappened, "server-error"), |row| {
-        (row.certainty, row.class)
-    })
+    ROWS.iter().map(|row| row.why).find(is).unwrap_or(OTHER)
 }
 
 #[cfg(test)]
@@ -104,25 +109,19 @@ mod tests {
     use super::*;
 
     #[test]
-    fn no_error_is_there_twice_and_each_has_a_source() {
-        for (at, row) in ROWS.iter().enumerate() {
-            let again = ROWS[..at].iter().any(|other| other.why == row.why);
-            assert!(!again && !row.source.is_empty(), "{row:?}");
-        }
+    fn the_table_has_no_mistakes() {
+        assert_eq!(TABLE.mistakes(), [""; 0]);
     }
 
     #[test]
     fn a_torrent_may_have_been_added_unless_it_was_refused_or_never_sent() {
-        let status = |status| RpcError::Strange {
-            status,
-            body: String::new(),
-        };
+        let status = |status| RpcError::malformed(status, "");
         let refused = |why: &str| RpcError::Refused(why.to_owned());
         for (error, expected) in [
-            (RpcError::Unconnected(String::new()), DidNotHappen),
+            (RpcError::NotConnected(String::new()), DidNotHappen),
             (status(401), DidNotHappen),
             (refused("invalid or corrupt torrent file"), DidNotHappen),
-            (RpcError::Unanswered(String::new()), MayHaveHappened),
+            (RpcError::NoAnswer(String::new()), MayHaveHappened),
             (status(500), MayHaveHappened),
             (refused("no space"), MayHaveHappened),
         ] {

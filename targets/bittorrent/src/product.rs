@@ -23,6 +23,8 @@ impl kit::Product for Product {
 
     const DEFAULTS: &'static [(&'static str, &'static str)] = &[("workload", "broadcast")];
 
+    const ERROR_CLASSES: &'static [kit::ErrorClass] = crate::errors::CLASSES;
+
     const OPTIONS: &'static [(&'static str, &'static str)] = &[(
         "save",
         "when a daemon saves its list of files: at-once, or later (every few minutes)",

@@ -11,7 +11,7 @@ use futures::{
 use kit::{CallError, Certainty, NO_CONNECTION, Node};
 
 use crate::{
-    errors::{after_addition, of_addition},
+    errors::{ABORTED, NO_DISK, after_addition, of_addition},
     file::File,
     swarm::{Swarm, lock},
 };
@@ -70,7 +70,7 @@ pub(crate) async fn publish(
 fn broken(error: &tokio::task::JoinError) -> CallError {
     CallError {
         certainty: Certainty::MayHaveHappened,
-        class: "abort",
+        class: ABORTED.name,
         text: error.to_string(),
     }
 }
@@ -91,7 +91,7 @@ async fn share(swarm: &Swarm, node: &Node, messages: Vec<i64>) -> Result<(), Cal
     let mut link = opened.map_err(|why| CallError::unsent(NO_CONNECTION, why))?;
     let (file, content) = File::new(&node.name, messages, &swarm.access.tracker());
     let written = swarm.disks.put(node, &file.name, content).await;
-    written.map_err(|why| CallError::unsent("not-sent", why))?;
+    written.map_err(|why| CallError::unsent(NO_DISK.name, why))?;
     let added = link.add(&file).await.map_err(|e| of_addition(&e));
     if let Err(error) = &added
         && error.certainty == Certainty::DidNotHappen

@@ -2,12 +2,12 @@
 //! end of the run.
 
 use control::{Cluster, Digest, Error, Primaries, Replicas};
-use kit::{Attachment, Node};
+use kit::{ConnectError, ExternalServers, Node};
 use serde_json::{Value, json};
 
 use crate::{
     access::Access,
-    errors::GatewayError,
+    errors::{GatewayError, of_probe},
     replicas::read_locally,
     requests::{get, number, with_prefix},
     system::LEADS,
@@ -19,25 +19,20 @@ pub(crate) struct RunningServers {
     pub(crate) nodes: Vec<Node>,
 }
 
-impl Attachment for RunningServers {
+impl ExternalServers for RunningServers {
     const NAME: &'static str = "etcd";
 
     /// Returns the version of a member, after a linearizable read. The member answers this read only if it has a leader and a
     /// quorum, so the answer shows that the member is healthy.
-    async fn version(&self, node: &Node) -> Result<String, String> {
-        let gateway = self.access.gateway(node).map_err(|e| e.to_string())?;
+    async fn version(&self, node: &Node) -> Result<String, ConnectError> {
+        let gateway = self.access.gateway(node).map_err(of_probe)?;
         let read = get(&self.access.space, false);
         let read = gateway.post("kv/range", &read).await;
-        read.map_err(|e| e.to_string())?;
+        read.map_err(of_probe)?;
         let status = gateway.post("maintenance/status", &json!({})).await;
-        let status = status.map_err(|e| e.to_string())?;
+        let status = status.map_err(of_probe)?;
         let version = status.get("version").and_then(Value::as_str);
         Ok(version.unwrap_or_default().to_owned())
-    }
-
-    fn stays(error: &str) -> bool {
-        // etcd returns this message if a login has no user name. The error is permanent, so waiting cannot help.
-        error.contains("user name is empty")
     }
 
     async fn remove(&self, node: &Node) -> Result<(), String> {
@@ -45,7 +40,7 @@ impl Attachment for RunningServers {
         removed.map_err(|e| e.to_string())
     }
 
-    fn made(&self) -> String {
+    fn leftovers(&self) -> String {
         format!("each key that begins with {}", self.access.space)
     }
 

@@ -1,6 +1,6 @@
 //! A client of one etcd member. The calls of each workload are in a separate file.
 
-use kit::{AsClient, Certainty, Node, Session, Target};
+use kit::{AsClient, Certainty, Connector, Node, Session, Target};
 use serde_json::Value;
 use workloads::{Registers, Workload};
 
@@ -25,7 +25,11 @@ pub struct EtcdTarget {
 impl EtcdTarget {
     /// Opens a client for a workload. Each workload has its own prefix for keys, so workloads do not share keys.
     pub async fn open<W: Workload>(self, node: Node) -> Result<AsClient<EtcdClient>, String> {
-        EtcdClient::open::<W>(Access::default(), self.serializable, node).await
+        let clients = Clients {
+            access: Access::default(),
+            serializable: self.serializable,
+        };
+        clients.connect(W::NAME, node).await
     }
 }
 
@@ -69,23 +73,33 @@ impl Session for EtcdClient {
     }
 }
 
-impl EtcdClient {
+/// The settings with which clients are opened.
+#[derive(Clone)]
+pub(crate) struct Clients {
+    pub(crate) access: Access,
+    /// See [`EtcdTarget::serializable`].
+    pub(crate) serializable: bool,
+}
+
+impl Connector for Clients {
+    type Client = AsClient<EtcdClient>;
+
     /// Opens a client for a workload. Each workload has its own prefix for keys.
-    pub(crate) async fn open<W: Workload>(
-        access: Access,
-        serializable: bool,
-        node: Node,
-    ) -> Result<AsClient<Self>, String> {
+    async fn connect(self, workload: &'static str, node: Node) -> Result<Self::Client, String> {
+        let Self {
+            access,
+            serializable,
+        } = self;
         // If the member does not accept connections, fail now rather than at the first call.
         let tcp = tokio::net::TcpStream::connect((node.address.as_str(), access.port(&node)));
         tcp.await.map_err(|e| e.to_string())?;
-        Ok(AsClient(Self {
+        Ok(AsClient(EtcdClient {
             gateway: access.gateway(&node).map_err(|e| e.to_string())?,
-            space: match W::NAME {
+            space: match workload {
                 Registers::NAME => access.space.to_string(),
                 name => format!("{}-{name}", access.space),
             },
-            workload: W::NAME,
+            workload,
             serializable,
             revision: None,
             leases: Leases::new(),
@@ -94,7 +108,9 @@ impl EtcdClient {
             node: node.name,
         }))
     }
+}
 
+impl EtcdClient {
     /// Returns the store's revision from the last answer. If the request changed something, this is the revision of the change.
     /// Returns `None` if the last request was not answered.
     pub fn revision(&self) -> Option<i64> {

@@ -1,12 +1,18 @@
 //! Decides whether a call that ended with an error may have changed something.
 //!
 //! A change certainly did not happen if there was no connection, or if etcd refused the change without applying it. After any
-//! other error, the change may have happened: etcd can commit a proposal after its client has given up. The function `judge` lists
-//! the refusals. It lists only messages whose meaning was checked in etcd's source code. The comments in `judge` name source files
-//! of etcd 3.4, under `etcdserver/`.
+//! other error, the change may have happened: etcd can commit a proposal after its client has given up. `ROWS` lists the refusals
+//! whose meaning was checked in etcd's source code. It cites files of etcd 3.4, under `etcdserver/`.
 
 use Certainty::{DidNotHappen, MayHaveHappened};
-use kit::{CORRUPT_VALUE, Certainty, NO_CONNECTION};
+use Refusal::{
+    BadRequest, LeaseNotFound, NoLeader, NoSpace, NoUser, Other, PermissionDenied, ProposalDropped,
+    TimedOut, TooLarge, TooManyRequests,
+};
+use kit::{
+    CORRUPT_VALUE, Certainty, ConnectError, ErrorClass, ErrorRow, ErrorTable, NO_CONNECTION,
+    http::{CONNECTION_LOST, STRANGE_ANSWER},
+};
 
 /// An error of a request.
 #[derive(Debug, thiserror::Error)]
@@ -56,40 +62,135 @@ pub enum EtcdError {
     Compacted(i64),
 }
 
-/// The message with which etcd refuses a request for a lease that has ended.
-const LEASE_NOT_FOUND: &str = "etcdserver: requested lease not found";
+/// The kind of a refusal. gRPC's codes are too coarse for this: a missing leader and a timeout are both `Unavailable`.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Refusal {
+    ProposalDropped,
+    TooManyRequests,
+    TooLarge,
+    NoLeader,
+    BadRequest,
+    PermissionDenied,
+    NoUser,
+    LeaseNotFound,
+    NoSpace,
+    TimedOut,
+    Other,
+}
 
-/// Decides from etcd's error message whether a change may have happened. Also returns the class of the error for
-/// statistics.
-fn judge(words: &str) -> (Certainty, &'static str) {
-    match words {
-        // v3_server.go, processInternalRaftRequestOnce: `Propose` failed, so the request is in no member's log.
-        "raft proposal dropped" => (DidNotHappen, "proposal-dropped"),
-        // v3_server.go, processInternalRaftRequestOnce: checked before anything is proposed.
-        "etcdserver: too many requests" => (DidNotHappen, "too-many-requests"),
-        "etcdserver: request is too large" => (DidNotHappen, "too-large"),
-        // api/v3rpc/interceptor.go, newUnaryInterceptor: checked before the request is handled.
-        "etcdserver: no leader" => (DidNotHappen, "no-leader"),
-        // api/v3rpc/key.go, checkPutRequest, checkTxnRequest, checkIntervals: checked before anything is proposed.
-        "etcdserver: key is not provided"
-        | "etcdserver: too many operations in txn request"
-        | "etcdserver: duplicate key given in txn request" => (DidNotHappen, "bad-request"),
-        // apply_auth.go, authApplierV3: checked before the request is applied, with the same result on all members.
-        "etcdserver: permission denied" => (DidNotHappen, "permission-denied"),
-        // apply.go, Put and checkRequestPut: checked before the request is applied, with the same result on all members.
-        LEASE_NOT_FOUND => (DidNotHappen, "rejected"),
-        // apply.go, quotaApplierV3: applies the change, and then reports that there was no space. api/v3rpc/quota.go returns the
-        // same error before anything is proposed. A client cannot tell the two cases apart.
-        "etcdserver: mvcc: database space exceeded" => (MayHaveHappened, "no-space"),
-        // v3_server.go, parseProposeCtxErr: the request was proposed, but not applied in time. Some messages continue with a
-        // reason.
-        _ if words.starts_with("etcdserver: request timed out") => {
-            (MayHaveHappened, "server-timeout")
+impl Refusal {
+    /// Parses one of the fixed messages by which etcd's own clients know its errors (api/v3rpc/rpctypes/error.go).
+    fn of(message: &str) -> Self {
+        match message {
+            "raft proposal dropped" => ProposalDropped,
+            "etcdserver: too many requests" => TooManyRequests,
+            "etcdserver: request is too large" => TooLarge,
+            "etcdserver: no leader" => NoLeader,
+            "etcdserver: key is not provided"
+            | "etcdserver: too many operations in txn request"
+            | "etcdserver: duplicate key given in txn request" => BadRequest,
+            "etcdserver: permission denied" => PermissionDenied,
+            "etcdserver: user name is empty" | "auth: user name is empty" => NoUser,
+            "etcdserver: requested lease not found" => LeaseNotFound,
+            "etcdserver: mvcc: database space exceeded" => NoSpace,
+            // Some of these messages continue with a reason.
+            _ if message.starts_with("etcdserver: request timed out") => TimedOut,
+            _ => Other,
         }
-        // For example `server stopped`, from processInternalRaftRequestOnce in v3_server.go: the request was proposed, and then the
-        // member stopped.
-        _ => (MayHaveHappened, "server-error"),
     }
+}
+
+const UNPROPOSED: &str = "v3_server.go, processInternalRaftRequestOnce: `Propose` failed, so the request is in no member's log";
+const EARLY: &str =
+    "v3_server.go, processInternalRaftRequestOnce: checked before anything is proposed";
+const INTERCEPTED: &str =
+    "api/v3rpc/interceptor.go, newUnaryInterceptor: checked before the request is handled";
+const INVALID: &str = "api/v3rpc/key.go, checkPutRequest, checkTxnRequest, checkIntervals: checked before anything is proposed";
+const DENIED: &str = "apply_auth.go, authApplierV3: checked before the request is applied, with the same result on all members";
+const LEASE: &str = "apply.go, Put and checkRequestPut: checked before the request is applied, with the same result on all members";
+const QUOTA: &str = "apply.go, quotaApplierV3: applies the change, and then reports the same error as api/v3rpc/quota.go does before a proposal";
+const LATE: &str =
+    "v3_server.go, parseProposeCtxErr: the request was proposed, but not applied in time";
+const UNSURE: &str = "v3_server.go, processInternalRaftRequestOnce: errors such as `server stopped` come after the proposal";
+
+const ROWS: &[ErrorRow<Refusal>] = &[
+    ErrorRow::new(
+        ProposalDropped,
+        DidNotHappen,
+        "proposal-dropped",
+        UNPROPOSED,
+    ),
+    ErrorRow::new(TooManyRequests, DidNotHappen, "too-many-requests", EARLY),
+    ErrorRow::new(TooLarge, DidNotHappen, "too-large", EARLY),
+    ErrorRow::new(NoLeader, DidNotHappen, "no-leader", INTERCEPTED),
+    ErrorRow::new(BadRequest, DidNotHappen, "bad-request", INVALID),
+    ErrorRow::new(PermissionDenied, DidNotHappen, "permission-denied", DENIED),
+    ErrorRow::new(LeaseNotFound, DidNotHappen, REJECTED.name, LEASE),
+    ErrorRow::new(NoSpace, MayHaveHappened, "no-space", QUOTA),
+    ErrorRow::new(TimedOut, MayHaveHappened, "server-timeout", LATE),
+    ErrorRow::new(NoUser, MayHaveHappened, "server-error", UNSURE),
+    ErrorRow::new(Other, MayHaveHappened, "server-error", UNSURE),
+];
+
+const REJECTED: ErrorClass = ErrorClass::new(
+    "rejected",
+    "the lease or the revision that the call needs no longer exists, so the call did not take effect",
+);
+const CAS_MISMATCH: ErrorClass = ErrorClass::new(
+    "cas-mismatch",
+    "a key did not have the value or the revision that the call expected, so nothing was changed",
+);
+
+/// Every class of errors that a client records.
+pub(crate) const CLASSES: &[ErrorClass] = &[
+    CONNECTION_LOST,
+    STRANGE_ANSWER,
+    REJECTED,
+    CAS_MISMATCH,
+    ErrorClass::new(
+        "proposal-dropped",
+        "the member dropped the request before it reached any log, as during an election, so the call did not take effect",
+    ),
+    ErrorClass::new(
+        "too-many-requests",
+        "the member was too far behind with applying its log, so the call did not take effect",
+    ),
+    ErrorClass::new(
+        "too-large",
+        "etcd refused the request as too large, so the call did not take effect",
+    ),
+    ErrorClass::new(
+        "no-leader",
+        "the member had no leader, as during an election, so the call did not take effect",
+    ),
+    ErrorClass::new(
+        "bad-request",
+        "etcd refused the request as malformed, so the call did not take effect",
+    ),
+    ErrorClass::new(
+        "permission-denied",
+        "etcd denied access to the key, so the call did not take effect",
+    ),
+    ErrorClass::new(
+        "no-space",
+        "etcd's database has reached its quota; the change may still have taken effect",
+    ),
+    ErrorClass::new(
+        "server-timeout",
+        "the member timed out waiting for its cluster, as it does without a majority, so a change may have taken effect",
+    ),
+    ErrorClass::new(
+        "server-error",
+        "etcd reported an error that does not say whether the change took effect",
+    ),
+];
+
+const TABLE: ErrorTable<Refusal> = ErrorTable::new(ROWS, CLASSES);
+
+/// Converts the error of a request that checks whether a member can be used. schism cannot log in, so it is no use waiting for a
+/// member that asks for a user.
+pub(crate) fn of_probe(error: GatewayError) -> ConnectError {
+    ConnectError::new(error.is(NoUser), error.to_string())
 }
 
 impl GatewayError {
@@ -97,18 +198,22 @@ impl GatewayError {
     pub fn classify(&self) -> (Certainty, &'static str) {
         match self {
             Self::Connect(_) => (DidNotHappen, NO_CONNECTION),
-            Self::Lost(_) => (MayHaveHappened, "connection-lost"),
+            Self::Lost(_) => (MayHaveHappened, CONNECTION_LOST.name),
             // This includes an answer with HTTP 202. It says that the request was accepted, but not that it was carried out (RFC
             // 9110, section 15.3.3).
-            Self::Strange { .. } => (MayHaveHappened, "strange-answer"),
+            Self::Strange { .. } => (MayHaveHappened, STRANGE_ANSWER.name),
             Self::Corrupt(_) => (MayHaveHappened, CORRUPT_VALUE),
-            Self::Refused { message, .. } => judge(message),
+            Self::Refused { message, .. } => TABLE.classify(&Refusal::of(message)),
         }
     }
 
     /// Returns whether the error says that a lease has ended.
     pub(crate) fn is_lease_not_found(&self) -> bool {
-        matches!(self, Self::Refused { message, .. } if message == LEASE_NOT_FOUND)
+        self.is(LeaseNotFound)
+    }
+
+    fn is(&self, kind: Refusal) -> bool {
+        matches!(self, Self::Refused { message, .. } if Refusal::of(message) == kind)
     }
 
     /// Creates an error for a stored value that no client could have written.
@@ -132,8 +237,8 @@ impl EtcdError {
         match self {
             Self::Request(error) => error.classify(),
             Self::Before(error) => (DidNotHappen, error.classify().1),
-            Self::Conflict => (DidNotHappen, "cas-mismatch"),
-            Self::Compacted(_) => (DidNotHappen, "rejected"),
+            Self::Conflict => (DidNotHappen, CAS_MISMATCH.name),
+            Self::Compacted(_) => (DidNotHappen, REJECTED.name),
         }
     }
 }
@@ -148,11 +253,25 @@ mod tests {
     }
 
     #[test]
+    fn the_table_has_no_mistakes() {
+        assert_eq!(TABLE.mistakes(), [""; 0]);
+    }
+
+    #[test]
+    fn waiting_helps_unless_etcd_asks_for_a_user() {
+        assert!(of_probe(said("etcdserver: user name is empty")).permanent);
+        assert!(!of_probe(said("etcdserver: no leader")).permanent);
+    }
+
+    #[test]
     fn only_what_was_refused_before_it_was_applied_certainly_did_not_happen() {
         for (words, expected) in [
             ("etcdserver: no leader", (DidNotHappen, "no-leader")),
             ("raft proposal dropped", (DidNotHappen, "proposal-dropped")),
-            (LEASE_NOT_FOUND, (DidNotHappen, "rejected")),
+            (
+                "etcdserver: requested lease not found",
+                (DidNotHappen, "rejected"),
+            ),
             (
                 "etcdserver: mvcc: database space exceeded",
                 (MayHaveHappened, "no-space"),

@@ -2,8 +2,9 @@
 //! requests have one answer. The other requests are answered by a stream of messages, one per line. An error is an object with
 //! the fields `error`, `code` (the gRPC code) and `message`.
 
-use std::time::Duration;
+use std::{convert::Infallible, time::Duration};
 
+use kit::http;
 use serde::Deserialize;
 use serde_json::Value;
 use tokio::{net::TcpStream, time::timeout};
@@ -11,14 +12,13 @@ use tokio::{net::TcpStream, time::timeout};
 use crate::requests;
 pub use crate::{errors::GatewayError, stream::Messages};
 
-/// The time limit for opening a connection. A node that is cut off does not even refuse connections, so without this limit a
-/// client would wait a long time.
+/// The time limit for opening a connection.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// A connection to one etcd member. Each client has its own connection.
 #[derive(Debug, Clone)]
 pub struct Gateway {
-    http: reqwest::Client,
+    http: http::Client,
     /// The address and the port of the member.
     host: String,
 }
@@ -34,24 +34,26 @@ struct Failure {
 impl Gateway {
     /// Creates a client for the member at this address. It does not connect yet.
     pub fn new(address: &str, port: u16) -> Result<Self, GatewayError> {
-        let http = reqwest::Client::builder()
-            .connect_timeout(CONNECT_TIMEOUT)
+        let http = http::client(CONNECT_TIMEOUT)
             .pool_max_idle_per_host(1)
-            .no_proxy()
             .build()
             .map_err(|e| GatewayError::Connect(kit::causes(&e)))?;
         Ok(Self {
             http,
-            host: format!("{address}:{port}"),
+            host: kit::host_port(address, port),
         })
     }
 
     /// Sends one request and returns the answer.
     pub async fn post(&self, path: &str, body: &Value) -> Result<Value, GatewayError> {
-        let response = self.send(path, body.to_string()).await?;
-        let status = response.status().as_u16();
-        let text = response.text().await.map_err(lost)?;
-        answer(status, &text)
+        let request = self.http.post(format!("http://{}/v3/{path}", self.host));
+        let response = http::send::<Infallible>(request.json(body)).await;
+        let response = response.map_err(|error| match error {
+            http::Error::NotConnected(why) => GatewayError::Connect(why),
+            http::Error::NoAnswer(why) => GatewayError::Lost(why),
+            http::Error::Malformed { status, body } => GatewayError::Strange { status, body },
+        })?;
+        answer(response.status.as_u16(), &response.text)
     }
 
     /// Begins a request with these messages. Returns the response stream, on which the member may send messages at any time.
@@ -68,22 +70,6 @@ impl Gateway {
         }
         Ok(stream)
     }
-
-    async fn send(&self, path: &str, body: String) -> Result<reqwest::Response, GatewayError> {
-        let request = self
-            .http
-            .post(format!("http://{}/v3/{path}", self.host))
-            .header("content-type", "application/json")
-            .body(body);
-        request.send().await.map_err(|e| match e.is_connect() {
-            true => GatewayError::Connect(kit::causes(&e)),
-            false => lost(e),
-        })
-    }
-}
-
-fn lost(error: reqwest::Error) -> GatewayError {
-    GatewayError::Lost(kit::causes(&error))
 }
 
 /// Returns the answer in an HTTP response, or the error that the response reports.

@@ -7,7 +7,7 @@ use kit::{Attached, Caveat, Servers, Service, Tls, caveat::STALENESS};
 use serde::{Deserialize, Serialize};
 use workloads::{Elections, ListAppend, Locks, Registers, RwRegister, Sets, Watches};
 
-use crate::{Etcd, EtcdClient, access::Access, attached::RunningServers, watch::Watching};
+use crate::{Etcd, access::Access, attached::RunningServers, client::Clients, watch::Watching};
 
 /// The target for etcd.
 #[derive(Debug)]
@@ -32,6 +32,8 @@ impl kit::Product for Product {
     const NAME: &'static str = "etcd";
     const ABOUT: &'static str =
         "etcd from Debian's package, over SSH; or any members: --at HOST:PORT, --compose FILE";
+
+    const ERROR_CLASSES: &'static [kit::ErrorClass] = crate::errors::CLASSES;
 
     const OPTIONS: &'static [(&'static str, &'static str)] = &[
         (
@@ -104,20 +106,18 @@ fn serving(system: impl System + 'static, mut access: Access, options: Options) 
         progress: options.progress,
         compactor: (options.compact == Some(true)).then(Arc::default),
     };
-    macro_rules! opens {
-        ($workload:ty) => {{
-            let access = access.clone();
-            move |node| EtcdClient::open::<$workload>(access.clone(), serializable, node)
-        }};
-    }
+    let clients = Clients {
+        access,
+        serializable,
+    };
     let service = Service::new(system)
-        .serves::<Registers, _, _>(opens!(Registers))
-        .serves::<ListAppend, _, _>(opens!(ListAppend))
-        .serves::<RwRegister, _, _>(opens!(RwRegister))
-        .serves::<Sets, _, _>(opens!(Sets))
-        .serves::<Locks, _, _>(opens!(Locks))
-        .serves::<Elections, _, _>(opens!(Elections))
-        .serves::<Watches, _, _>(opens!(Watches))
+        .serves_with::<Registers>(&clients)
+        .serves_with::<ListAppend>(&clients)
+        .serves_with::<RwRegister>(&clients)
+        .serves_with::<Sets>(&clients)
+        .serves_with::<Locks>(&clients)
+        .serves_with::<Elections>(&clients)
+        .serves_with::<Watches>(&clients)
         // After a pause, a client may believe that it still holds a lock, although its lease has expired. Fencing tokens keep
         // that client from writing.
         .promising::<Locks>("fenced");

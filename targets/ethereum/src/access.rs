@@ -19,8 +19,10 @@ pub(crate) struct Access {
 
 impl Access {
     /// Creates an `Access` for these nodes. Does not connect yet.
-    pub(crate) fn new(at: impl Iterator<Item = Server>) -> Result<Self, String> {
-        let nodes = at.map(|server| Ok((server.node.name.clone(), Rpc::new(&server)?)));
+    pub(crate) fn new(at: &[Server]) -> Result<Self, String> {
+        let nodes = at
+            .iter()
+            .map(|server| Ok((server.node.name.clone(), Rpc::new(server)?)));
         Ok(Self {
             nodes: nodes.collect::<Result<_, String>>()?,
             payers: Mutex::default(),

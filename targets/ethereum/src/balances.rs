@@ -47,7 +47,7 @@ async fn digest(
         .await?;
     let hash = block["hash"]
         .as_str()
-        .ok_or_else(|| RpcError::strange(&block))?;
+        .ok_or_else(|| RpcError::malformed(200, &block))?;
     let mut accounts = Vec::new();
     for payer in payers {
         let asked = json!([payer, { "blockHash": hash }]);

@@ -71,7 +71,7 @@ impl Blocks {
 
     async fn read(&self, node: &Rpc, method: &str, which: &str) -> Result<Arc<Block>, RpcError> {
         let told = node.ask(method, json!([which, true])).await?;
-        let block = Block::deserialize(&told).map_err(|_| RpcError::strange(told))?;
+        let block = Block::deserialize(&told).map_err(|_| RpcError::malformed(200, told))?;
         Ok(self.keep(block))
     }
 }
@@ -147,7 +147,8 @@ impl Chain {
         let mut payments = Vec::new();
         for asked in asked.chunks(BATCH) {
             for told in node.ask_each("eth_getBlockByHash", asked).await? {
-                let block = Block::deserialize(&told).map_err(|_| RpcError::strange(told))?;
+                let block =
+                    Block::deserialize(&told).map_err(|_| RpcError::malformed(200, told))?;
                 payments.extend(block.payments);
             }
         }

@@ -84,7 +84,7 @@ impl EthereumClient {
         let told = self.node.ask("eth_sendTransaction", payment).await;
         let told = told.map_err(|e| of_payment(&e))?;
         let Some(hash) = told.as_str() else {
-            return Err(of_payment(&RpcError::strange(told)));
+            return Err(of_payment(&RpcError::malformed(200, told)));
         };
         loop {
             let followed = self.chain.follow(&self.node).await;

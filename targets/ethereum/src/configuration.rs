@@ -3,9 +3,10 @@
 use std::{collections::BTreeMap, time::SystemTime};
 
 use control::Node;
+use kit::host_port;
 use serde_json::{Value, json};
 
-use crate::{accounts::Identity, rpc::host};
+use crate::accounts::Identity;
 
 /// The port at which nodes talk to each other.
 const PEERS: u16 = 30303;
@@ -63,12 +64,12 @@ pub(crate) fn genesis(all: &[Identity], begins: SystemTime) -> String {
 pub(crate) fn network(node: &Node, all: &[Identity]) -> String {
     let others = all.iter().filter(|other| other.node.name != node.name);
     let others = others.map(|other| {
-        let (key, address) = (&other.peer, host(&other.node));
-        format!("\"enode://{key}@{address}:{PEERS}?discport=0\"")
+        let (key, address) = (&other.peer, host_port(&other.node.address, PEERS));
+        format!("\"enode://{key}@{address}?discport=0\"")
     });
     format!(
-        "[Node.P2P]\nListenAddr = \"{}:{PEERS}\"\nStaticNodes = [{}]\n",
-        host(node),
+        "[Node.P2P]\nListenAddr = \"{}\"\nStaticNodes = [{}]\n",
+        host_port(&node.address, PEERS),
         others.collect::<Vec<_>>().join(", ")
     )
 }

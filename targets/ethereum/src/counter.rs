@@ -6,13 +6,16 @@ use std::sync::atomic::Ordering;
 use kit::{CallError, Counter, Key};
 use serde_json::json;
 
-use crate::{EthereumClient, errors::of_read};
+use crate::{
+    EthereumClient,
+    errors::{NEGATIVE, of_read},
+};
 
 impl Counter for EthereumClient {
     async fn add(&mut self, counter: &Key, amount: i64) -> Result<Option<i64>, CallError> {
         if amount < 0 {
             return Err(CallError::unsent(
-                "negative",
+                NEGATIVE.name,
                 "a payment cannot be negative",
             ));
         }

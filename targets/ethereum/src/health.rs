@@ -18,7 +18,7 @@ pub(crate) struct View {
 
 /// Asks a node for its number of peers, the number of its last block, and the hash of the block with the number `mark`.
 pub(crate) async fn look(node: &Rpc, mark: Option<usize>) -> Result<View, RpcError> {
-    let size = |told: u128| usize::try_from(told).map_err(|_| RpcError::strange(told));
+    let size = |told: u128| usize::try_from(told).map_err(|_| RpcError::malformed(200, told));
     let marked = match mark {
         Some(mark) => {
             let asked = json!([format!("{mark:#x}"), false]);

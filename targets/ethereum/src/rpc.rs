@@ -1,55 +1,20 @@
 //! Sends requests to an Ethereum node, as JSON-RPC over HTTP (see the "Execution API Specification"). No request is sent twice.
 
-use std::{fmt, time::Duration};
+use std::time::Duration;
 
-use kit::{Node, Server};
-use reqwest::Client;
+use kit::{
+    Server,
+    http::{self, Client},
+};
 use serde_json::{Value, json};
 
-/// The time limit for opening a connection. Without a limit, connecting to a node that is cut off would hang, because the node
-/// cannot even refuse the connection.
+/// The time limit for opening a connection.
 const CONNECT: Duration = Duration::from_secs(1);
 /// The time limit for an answer.
 const ANSWER: Duration = Duration::from_millis(2500);
 
-/// An error of a request.
-#[derive(Debug)]
-pub(crate) enum RpcError {
-    /// There was no connection, so nothing was sent.
-    Unconnected(String),
-    /// The request was sent, perhaps only in part, but there was no complete answer.
-    Unanswered(String),
-    /// The answer does not have the form that an Ethereum node uses.
-    Strange(String),
-    /// The node answered with an error.
-    Refused(String),
-}
-
-impl fmt::Display for RpcError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Unconnected(why) => write!(f, "no connection: {why}"),
-            Self::Unanswered(why) => write!(f, "no answer: {why}"),
-            Self::Strange(body) => write!(f, "unexpected answer: {body}"),
-            Self::Refused(message) => f.write_str(message),
-        }
-    }
-}
-
-impl RpcError {
-    /// Creates the error for an answer that makes no sense.
-    pub(crate) fn strange(answer: impl fmt::Display) -> Self {
-        Self::Strange(answer.to_string().chars().take(200).collect())
-    }
-
-    fn of(error: &reqwest::Error) -> Self {
-        let why = kit::causes(error);
-        match error.is_connect() {
-            true => Self::Unconnected(why),
-            false => Self::Unanswered(why),
-        }
-    }
-}
+/// An error of a request. A refusal is the message of the node.
+pub(crate) type RpcError = http::Error<String>;
 
 /// A JSON-RPC client of one node.
 #[derive(Debug, Clone)]
@@ -61,21 +26,15 @@ pub(crate) struct Rpc {
 impl Rpc {
     /// Creates a client of this server. Does not connect yet.
     pub(crate) fn new(server: &Server) -> Result<Self, String> {
-        let http = Client::builder()
-            .connect_timeout(CONNECT)
-            .timeout(ANSWER)
-            .redirect(reqwest::redirect::Policy::none())
-            .retry(reqwest::retry::never())
-            .no_proxy()
-            .build()
-            .map_err(|e| kit::causes(&e))?;
-        let url = format!("http://{}:{}", host(&server.node), server.port);
+        let http = http::client(CONNECT).timeout(ANSWER).build();
+        let http = http.map_err(|e| kit::causes(&e))?;
+        let url = format!("http://{}", server.address());
         Ok(Self { http, url })
     }
 
     /// Calls a method, and returns its result.
     pub(crate) async fn ask(&self, method: &str, asked: Value) -> Result<Value, RpcError> {
-        read(&self.post(&request(0, method, &asked)).await?)
+        result(self.post(&request(0, method, &asked)).await?)
     }
 
     /// Calls a method several times in one request, and returns the results in the order of `asked`.
@@ -88,24 +47,19 @@ impl Rpc {
             .iter()
             .enumerate()
             .map(|(id, asked)| request(id, method, asked));
-        read_each(&self.post(&requests.collect()).await?, asked.len())
+        results(self.post(&requests.collect()).await?, asked.len())
     }
 
-    async fn post(&self, request: &Value) -> Result<String, RpcError> {
-        let request = self
-            .http
-            .post(&self.url)
-            .header("content-type", "application/json")
-            .body(request.to_string());
-        let answer = request.send().await.map_err(|e| RpcError::of(&e))?;
-        answer.text().await.map_err(|e| RpcError::of(&e))
+    async fn post(&self, request: &Value) -> Result<Value, RpcError> {
+        let request = self.http.post(&self.url).json(request);
+        http::send::<String>(request).await?.json()
     }
 
     /// Calls a method whose result is a number.
     pub(crate) async fn number(&self, method: &str, asked: Value) -> Result<u128, RpcError> {
         let told = self.ask(method, asked).await?;
         let number = told.as_str().and_then(quantity);
-        number.ok_or_else(|| RpcError::strange(told))
+        number.ok_or_else(|| RpcError::malformed(200, told))
     }
 }
 
@@ -113,41 +67,28 @@ fn request(id: usize, method: &str, asked: &Value) -> Value {
     json!({ "jsonrpc": "2.0", "id": id, "method": method, "params": asked })
 }
 
-/// Parses the body of an answer, and returns the result or the error that it contains.
-fn read(body: &str) -> Result<Value, RpcError> {
-    result(serde_json::from_str(body).map_err(|_| RpcError::strange(body))?)
-}
-
-/// Parses the answer to a batch of `count` requests. A server may answer the requests of a batch in any order.
-fn read_each(body: &str, count: usize) -> Result<Vec<Value>, RpcError> {
-    let mut answers: Vec<Value> =
-        serde_json::from_str(body).map_err(|_| RpcError::strange(body))?;
-    if answers.len() != count {
-        return Err(RpcError::strange(body));
-    }
+/// Returns the results in the answer to a batch of `count` requests. A server may answer the requests of a batch in any order.
+fn results(answer: Value, count: usize) -> Result<Vec<Value>, RpcError> {
+    let mut answers = match answer {
+        Value::Array(answers) if answers.len() == count => answers,
+        other => return Err(RpcError::malformed(200, other)),
+    };
     answers.sort_by_key(|answer| answer["id"].as_u64());
     answers.into_iter().map(result).collect()
 }
 
+/// Returns the result or the error in an answer.
 fn result(mut answer: Value) -> Result<Value, RpcError> {
     if let Some(message) = answer["error"]["message"].as_str() {
         return Err(RpcError::Refused(message.to_owned()));
     }
     let result = answer.get_mut("result").map(Value::take);
-    result.ok_or_else(|| RpcError::strange(answer))
+    result.ok_or_else(|| RpcError::malformed(200, answer))
 }
 
 /// Reads a number such as `0x1f`.
 pub(crate) fn quantity(text: &str) -> Option<u128> {
     u128::from_str_radix(text.strip_prefix("0x")?, 16).ok()
-}
-
-/// Returns the address of a node for use in a URL. An IPv6 address gets brackets.
-pub(crate) fn host(node: &Node) -> String {
-    match node.address.contains(':') {
-        true => format!("[{}]", node.address),
-        false => node.address.clone(),
-    }
 }
 
 #[cfg(test)]
@@ -156,22 +97,18 @@ mod tests {
 
     #[test]
     fn an_answer_is_a_result_or_an_error() {
-        assert_eq!(read(r#"{"id":1,"result":null}"#).unwrap(), Value::Null);
-        let error = read(r#"{"id":1,"error":{"code":-32000,"message":"nonce too low"}}"#);
-        assert!(matches!(error, Err(RpcError::Refused(why)) if why == "nonce too low"));
-        for strange in ["invalid host specified", "{}"] {
-            assert!(
-                matches!(read(strange), Err(RpcError::Strange(_))),
-                "{strange}"
-            );
-        }
+        assert_eq!(result(json!({ "id": 1, "result": null })), Ok(Value::Null));
+        let error =
+            result(json!({ "id": 1, "error": { "code": -32000, "message": "nonce too low" } }));
+        assert_eq!(error, Err(RpcError::Refused("nonce too low".to_owned())));
+        assert_eq!(result(json!({})), Err(RpcError::malformed(200, "{}")));
     }
 
     #[test]
     fn the_results_of_a_batch_are_in_order_and_complete() {
-        let body = r#"[{"id":1,"result":"b"},{"id":0,"result":"a"}]"#;
-        assert_eq!(read_each(body, 2).unwrap(), ["a", "b"]);
-        assert!(read_each(body, 3).is_err());
+        let body = json!([{ "id": 1, "result": "b" }, { "id": 0, "result": "a" }]);
+        assert_eq!(results(body.clone(), 2).unwrap(), ["a", "b"]);
+        assert!(results(body, 3).is_err());
     }
 
     #[test]

@@ -63,12 +63,9 @@ pub struct Ethereum {
 impl Ethereum {
     /// Returns the chain on these nodes. Does nothing on the nodes yet.
     pub fn new(nodes: Vec<Node>, options: &Options) -> Result<Self, String> {
-        let at = nodes.iter().map(|node| Server {
-            node: node.clone(),
-            port: PORT,
-        });
+        let at = Server::on_each(&nodes, PORT);
         Ok(Self {
-            access: Arc::new(Access::new(at)?),
+            access: Arc::new(Access::new(&at)?),
             program: Program::or_in(&options.binaries),
             options: options.clone(),
             nodes,

@@ -5,7 +5,7 @@
 
 use Certainty::{DidNotHappen, MayHaveHappened};
 use Why::{Strange, Thrown, Unanswered, Unconnected};
-use kit::{CallError, Certainty, NO_CONNECTION};
+use kit::{CallError, Certainty, ErrorClass, ErrorTable, NO_CONNECTION, http};
 
 use crate::rest::RestError;
 
@@ -26,6 +26,9 @@ pub enum Why {
 /// An error, and whether the failed call may have taken effect.
 pub type Row = kit::ErrorRow<Why>;
 
+/// The kind of every error that has no row of its own.
+const OTHER: Why = Thrown("");
+
 const NOT_SENT: &str = "reqwest, Error::is_connect: the request was not sent";
 const LATE: &str =
     "\"ACID properties of HBase\", Atomicity: an operation that times out may have succeeded";
@@ -39,6 +42,7 @@ const MOVED: &str = "hbase-server, regionserver/HRegionServer.java, getRegionByE
 const BUSY: &str =
     "hbase-server, regionserver/HRegion.java, checkResources and lock: checked before the change";
 const FULL: &str = "hbase-server, ipc/ServerRpcConnection.java, processRequest: the request is dropped instead of queued";
+const UNSURE: &str = "an error that is not known to come before the change proves nothing";
 
 /// The errors of a request that changes something. After an exception that is not in this table, the change may have happened.
 pub const ROWS: &[Row] = &[
@@ -95,35 +99,52 @@ pub const ROWS: &[Row] = &[
         "too-many-requests",
         FULL,
     ),
+    Row::new(OTHER, MayHaveHappened, "server-error", UNSURE),
 ];
+
+/// Every class of errors that a client records.
+pub(crate) const CLASSES: &[ErrorClass] = &[
+    http::CONNECTION_LOST,
+    http::STRANGE_ANSWER,
+    ErrorClass::new(
+        "unavailable",
+        "no region server was serving the row, as while a region moves or recovers, so the call did not take effect",
+    ),
+    ErrorClass::new(
+        "too-many-requests",
+        "the region server was overloaded, so the call did not take effect",
+    ),
+    ErrorClass::new(
+        "server-error",
+        "HBase reported an error that does not say whether the change took effect",
+    ),
+];
+
+const TABLE: ErrorTable<Why> = ErrorTable::new(ROWS, CLASSES);
 
 /// Converts the error of a request that changes data. `ROWS` decides whether the change may have happened.
 pub(crate) fn of_change(error: &RestError) -> CallError {
-    let (certainty, class) = judge(error);
-    CallError {
-        certainty,
-        class,
-        text: error.to_string(),
-    }
+    TABLE.of_change(&why(error), error.to_string())
 }
 
 /// Converts the error of a read-only request. Such a request cannot have changed any data.
 pub(crate) fn before_change(error: &RestError) -> CallError {
-    CallError::unsent(judge(error).1, error.to_string())
+    TABLE.of_read(&why(error), error.to_string())
 }
 
-fn judge(error: &RestError) -> (Certainty, &'static str) {
-    let is = |row: &&Row| match (row.why, error) {
-        (Unconnected, RestError::Unconnected(_))
-        | (Unanswered, RestError::Unanswered(_))
-        | (Strange, RestError::Strange { .. }) => true,
-        (Thrown(text), RestError::Thrown(exception)) => exception.starts_with(text),
-        _ => false,
-    };
-    let known = ROWS.iter().find(is);
-    known.map_or((MayHaveHappened, "server-error"), |row| {
-        (row.certainty, row.class)
-    })
+/// Returns the kind of an error.
+fn why(error: &RestError) -> Why {
+    match error {
+        RestError::NotConnected(_) => Unconnected,
+        RestError::NoAnswer(_) => Unanswered,
+        RestError::Malformed { .. } => Strange,
+        RestError::Refused(exception) => {
+            let mut known = ROWS.iter().map(|row| row.why);
+            let known =
+                known.find(|why| matches!(why, Thrown(start) if exception.starts_with(start)));
+            known.unwrap_or(OTHER)
+        }
+    }
 }
 
 #[cfg(test)]
@@ -131,22 +152,19 @@ mod tests {
     use super::*;
 
     fn thrown(text: &str) -> RestError {
-        RestError::Thrown(text.to_owned())
+        RestError::Refused(text.to_owned())
     }
 
     #[test]
-    fn no_error_is_there_twice_and_each_has_a_source() {
-        for (at, row) in ROWS.iter().enumerate() {
-            let again = ROWS[..at].iter().any(|other| other.why == row.why);
-            assert!(!again && !row.source.is_empty(), "{row:?}");
-        }
+    fn the_table_has_no_mistakes() {
+        assert_eq!(TABLE.mistakes(), [""; 0]);
     }
 
     #[test]
     fn a_change_may_have_happened_unless_a_region_server_refused_it_or_never_got_it() {
         for (error, expected) in [
-            (RestError::Unconnected(String::new()), DidNotHappen),
-            (RestError::Unanswered(String::new()), MayHaveHappened),
+            (RestError::NotConnected(String::new()), DidNotHappen),
+            (RestError::NoAnswer(String::new()), MayHaveHappened),
             (
                 thrown("NotServingRegionException: schism1 is not online"),
                 DidNotHappen,
@@ -175,7 +193,7 @@ mod tests {
 
     #[test]
     fn a_read_that_failed_changed_nothing() {
-        let error = before_change(&RestError::Unanswered(String::new()));
+        let error = before_change(&RestError::NoAnswer(String::new()));
         assert_eq!(
             (error.certainty, error.class),
             (DidNotHappen, "connection-lost")

@@ -19,6 +19,8 @@ impl kit::Product for Product {
     const ABOUT: &'static str =
         "Apache HBase on HDFS over SSH: the master on the first node, region servers on the others";
 
+    const ERROR_CLASSES: &'static [kit::ErrorClass] = crate::errors::CLASSES;
+
     const OPTIONS: &'static [(&'static str, &'static str)] = &[
         (
             "hsync",

@@ -1,19 +1,20 @@
 //! Sends requests to a REST server of HBase (HBase Reference Guide, "REST"). The REST server is itself a client of HBase, and asks
 //! the region server that has the row. No request is repeated after an error.
 
-use std::{fmt, time::Duration};
+use std::time::Duration;
 
-use kit::Node;
-use reqwest::{
-    Client, Method, StatusCode, Url,
-    header::{ACCEPT, CONTENT_TYPE},
+use kit::{
+    Node,
+    http::{
+        self, Client, Method, StatusCode,
+        header::{ACCEPT, CONTENT_TYPE},
+    },
 };
 use serde_json::Value;
 
 use crate::configuration::REST;
 
-/// The time limit for opening a connection. Without the limit, a client would wait a long time for a node that is cut off, because
-/// such a node does not even refuse connections.
+/// The time limit for opening a connection.
 const CONNECT: Duration = Duration::from_secs(1);
 /// The time limit for an answer. It is longer than the two seconds for which a REST server itself waits for HBase.
 const ANSWER: Duration = Duration::from_secs(3);
@@ -29,59 +30,27 @@ const WRAPPERS: [&str; 3] = [
     "RemoteWithExtrasException",
 ];
 
-/// An error of a request.
-#[derive(Debug)]
-pub(crate) enum RestError {
-    /// There was no connection, so nothing was sent.
-    Unconnected(String),
-    /// The request was sent, perhaps only in part, but there was no complete answer.
-    Unanswered(String),
-    /// The REST server got this Java exception: its class without the package, and its message.
-    Thrown(String),
-    /// The answer is not one that the REST server should give.
-    Strange { status: u16, body: String },
-}
-
-impl fmt::Display for RestError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Unconnected(why) => write!(f, "no connection: {why}"),
-            Self::Unanswered(why) => write!(f, "no answer: {why}"),
-            Self::Thrown(exception) => f.write_str(exception),
-            Self::Strange { status, body } => write!(f, "unexpected answer, HTTP {status}: {body}"),
-        }
-    }
-}
-
-impl RestError {
-    fn of(error: &reqwest::Error) -> Self {
-        let why = kit::causes(error);
-        match error.is_connect() {
-            true => Self::Unconnected(why),
-            false => Self::Unanswered(why),
-        }
-    }
-}
+/// An error of a request. A refusal is the Java exception that the REST server got: its class without the package, and its message.
+pub(crate) type RestError = http::Error<String>;
 
 /// The answer to a request.
 #[derive(Debug)]
-pub(crate) struct Answer {
-    pub(crate) status: StatusCode,
-    text: String,
-}
+pub(crate) struct Answer(http::Answer);
 
 impl Answer {
+    pub(crate) fn status(&self) -> StatusCode {
+        self.0.status
+    }
+
     /// Returns the JSON in the answer.
     pub(crate) fn json(&self) -> Result<Value, RestError> {
-        match self.status.is_success() {
-            true => serde_json::from_str(&self.text).map_err(|_| self.error()),
-            false => Err(self.error()),
-        }
+        self.done()?;
+        serde_json::from_str(&self.0.text).map_err(|_| self.error())
     }
 
     /// Checks that the request was successful.
     pub(crate) fn done(&self) -> Result<(), RestError> {
-        match self.status.is_success() {
+        match self.status().is_success() {
             true => Ok(()),
             false => Err(self.error()),
         }
@@ -89,12 +58,9 @@ impl Answer {
 
     /// Returns the error in the answer.
     pub(crate) fn error(&self) -> RestError {
-        match exception(&self.text) {
-            Some(exception) => RestError::Thrown(exception.to_owned()),
-            None => RestError::Strange {
-                status: self.status.as_u16(),
-                body: self.text.chars().take(200).collect(),
-            },
+        match exception(&self.0.text) {
+            Some(exception) => RestError::Refused(exception.to_owned()),
+            None => self.0.malformed(),
         }
     }
 }
@@ -109,13 +75,7 @@ pub(crate) struct Rest {
 impl Rest {
     /// Creates a client that has no server yet. Does not connect.
     pub(crate) fn new() -> Result<Self, String> {
-        let http = Client::builder()
-            .connect_timeout(CONNECT)
-            .redirect(reqwest::redirect::Policy::none())
-            .retry(reqwest::retry::never())
-            .no_proxy()
-            .build()
-            .map_err(|e| kit::causes(&e))?;
+        let http = http::client(CONNECT).build().map_err(|e| kit::causes(&e))?;
         let server = String::new();
         Ok(Self { http, server })
     }
@@ -124,7 +84,7 @@ impl Rest {
     pub(crate) fn at(&self, node: &Node) -> Self {
         Self {
             http: self.http.clone(),
-            server: format!("http://{}:{REST}", node.address),
+            server: format!("http://{}", kit::host_port(&node.address, REST)),
         }
     }
 
@@ -141,7 +101,7 @@ impl Rest {
     /// Creates a table with one column family, unless it exists.
     pub(crate) async fn create_table(&self, name: &str, family: &str) -> Result<(), RestError> {
         let exists = self.get(&format!("/{name}/exists")).await?;
-        if exists.status != StatusCode::NOT_FOUND {
+        if exists.status() != StatusCode::NOT_FOUND {
             return exists.done();
         }
         let schema = serde_json::json!({ "name": name, "ColumnSchema": [{ "name": family }] });
@@ -157,18 +117,13 @@ impl Rest {
         body: Option<&Value>,
         within: Duration,
     ) -> Result<Answer, RestError> {
-        let url = Url::parse(&format!("{}{path}", self.server));
-        let url = url.map_err(|e| RestError::Unconnected(e.to_string()))?;
+        let url = format!("{}{path}", self.server);
         let request = self.http.request(method, url).header(ACCEPT, JSON);
         let request = match body {
             Some(body) => request.header(CONTENT_TYPE, JSON).body(body.to_string()),
             None => request,
         };
-        let answer = request.timeout(within).send().await;
-        let answer = answer.map_err(|e| RestError::of(&e))?;
-        let status = answer.status();
-        let text = answer.text().await.map_err(|e| RestError::of(&e))?;
-        Ok(Answer { status, text })
+        http::send(request.timeout(within)).await.map(Answer)
     }
 }
 

@@ -4,7 +4,7 @@
 use std::{collections::BTreeMap, fmt::Display};
 
 use base64::{Engine as _, engine::general_purpose::STANDARD};
-use reqwest::StatusCode;
+use kit::http::StatusCode;
 use serde_json::{Value, json};
 
 use crate::rest::{Answer, Rest, RestError};
@@ -89,7 +89,7 @@ impl Rest {
     /// writes the column `MARK` and reads the row again. Now the row must exist, so a second "not found" is an error.
     pub(crate) async fn row(&self, row: &Row) -> Result<Columns, RestError> {
         let answer = self.get(&row.path()).await?;
-        if answer.status != StatusCode::NOT_FOUND {
+        if answer.status() != StatusCode::NOT_FOUND {
             return columns(&answer);
         }
         self.write(row, MARK, String::new()).await?;
@@ -119,7 +119,7 @@ impl Rest {
         let cells = row.cells(&[(column, to), (column, from)]);
         let path = format!("{}?check=put", row.path());
         let answer = self.put(&path, &cells).await?;
-        match answer.status {
+        match answer.status() {
             StatusCode::NOT_MODIFIED => Ok(false),
             _ => answer.done().map(|()| true),
         }

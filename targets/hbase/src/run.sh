@@ -1,5 +1,5 @@
 # Defines how to run the HBase servers of a node. The script supervise.sh of the HDFS target is appended to this file, and starts
-# the servers. Code from harness/kit/src/maven.rs is put before this file, and sets `$jars` to the class path of HBase.
+# the servers. Code from harness/kit/src/maven.rs is put before this file, and defines `$jars` and `exec_java`.
 # The arguments are: $1 the directory of the jars, $2 the directory of HBase, $3 the directory of HDFS, and $4 the names of the
 # HBase servers. The remaining arguments are the command that runs the HDFS server.
 home=$2 hdfs=$3 servers=$4
@@ -9,14 +9,14 @@ cd "$home" || exit 1
 farewell='ERROR H(Master|RegionServer): .*ABORTING|Failed construction|Master exiting|Region server exiting'
 
 # Runs a class of HBase with its configuration from the directory $1, and with $2 MB of memory. The --add-opens and --add-exports
-# options give HBase access to JDK internals that it needs. The other options make the JVM start quickly.
+# options give HBase access to JDK internals that it needs.
 hbase() {
   configuration=$1 megabytes=$2
   shift 2
   for package in java.nio sun.nio.ch java.lang java.lang.reflect jdk.internal.ref java.util java.util.concurrent; do
     set -- "--add-opens=java.base/$package=ALL-UNNAMED" "$@"
   done
-  exec java "-Xmx${megabytes}m" -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:+ExitOnOutOfMemoryError -Djava.net.preferIPv4Stack=true \
+  exec_java "-Xmx${megabytes}m" -Djava.net.preferIPv4Stack=true \
     --add-exports=java.base/jdk.internal.misc=ALL-UNNAMED -Dorg.apache.hbase.thirdparty.io.netty.tryReflectionSetAccessible=true \
     -Dzookeeper.admin.enableServer=false -cp "$configuration:$home:$hdfs:$jars" "$@"
 }

@@ -5,7 +5,7 @@
 
 use Certainty::{DidNotHappen, MayHaveHappened};
 use Why::{Strange, Thrown, Unanswered, Unconnected};
-use kit::{CallError, Certainty, NO_CONNECTION};
+use kit::{CallError, Certainty, ErrorClass, ErrorTable, NO_CONNECTION, http};
 
 use crate::web::{ABSENT, EXISTS, WebError};
 
@@ -25,6 +25,9 @@ pub enum Why {
 /// An error, and whether the failed call may have taken effect.
 pub type Row = kit::ErrorRow<Why>;
 
+/// The kind of every error that has no row of its own.
+const OTHER: Why = Thrown("");
+
 // The sources that the rows of `ROWS` cite.
 const NOT_SENT: &str = "reqwest, Error::is_connect: the request was not sent";
 const LATE: &str = "namenode/FSNamesystem.java, renameTo: a change is made and then written to the log, whether or not the client waits";
@@ -36,6 +39,7 @@ const STANDBY: &str =
 const STARTING: &str = "namenode/web/resources/NamenodeWebHdfsMethods.java, getRpcClientProtocol: there is no server yet that could rename";
 const RENAMING: &str =
     "namenode/FSDirRenameOp.java, unprotectedRenameTo: both names are checked before the change";
+const UNSURE: &str = "an error that is not known to come before the change proves nothing";
 
 /// The errors of the request that makes a change visible. If this request ends with an exception that is not in the table, the
 /// change may have happened.
@@ -58,40 +62,73 @@ pub const ROWS: &[Row] = &[
     Row::new(
         Thrown("RetriableException"),
         DidNotHappen,
-        "unavailable",
+        UNAVAILABLE.name,
         STARTING,
     ),
     Row::new(Thrown(EXISTS), DidNotHappen, "exists", RENAMING),
-    Row::new(Thrown(ABSENT), DidNotHappen, "absent", RENAMING),
+    Row::new(Thrown(ABSENT), DidNotHappen, MISSING.name, RENAMING),
+    Row::new(OTHER, MayHaveHappened, "server-error", UNSURE),
 ];
+
+/// The class of a call that came before the system was ready.
+pub const UNAVAILABLE: ErrorClass = ErrorClass::new(
+    "unavailable",
+    "the server was not ready yet, so the call did not take effect",
+);
+/// The class of a call that lacked a file.
+pub const MISSING: ErrorClass = ErrorClass::new(
+    "absent",
+    "a file or a folder that the call needs is missing or has lost its content, so the call did not take effect",
+);
+
+/// Every class of errors that a client records.
+pub(crate) const CLASSES: &[ErrorClass] = &[
+    http::CONNECTION_LOST,
+    http::STRANGE_ANSWER,
+    UNAVAILABLE,
+    MISSING,
+    ErrorClass::new(
+        "safe-mode",
+        "the NameNode was in safe mode, as it is until the DataNodes have reported their blocks, so the call did not take effect",
+    ),
+    ErrorClass::new(
+        "no-leader",
+        "the NameNode was a standby, so the call did not take effect",
+    ),
+    ErrorClass::new(
+        "exists",
+        "a file of that name already exists, so the call did not take effect",
+    ),
+    ErrorClass::new(
+        "server-error",
+        "HDFS reported an error that does not say whether the change took effect",
+    ),
+];
+
+const TABLE: ErrorTable<Why> = ErrorTable::new(ROWS, CLASSES);
 
 /// Converts the error of the rename that makes a change visible. The call may have taken effect, depending on the error.
 pub(crate) fn of_change(error: &WebError) -> CallError {
-    let (certainty, class) = judge(error);
-    CallError {
-        certainty,
-        class,
-        text: error.to_string(),
-    }
+    TABLE.of_change(&why(error), error.to_string())
 }
 
 /// Converts the error of a read, or of a request that only prepares a change. The call certainly had no effect.
 pub(crate) fn before_change(error: &WebError) -> CallError {
-    CallError::unsent(judge(error).1, error.to_string())
+    TABLE.of_read(&why(error), error.to_string())
 }
 
-fn judge(error: &WebError) -> (Certainty, &'static str) {
-    let is = |row: &&Row| match (row.why, error) {
-        (Unconnected, WebError::Unconnected(_))
-        | (Unanswered, WebError::Unanswered(_))
-        | (Strange, WebError::Strange { .. }) => true,
-        (Thrown(name), error) => error.is(name),
-        _ => false,
-    };
-    let known = ROWS.iter().find(is);
-    known.map_or((MayHaveHappened, "server-error"), |row| {
-        (row.certainty, row.class)
-    })
+/// Returns the kind of an error.
+fn why(error: &WebError) -> Why {
+    match error {
+        WebError::NotConnected(_) => Unconnected,
+        WebError::NoAnswer(_) => Unanswered,
+        WebError::Malformed { .. } => Strange,
+        WebError::Refused(thrown) => {
+            let mut known = ROWS.iter().map(|row| row.why);
+            let known = known.find(|why| matches!(why, Thrown(name) if *name == thrown.class));
+            known.unwrap_or(OTHER)
+        }
+    }
 }
 
 #[cfg(test)]
@@ -99,18 +136,15 @@ mod tests {
     use super::*;
 
     fn thrown(exception: &str) -> WebError {
-        WebError::Thrown {
-            exception: exception.to_owned(),
+        WebError::Refused(crate::web::Exception {
+            class: exception.to_owned(),
             message: String::new(),
-        }
+        })
     }
 
     #[test]
-    fn each_error_is_listed_once_and_has_a_source() {
-        for (at, row) in ROWS.iter().enumerate() {
-            let again = ROWS[..at].iter().any(|other| other.why == row.why);
-            assert!(!again && !row.source.is_empty(), "{row:?}");
-        }
+    fn the_table_has_no_mistakes() {
+        assert_eq!(TABLE.mistakes(), [""; 0]);
     }
 
     #[test]
@@ -118,17 +152,22 @@ mod tests {
         for (error, expected) in [
             (thrown("SafeModeException"), DidNotHappen),
             (thrown(EXISTS), DidNotHappen),
-            (WebError::Unconnected(String::new()), DidNotHappen),
+            (WebError::NotConnected(String::new()), DidNotHappen),
             (thrown("IOException"), MayHaveHappened),
-            (WebError::Unanswered(String::new()), MayHaveHappened),
+            (WebError::NoAnswer(String::new()), MayHaveHappened),
         ] {
             assert_eq!(of_change(&error).certainty, expected, "{error}");
         }
     }
 
     #[test]
+    fn an_exception_without_a_row_is_a_server_error() {
+        assert_eq!(of_change(&thrown("IOException")).class, "server-error");
+    }
+
+    #[test]
     fn what_failed_before_the_rename_changed_nothing() {
-        let error = before_change(&WebError::Unanswered(String::new()));
+        let error = before_change(&WebError::NoAnswer(String::new()));
         assert_eq!(
             (error.certainty, error.class),
             (DidNotHappen, "connection-lost")

@@ -7,7 +7,7 @@ use kit::CallError;
 use crate::{
     HdfsClient,
     errors::{before_change, of_change},
-    web::EXISTS,
+    web::{EXISTS, is_thrown},
 };
 
 impl HdfsClient {
@@ -29,7 +29,7 @@ impl HdfsClient {
         loop {
             let path = format!("{folder}/{number}");
             let renamed = self.web.rename(&new, &path, false).await;
-            if !matches!(&renamed, Err(error) if error.is(EXISTS)) {
+            if !matches!(&renamed, Err(error) if is_thrown(error, EXISTS)) {
                 renamed.map_err(|e| of_change(&e))?;
                 self.free.insert(folder.to_owned(), number + 1);
                 return Ok(number);

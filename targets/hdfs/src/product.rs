@@ -24,6 +24,8 @@ impl kit::Product for Product {
     const ABOUT: &'static str =
         "Apache Hadoop HDFS over SSH: a NameNode on the first node, DataNodes on the others";
 
+    const ERROR_CLASSES: &'static [kit::ErrorClass] = crate::errors::CLASSES;
+
     const OPTIONS: &'static [(&'static str, &'static str)] = &[
         (
             "synconclose",

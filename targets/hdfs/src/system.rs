@@ -46,12 +46,10 @@ log4j.logger.org.apache.hadoop.jmx=OFF
 ";
 
 /// Runs a server. If the NameNode has no data, perhaps because a fault removed it, the script first formats an empty filesystem.
-/// The JVM options favour a quick start over peak speed, because a run is too short to benefit from peak speed.
 const RUN: &str = r#"
 cd "$2" || exit 1
 hadoop() {
-  exec java -Xmx256m -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:+ExitOnOutOfMemoryError -Djava.net.preferIPv4Stack=true \
-    -Dhadoop.home.dir="$home" -cp "$home:$jars" "$@"
+  exec_java -Xmx256m -Djava.net.preferIPv4Stack=true -Dhadoop.home.dir="$home" -cp "$home:$jars" "$@"
 }
 home=$2 server=org.apache.hadoop.hdfs.server.$3
 case $3 in

@@ -4,11 +4,10 @@
 
 use std::{fmt, time::Duration};
 
-use reqwest::{Client, Method, Response, StatusCode, Url, header::LOCATION};
+use kit::http::{self, Answer, Client, Method, StatusCode, Url, header::LOCATION};
 use serde_json::Value;
 
-/// The time limit for opening a connection. Without the limit, a client would wait a long time for a node that is cut off,
-/// because such a node does not even refuse connections.
+/// The time limit for opening a connection.
 const CONNECT: Duration = Duration::from_secs(1);
 /// The time limit for an answer of the NameNode.
 const TOLD: Duration = Duration::from_millis(1500);
@@ -16,54 +15,27 @@ const TOLD: Duration = Duration::from_millis(1500);
 const MOVED: Duration = Duration::from_millis(2500);
 
 /// An error of a request.
+pub(crate) type WebError = http::Error<Exception>;
+
+/// A Java exception with which a server answered.
 #[derive(Debug)]
-pub(crate) enum WebError {
-    /// There was no connection, so nothing was sent.
-    Unconnected(String),
-    /// The request was sent, perhaps only in part, but there was no complete answer.
-    Unanswered(String),
-    /// The server answered with a Java exception of this class.
-    Thrown { exception: String, message: String },
-    /// The answer is not a valid WebHDFS answer.
-    Strange { status: u16, body: String },
+pub(crate) struct Exception {
+    /// The name of the class, without its package.
+    pub(crate) class: String,
+    pub(crate) message: String,
 }
 
-impl fmt::Display for WebError {
+impl fmt::Display for Exception {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Unconnected(why) => write!(f, "no connection: {why}"),
-            Self::Unanswered(why) => write!(f, "no answer: {why}"),
-            // HDFS puts its stack trace after the first line.
-            Self::Thrown { exception, message } => {
-                let first = message.lines().next().unwrap_or_default();
-                write!(f, "{exception}: {first}")
-            }
-            Self::Strange { status, body } => write!(f, "unexpected answer, HTTP {status}: {body}"),
-        }
+        // HDFS puts its stack trace after the first line.
+        let first = self.message.lines().next().unwrap_or_default();
+        write!(f, "{}: {first}", self.class)
     }
 }
 
-impl WebError {
-    /// Returns whether the server answered with this Java exception.
-    pub(crate) fn is(&self, name: &str) -> bool {
-        matches!(self, Self::Thrown { exception, .. } if exception == name)
-    }
-
-    /// Creates an error for a complete answer that makes no sense.
-    fn strange(status: StatusCode, body: &str) -> Self {
-        Self::Strange {
-            status: status.as_u16(),
-            body: body.chars().take(200).collect(),
-        }
-    }
-
-    fn of(error: &reqwest::Error) -> Self {
-        let why = kit::causes(error);
-        match error.is_connect() {
-            true => Self::Unconnected(why),
-            false => Self::Unanswered(why),
-        }
-    }
+/// Returns whether the server answered with a Java exception of this class.
+pub(crate) fn is_thrown(error: &WebError, class: &str) -> bool {
+    matches!(error, WebError::Refused(exception) if exception.class == class)
 }
 
 /// The content of a file.
@@ -89,16 +61,10 @@ pub(crate) struct Web {
 impl Web {
     /// Creates a client of the NameNode at this address. Does not connect yet.
     pub(crate) fn new(address: &str, port: u16, replicas: usize) -> Result<Self, String> {
-        let http = Client::builder()
-            .connect_timeout(CONNECT)
-            .redirect(reqwest::redirect::Policy::none())
-            .retry(reqwest::retry::never())
-            .no_proxy()
-            .build()
-            .map_err(|e| kit::causes(&e))?;
+        let http = http::client(CONNECT).build().map_err(|e| kit::causes(&e))?;
         Ok(Self {
             http,
-            namenode: format!("http://{address}:{port}"),
+            namenode: format!("http://{}", kit::host_port(address, port)),
             replicas,
         })
     }
@@ -116,7 +82,7 @@ impl Web {
 
     async fn statistics(&self, server: &str, of: &str, name: &str) -> Result<Value, WebError> {
         let url = url(&format!("{server}/jmx?qry=Hadoop:service={of},name={name}"))?;
-        let mut all = json(self.send(Method::GET, url, None, TOLD).await?).await?;
+        let mut all = json(&self.send(Method::GET, url, None, TOLD).await?)?;
         // A server that is starting does not have all beans yet.
         let object = all.pointer_mut("/beans/0").map(Value::take);
         Ok(object.unwrap_or_default())
@@ -124,15 +90,15 @@ impl Web {
 
     /// Creates a folder and its parents, unless they exist.
     pub(crate) async fn make_folder(&self, path: &str) -> Result<(), WebError> {
-        let answer = json(self.ask(Method::PUT, path, "op=MKDIRS").await?).await?;
+        let answer = json(&self.ask(Method::PUT, path, "op=MKDIRS").await?)?;
         done(&answer)
     }
 
     /// Returns the names in a folder. There are none if the folder does not exist.
     pub(crate) async fn names(&self, folder: &str) -> Result<Vec<String>, WebError> {
         let answer = match self.ask(Method::GET, folder, "op=LISTSTATUS").await {
-            Ok(answer) => json(answer).await?,
-            Err(error) if error.is(ABSENT) => return Ok(Vec::new()),
+            Ok(answer) => json(&answer)?,
+            Err(error) if is_thrown(&error, ABSENT) => return Ok(Vec::new()),
             Err(error) => return Err(error),
         };
         let files = answer["FileStatuses"]["FileStatus"].as_array();
@@ -146,7 +112,7 @@ impl Web {
     /// Creates a file with this text.
     pub(crate) async fn create(&self, path: &str, text: String) -> Result<(), WebError> {
         let asked = "op=CREATE&overwrite=false";
-        let at = redirected(self.ask(Method::PUT, path, asked).await?).await?;
+        let at = redirected(&self.ask(Method::PUT, path, asked).await?)?;
         self.send(Method::PUT, at, Some(text), MOVED)
             .await
             .map(drop)
@@ -173,7 +139,7 @@ impl Web {
     pub(crate) async fn read(&self, path: &str) -> Result<Content, WebError> {
         match self.open(path).await {
             Ok(text) => Ok(Content::Text(text)),
-            Err(error) if error.is(ABSENT) => Ok(Content::Absent),
+            Err(error) if is_thrown(&error, ABSENT) => Ok(Content::Absent),
             Err(error) => match self.is_lost(path).await {
                 Ok(true) => Ok(Content::Lost),
                 Ok(false) | Err(_) => Err(error),
@@ -182,20 +148,20 @@ impl Web {
     }
 
     async fn open(&self, path: &str) -> Result<String, WebError> {
-        let at = redirected(self.ask(Method::GET, path, "op=OPEN").await?).await?;
-        text(self.send(Method::GET, at, None, MOVED).await?).await
+        let at = redirected(&self.ask(Method::GET, path, "op=OPEN").await?)?;
+        Ok(self.send(Method::GET, at, None, MOVED).await?.text)
     }
 
     /// Returns whether the NameNode knows that all replicas of a block of this file are damaged. The number of damaged replicas
     /// must reach the replication factor. Otherwise a DataNode that is down may still have a good replica.
     async fn is_lost(&self, path: &str) -> Result<bool, WebError> {
         let asked = self.ask(Method::GET, path, "op=GET_BLOCK_LOCATIONS");
-        let answer = json(asked.await?).await?;
+        let answer = json(&asked.await?)?;
         Ok(has_lost_block(&answer, self.replicas))
     }
 
     /// Sends a request about a file to the NameNode.
-    async fn ask(&self, method: Method, path: &str, query: &str) -> Result<Response, WebError> {
+    async fn ask(&self, method: Method, path: &str, query: &str) -> Result<Answer, WebError> {
         let url = url(&format!("{}/webhdfs/v1{path}?{query}", self.namenode))?;
         self.send(method, url, None, TOLD).await
     }
@@ -207,7 +173,7 @@ impl Web {
         url: Url,
         body: Option<String>,
         within: Duration,
-    ) -> Result<Response, WebError> {
+    ) -> Result<Answer, WebError> {
         let request = self.http.request(method, url).timeout(within);
         let request = match body {
             Some(body) => request
@@ -215,11 +181,11 @@ impl Web {
                 .body(body),
             None => request,
         };
-        let answer = request.send().await.map_err(|e| WebError::of(&e))?;
-        let status = answer.status();
+        let answer = http::send::<Exception>(request).await?;
+        let status = answer.status;
         match status.is_success() || status == StatusCode::TEMPORARY_REDIRECT {
             true => Ok(answer),
-            false => Err(refusal(status, &text(answer).await?)),
+            false => Err(refusal(status, &answer.text)),
         }
     }
 }
@@ -230,30 +196,18 @@ pub(crate) const ABSENT: &str = "FileNotFoundException";
 pub(crate) const EXISTS: &str = "FileAlreadyExistsException";
 
 fn url(text: &str) -> Result<Url, WebError> {
-    Url::parse(text).map_err(|e| WebError::Unconnected(e.to_string()))
+    Url::parse(text).map_err(|e| WebError::NotConnected(e.to_string()))
 }
 
-async fn text(answer: Response) -> Result<String, WebError> {
-    answer.text().await.map_err(|e| WebError::of(&e))
-}
-
-async fn json(answer: Response) -> Result<Value, WebError> {
-    let status = answer.status();
-    let text = text(answer).await?;
-    serde_json::from_str(&text).map_err(|_| WebError::strange(status, &text))
+fn json(answer: &Answer) -> Result<Value, WebError> {
+    answer.json()
 }
 
 /// Returns the URL to which the NameNode redirects the client.
-async fn redirected(answer: Response) -> Result<Url, WebError> {
-    let to = answer.headers().get(LOCATION);
+fn redirected(answer: &Answer) -> Result<Url, WebError> {
+    let to = answer.headers.get(LOCATION);
     let to = to.and_then(|to| Url::parse(to.to_str().ok()?).ok());
-    match to {
-        Some(to) => Ok(to),
-        None => {
-            let status = answer.status();
-            Err(WebError::strange(status, &text(answer).await?))
-        }
-    }
+    to.ok_or_else(|| answer.malformed())
 }
 
 /// Returns the error in an answer.
@@ -261,16 +215,16 @@ fn refusal(status: StatusCode, body: &str) -> WebError {
     let answer: Value = serde_json::from_str(body).unwrap_or_default();
     let word = |name: &str| Some(answer["RemoteException"][name].as_str()?.to_owned());
     match word("exception") {
-        Some(exception) => WebError::Thrown {
-            exception,
+        Some(class) => WebError::Refused(Exception {
+            class,
             message: word("message").unwrap_or_default(),
-        },
-        None => WebError::strange(status, body),
+        }),
+        None => WebError::malformed(status.as_u16(), body),
     }
 }
 
 fn senseless(answer: &Value) -> WebError {
-    WebError::strange(StatusCode::OK, &answer.to_string())
+    WebError::malformed(200, answer)
 }
 
 /// Checks that the answer to a request is `true`.
@@ -314,9 +268,9 @@ mod tests {
     fn an_exception_is_known_by_its_name_and_anything_else_is_strange() {
         let said = json!({ "RemoteException": { "exception": EXISTS, "message": "/a\n\tat b" } });
         let error = refusal(StatusCode::FORBIDDEN, &said.to_string());
-        assert!(error.is(EXISTS) && !error.is(ABSENT));
+        assert!(is_thrown(&error, EXISTS) && !is_thrown(&error, ABSENT));
         assert_eq!(error.to_string(), "FileAlreadyExistsException: /a");
         let error = refusal(StatusCode::BAD_GATEWAY, "<html>");
-        assert!(matches!(error, WebError::Strange { status: 502, .. }));
+        assert!(matches!(error, WebError::Malformed { status: 502, .. }));
     }
 }

@@ -14,7 +14,10 @@
 
 use std::num::NonZeroU8;
 
-use hdfs::{Clients, HdfsClient};
+use hdfs::{
+    Clients, HdfsClient,
+    errors::{MISSING, UNAVAILABLE},
+};
 use kit::{AsClient, CallError, Certainty, Job, JobState, Key, Session};
 
 /// A client for the job workload.
@@ -44,7 +47,7 @@ impl Job for JobClient {
         match has(&entries, "running") {
             true => Ok(()),
             false => Err(CallError::unsent(
-                "unavailable",
+                UNAVAILABLE.name,
                 "no task of the first job has begun",
             )),
         }
@@ -67,7 +70,8 @@ impl Job for JobClient {
             } else if committed && name.starts_with("part-") {
                 let text = self.0.text(&format!("{output}/{name}")).await?;
                 // The job is not to blame for a file that HDFS has lost.
-                let lost = || CallError::unsent("absent", format!("HDFS has lost {output}/{name}"));
+                let lost =
+                    || CallError::unsent(MISSING.name, format!("HDFS has lost {output}/{name}"));
                 records.extend(counted(
                     &format!("{output}/{name}"),
                     &text.ok_or_else(lost)?,

@@ -17,6 +17,9 @@ impl kit::Product for MapReduce {
     const NAME: &'static str = "mapreduce";
     const ABOUT: &'static str = "Hadoop MapReduce on YARN and HDFS: the ResourceManager on the first node, NodeManagers on the others";
     const DEFAULTS: &'static [(&'static str, &'static str)] = DEFAULTS;
+    const ERROR_CLASSES: &'static [kit::ErrorClass] =
+        <hdfs::Product as kit::Product>::ERROR_CLASSES;
+
     const OPTIONS: &'static [(&'static str, &'static str)] = BatchOptions::DESCRIBED;
 
     fn service(options: BatchOptions, nodes: Vec<Node>) -> Result<Service, String> {

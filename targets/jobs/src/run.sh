@@ -18,5 +18,5 @@ export JAVA_TOOL_OPTIONS="-XX:TieredStopAtLevel=1 -XX:-UsePerfData -Djava.net.pr
 # Runs a Java class of the system under test or of the job.
 class() {
   for package in java.lang java.nio java.util sun.nio.ch; do set -- "--add-opens=java.base/$package=ALL-UNNAMED" "$@"; done
-  exec java -Xmx256m -XX:+UseSerialGC -XX:+ExitOnOutOfMemoryError -cp "$home:$home/job.jar:$home/jars/*" "$@"
+  exec_java -Xmx256m -cp "$home:$home/job.jar:$home/jars/*" "$@"
 }

@@ -18,6 +18,9 @@ impl kit::Product for Spark {
     const ABOUT: &'static str =
         "Apache Spark, standalone, on HDFS: the master on the first node, workers on the others";
     const DEFAULTS: &'static [(&'static str, &'static str)] = DEFAULTS;
+    const ERROR_CLASSES: &'static [kit::ErrorClass] =
+        <hdfs::Product as kit::Product>::ERROR_CLASSES;
+
     const OPTIONS: &'static [(&'static str, &'static str)] = BatchOptions::DESCRIBED;
 
     fn service(options: BatchOptions, nodes: Vec<Node>) -> Result<Service, String> {

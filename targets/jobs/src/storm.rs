@@ -19,6 +19,9 @@ impl kit::Product for Storm {
     const NAME: &'static str = "storm";
     const ABOUT: &'static str = "Apache Storm, with its records in HDFS: Nimbus on the first node, supervisors on the others";
     const DEFAULTS: &'static [(&'static str, &'static str)] = DEFAULTS;
+    const ERROR_CLASSES: &'static [kit::ErrorClass] =
+        <hdfs::Product as kit::Product>::ERROR_CLASSES;
+
     const OPTIONS: &'static [(&'static str, &'static str)] = &[
         (
             "ackers",

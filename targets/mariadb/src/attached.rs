@@ -3,10 +3,10 @@
 
 use std::sync::Arc;
 
-use kit::{Attachment, Excuse, Node, Replicas};
+use kit::{ConnectError, Excuse, ExternalServers, Node, Replicas};
 use mysql_async::prelude::Queryable as _;
 
-use crate::{connection::Access, errors::words, health, replicas::Copies};
+use crate::{connection::Access, errors::of_login, health, replicas::Copies};
 
 /// The connection settings for servers that schism did not start.
 pub(crate) struct RunningServers {
@@ -18,34 +18,28 @@ pub(crate) struct RunningServers {
 
 impl RunningServers {
     /// Sends a statement, and returns the first value of the answer.
-    async fn ask(&self, node: &Node, statement: &str) -> Result<Option<String>, String> {
+    async fn ask(&self, node: &Node, statement: &str) -> Result<Option<String>, ConnectError> {
         let mut connection = self.access.connect(node).await?;
         let value = connection.query_first(statement).await;
-        value.map_err(|e| words(&e))
+        value.map_err(|e| of_login(&e))
     }
 }
 
-impl Attachment for RunningServers {
+impl ExternalServers for RunningServers {
     const NAME: &'static str = "mariadb";
 
-    async fn version(&self, node: &Node) -> Result<String, String> {
+    async fn version(&self, node: &Node) -> Result<String, ConnectError> {
         let said = self.ask(node, "SELECT version()").await?;
         Ok(said.unwrap_or_default())
     }
 
-    fn stays(error: &str) -> bool {
-        // These errors are permanent: ER_DBACCESS_DENIED_ERROR, ER_ACCESS_DENIED_ERROR, ER_ACCESS_DENIED_NO_PASSWORD_ERROR, and
-        // errors of TLS.
-        let told = ["[1044]", "[1045]", "[1698]", "certificate", "TLS"];
-        told.iter().any(|sign| error.contains(sign))
-    }
-
     async fn remove(&self, node: &Node) -> Result<(), String> {
         let removal = format!("DROP DATABASE IF EXISTS {}", self.space);
-        self.ask(node, &removal).await.map(drop)
+        self.ask(node, &removal).await?;
+        Ok(())
     }
 
-    fn made(&self) -> String {
+    fn leftovers(&self) -> String {
         format!("the database {}", self.space)
     }
 

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use kit::{Bank, CallError, Key};
 
-use crate::{MariadbClient, Writes, client::id};
+use crate::{MariadbClient, Writes, client::id, errors::NO_ACCOUNT};
 
 impl Bank for MariadbClient {
     async fn open(&mut self, accounts: u32, balance: i64) -> Result<(), CallError> {
@@ -62,7 +62,8 @@ impl MariadbClient {
             let read = format!("SELECT balance FROM ~.accounts WHERE id = {account}");
             let rows = self.rows::<i64>(&read).await?;
             let there = rows.first().copied();
-            *balance = there.ok_or_else(|| CallError::unsent("no-account", "no such account"))?;
+            *balance =
+                there.ok_or_else(|| CallError::unsent(NO_ACCOUNT.name, "no such account"))?;
         }
         let [left, more] = [balances[0] - amount, balances[1] + amount];
         if left < 0 {

@@ -5,17 +5,16 @@
 
 use std::sync::Arc;
 
-use kit::{AsClient, CallError, Certainty, Key, NO_CONNECTION, Node, Session};
+use kit::{AsClient, CallError, Certainty, Connector, Key, NO_CONNECTION, Node, Session};
 use mysql_async::{
     Conn, FromRowError, Row, Value,
     prelude::{FromRow, Queryable as _},
 };
-use workloads::Workload;
 
 use crate::{
     Options,
     connection::Access,
-    errors::{before_commit, of_commit},
+    errors::{BAD_KEY, before_commit, of_commit},
 };
 
 /// The settings with which clients are opened.
@@ -40,16 +39,18 @@ pub struct MariadbClient {
     pub(crate) skips_locked: bool,
 }
 
-impl Clients {
-    /// Opens a client for a workload.
-    pub(crate) async fn open<W: Workload>(
+impl Connector for Clients {
+    type Client = AsClient<MariadbClient>;
+
+    async fn connect(
         self,
+        workload: &'static str,
         node: Node,
     ) -> Result<AsClient<MariadbClient>, String> {
         Ok(AsClient(MariadbClient {
             connection: Some(self.access.session(&node, &self.options).await?),
             options: self.options,
-            workload: W::NAME,
+            workload,
             space: self.space,
             skips_locked: true,
         }))
@@ -182,7 +183,7 @@ pub(crate) fn id(key: &Key) -> Result<i64, CallError> {
     match key {
         Key::Int(id) => Ok(*id),
         Key::Text(_) => Err(CallError::unsent(
-            "bad-key",
+            BAD_KEY.name,
             format!("the key {key} is not a number"),
         )),
     }

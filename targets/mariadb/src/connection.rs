@@ -2,18 +2,25 @@
 
 use std::{collections::BTreeMap, time::Duration};
 
-use kit::{Login, Node, Server, Tls};
-use mysql_async::{Conn, Error, OptsBuilder, SslOpts, prelude::Queryable as _};
+use kit::{ConnectError, Login, Node, Server, Tls};
+use mysql_async::{
+    Conn, DriverError, Error, IoError, OptsBuilder, SslOpts, prelude::Queryable as _,
+};
 
-use crate::{Options, errors::words};
+use crate::{
+    Options,
+    errors::{ACCESS_DENIED, NEEDS_TLS, of_login, words},
+};
 
 /// The time within which a server must accept a connection.
 const CONNECT: Duration = Duration::from_secs(2);
+/// TiDB's error for an isolation level that it does not have.
+const NO_SUCH_LEVEL: u16 = 8048;
 
 /// The addresses of the servers, and the credentials for them.
 #[derive(Clone)]
 pub(crate) struct Access {
-    servers: BTreeMap<String, Server>,
+    servers: Vec<Server>,
     login: Login,
 }
 
@@ -41,14 +48,13 @@ impl Variables {
 }
 
 impl Access {
-    pub(crate) fn new(at: Vec<Server>, login: Login) -> Self {
-        let servers = at.into_iter().map(|s| (s.node.name.clone(), s)).collect();
+    pub(crate) fn new(servers: Vec<Server>, login: Login) -> Self {
         Self { servers, login }
     }
 
     /// Opens a connection to a node.
-    pub(crate) async fn connect(&self, node: &Node) -> Result<Conn, String> {
-        let server = self.servers.get(&node.name).ok_or("no such node")?;
+    pub(crate) async fn connect(&self, node: &Node) -> Result<Conn, ConnectError> {
+        let server = Server::of(&self.servers, node)?;
         let password = self.login.password.as_ref().map(|p| p.reveal().to_owned());
         let options = OptsBuilder::default()
             .ip_or_hostname(server.node.address.clone())
@@ -64,8 +70,8 @@ impl Access {
             .wait_timeout(Some(28_800))
             .ssl_opts(encryption(&self.login.tls));
         match tokio::time::timeout(CONNECT, Conn::new(options)).await {
-            Ok(connected) => connected.map_err(|e| self.advise(words(&e))),
-            Err(_) => Err(format!("no connection within {CONNECT:?}")),
+            Ok(connected) => connected.map_err(|e| self.advise(&e)),
+            Err(_) => Err(format!("no connection within {CONNECT:?}").into()),
         }
     }
 
@@ -75,7 +81,7 @@ impl Access {
         let isolation = options.isolation.sql();
         let isolation = format!("SET SESSION TRANSACTION ISOLATION LEVEL {isolation}");
         let set = connection.query_drop(isolation).await;
-        set.map_err(|e| self.advise(words(&e)))?;
+        set.map_err(|e| self.advise(&e))?;
         // The server may be MySQL, which lacks some of these settings. Send each setting in a separate statement, so that a
         // rejected setting does not affect the rest.
         let mut wishes = vec![
@@ -109,18 +115,28 @@ impl Access {
         Ok(connection)
     }
 
-    /// Appends a hint to a connection error if the likely cause is a missing password, missing TLS, or a level that TiDB lacks.
-    fn advise(&self, why: String) -> String {
-        let help = if self.login.password.is_none() && why.contains("Access denied") {
-            "; use --set 'target.password=${env:NAME}', or set MYSQL_PWD"
-        } else if self.login.tls == Tls::Off && why.contains("insecure transport") {
-            "; use --set target.tls=on"
-        } else if why.ends_with("[8048]") {
-            "; use --set target.isolation=repeatable-read"
-        } else {
-            ""
+    /// Converts a connection error, and appends advice if the error has a known remedy.
+    fn advise(&self, error: &Error) -> ConnectError {
+        let advice = match (error, &self.login.tls) {
+            (Error::Server(server), _) => match server.code {
+                code if ACCESS_DENIED.contains(&code) && self.login.password.is_none() => {
+                    "; use --set 'target.password=${env:NAME}', or set MYSQL_PWD"
+                }
+                NEEDS_TLS => "; use --set target.tls=on",
+                NO_SUCH_LEVEL => "; use --set target.isolation=repeatable-read",
+                _ => "",
+            },
+            (Error::Driver(DriverError::NoClientSslFlagFromServer), _) => {
+                "; use --set target.tls=off if you trust the network path to the server"
+            }
+            (Error::Io(IoError::Tls(_)), Tls::Verified { ca: None }) => {
+                "; if it has its own certificate authority, use --set target.ca=FILE"
+            }
+            _ => "",
         };
-        format!("{why}{help}")
+        let mut error = of_login(error);
+        error.text.push_str(advice);
+        error
     }
 }
 

@@ -1,42 +1,14 @@
 //! Decides whether a MariaDB call that ended with an error may have taken effect.
 //!
 //! If an error comes before `COMMIT` is sent, the transaction certainly has no effect: the client rolls it back, or the server
-//! does so if the connection is lost. If `COMMIT` or an autocommitted statement fails, [`CODES`] says whether the transaction
+//! does so if the connection is lost. If `COMMIT` or an autocommitted statement fails, `ROWS` says whether the transaction
 //! may have taken effect.
 
 use Certainty::{DidNotHappen, MayHaveHappened};
-use kit::{CallError, Certainty, NO_CONNECTION};
-use mysql_async::Error;
+use kit::{CallError, Certainty, ConnectError, ErrorClass, ErrorRow, ErrorTable, NO_CONNECTION};
+use mysql_async::{DriverError, Error, IoError};
 
-/// An error code of the server, and whether a commit that failed with this code may have taken effect.
-#[derive(Debug)]
-pub struct Code {
-    /// The number of the error.
-    pub number: u16,
-    /// Whether the commit may have taken effect.
-    pub certainty: Certainty,
-    /// A short name.
-    pub class: &'static str,
-    /// The evidence for `certainty`.
-    pub source: &'static str,
-}
-
-const fn code(
-    number: u16,
-    certainty: Certainty,
-    class: &'static str,
-    source: &'static str,
-) -> Code {
-    Code {
-        number,
-        certainty,
-        class,
-        source,
-    }
-}
-
-/// The error class for a statement that the server does not understand.
-pub(crate) const BAD_STATEMENT: &str = "bad-statement";
+pub use crate::released::{CODES, Code};
 
 const ITSELF: &str = "the error message itself: the statement was refused";
 const INNODB: &str =
@@ -46,35 +18,118 @@ const UNSURE: &str =
 const NOT_READY: &str = "MariaDB's documentation, Galera Cluster, Known Limitations: a node without a majority refuses the statement";
 
 /// The errors whose meaning is known. After any other error, a commit may have happened.
-pub const CODES: &[Code] = &[
-    code(1020, DidNotHappen, "serialization-failure", INNODB),
-    code(1040, DidNotHappen, "too-many-connections", ITSELF),
-    code(1045, DidNotHappen, "refused", ITSELF),
-    code(1047, DidNotHappen, "not-ready", NOT_READY),
-    code(1053, MayHaveHappened, "shutting-down", UNSURE),
-    code(1062, DidNotHappen, "duplicate", INNODB),
-    code(1064, DidNotHappen, BAD_STATEMENT, ITSELF),
-    code(1146, DidNotHappen, "no-table", ITSELF),
-    code(1205, DidNotHappen, "locked", INNODB),
-    code(1213, DidNotHappen, "deadlock", INNODB),
-    code(1290, DidNotHappen, "read-only", ITSELF),
-    code(1317, MayHaveHappened, "interrupted", UNSURE),
-    code(1792, DidNotHappen, "read-only", ITSELF),
-    code(1836, DidNotHappen, "read-only", ITSELF),
+pub(crate) const ROWS: &[ErrorRow<u16>] = &[
+    ErrorRow::new(1020, DidNotHappen, "serialization-failure", INNODB),
+    ErrorRow::new(1040, DidNotHappen, "too-many-connections", ITSELF),
+    ErrorRow::new(1045, DidNotHappen, "refused", ITSELF),
+    ErrorRow::new(1047, DidNotHappen, "not-ready", NOT_READY),
+    ErrorRow::new(1053, MayHaveHappened, "shutting-down", UNSURE),
+    ErrorRow::new(1062, DidNotHappen, "duplicate", INNODB),
+    ErrorRow::new(1064, DidNotHappen, BAD_STATEMENT.name, ITSELF),
+    ErrorRow::new(1146, DidNotHappen, "no-table", ITSELF),
+    ErrorRow::new(1205, DidNotHappen, "locked", INNODB),
+    ErrorRow::new(1213, DidNotHappen, "deadlock", INNODB),
+    ErrorRow::new(1290, DidNotHappen, "read-only", ITSELF),
+    ErrorRow::new(1317, MayHaveHappened, "interrupted", UNSURE),
+    ErrorRow::new(1792, DidNotHappen, "read-only", ITSELF),
+    ErrorRow::new(1836, DidNotHappen, "read-only", ITSELF),
 ];
 
-/// Returns whether a commit that failed with this error code may have taken effect, and the short name of the code.
-fn look_up(number: u16) -> (Certainty, &'static str) {
-    let known = CODES.iter().find(|code| code.number == number);
-    known.map_or((MayHaveHappened, "error"), |code| {
-        (code.certainty, code.class)
-    })
+pub(crate) const BAD_KEY: ErrorClass = ErrorClass::new(
+    "bad-key",
+    "the workload used a key that is not a number, which the tables cannot store, so the call did not take effect",
+);
+pub(crate) const NO_ACCOUNT: ErrorClass = ErrorClass::new(
+    "no-account",
+    "an account of the transfer has no row, so no money moved",
+);
+pub(crate) const NO_ID: ErrorClass = ErrorClass::new(
+    "no-id",
+    "the server returned no id for the inserted row, so the call has no id",
+);
+const CONNECTION_LOST: ErrorClass = ErrorClass::new(
+    "connection-lost",
+    "the connection broke before the answer came, so a commit may have taken effect",
+);
+pub(crate) const BAD_STATEMENT: ErrorClass = ErrorClass::new(
+    "bad-statement",
+    "the server does not understand the statement, so the call did not take effect",
+);
+
+/// Every class of errors that a client records.
+pub(crate) const CLASSES: &[ErrorClass] = &[
+    BAD_KEY,
+    NO_ACCOUNT,
+    NO_ID,
+    CONNECTION_LOST,
+    BAD_STATEMENT,
+    ErrorClass::new(
+        "serialization-failure",
+        "another transaction has changed a row since this one took its snapshot, so this one was rolled back",
+    ),
+    ErrorClass::new(
+        "too-many-connections",
+        "the server had no connection to spare, so the call did not take effect",
+    ),
+    ErrorClass::new(
+        "refused",
+        "the server denied access to the user, so the call did not take effect",
+    ),
+    ErrorClass::new(
+        "not-ready",
+        "the node is not in a cluster with a majority, or has not caught up yet, so the call did not take effect",
+    ),
+    ErrorClass::new(
+        "shutting-down",
+        "the server was stopping, so a commit may have taken effect",
+    ),
+    ErrorClass::new(
+        "duplicate",
+        "a row with the same unique key already exists, so the call did not take effect",
+    ),
+    ErrorClass::new(
+        "no-table",
+        "a table of the workload does not exist on this server, so the call did not take effect",
+    ),
+    ErrorClass::new(
+        "locked",
+        "the statement could not get a lock in time, so the call did not take effect",
+    ),
+    ErrorClass::new(
+        "deadlock",
+        "the transaction was rolled back, because it waited for locks in a cycle or, in a Galera cluster, conflicted with another node's commit",
+    ),
+    ErrorClass::new(
+        "read-only",
+        "the server or the transaction accepts no writes, so the call did not take effect",
+    ),
+    ErrorClass::new(
+        "interrupted",
+        "the server killed the statement, so a commit may have taken effect",
+    ),
+];
+
+const TABLE: ErrorTable<u16> = ErrorTable::new(ROWS, CLASSES);
+
+/// `ER_DBACCESS_DENIED_ERROR`, `ER_ACCESS_DENIED_ERROR` and `ER_ACCESS_DENIED_NO_PASSWORD_ERROR`.
+pub(crate) const ACCESS_DENIED: [u16; 3] = [1044, 1045, 1698];
+/// `ER_SECURE_TRANSPORT_REQUIRED`.
+pub(crate) const NEEDS_TLS: u16 = 3159;
+
+/// Converts the error of a login, or of the first statement after it. Waiting cannot mend the credentials or the settings of TLS.
+pub(crate) fn of_login(error: &Error) -> ConnectError {
+    let permanent = match error {
+        Error::Server(server) => ACCESS_DENIED.contains(&server.code) || server.code == NEEDS_TLS,
+        Error::Io(IoError::Tls(_)) | Error::Driver(DriverError::NoClientSslFlagFromServer) => true,
+        _ => false,
+    };
+    ConnectError::new(permanent, words(error))
 }
 
 /// Converts the error of a statement that came before the commit. Whatever the error is, the transaction is not committed.
 pub(crate) fn before_commit(error: &Error) -> CallError {
     let class = match error {
-        Error::Server(server) => look_up(server.code).1,
+        Error::Server(server) => TABLE.classify(&server.code).1,
         // After an error of this class, schism opens a new connection.
         _ => NO_CONNECTION,
     };
@@ -84,8 +139,8 @@ pub(crate) fn before_commit(error: &Error) -> CallError {
 /// Converts the error of a statement that commits.
 pub(crate) fn of_commit(error: &Error) -> CallError {
     let (certainty, class) = match error {
-        Error::Server(server) => look_up(server.code),
-        _ => (MayHaveHappened, "connection-lost"),
+        Error::Server(server) => TABLE.classify(&server.code),
+        _ => (MayHaveHappened, CONNECTION_LOST.name),
     };
     CallError {
         certainty,
@@ -106,13 +161,33 @@ pub(crate) fn words(error: &Error) -> String {
 mod tests {
     use super::*;
 
+    fn refusal(code: u16) -> Error {
+        Error::Server(mysql_async::ServerError {
+            code,
+            message: "TLS certificate".to_owned(),
+            state: String::new(),
+        })
+    }
+
     #[test]
-    fn codes_are_unique_and_an_unknown_code_may_have_committed() {
-        for (at, code) in CODES.iter().enumerate() {
-            let again = CODES[..at].iter().any(|other| other.number == code.number);
-            assert!(!again && !code.source.is_empty(), "{}", code.number);
-        }
-        assert_eq!(look_up(1213), (DidNotHappen, "deadlock"));
-        assert_eq!(look_up(9999), (MayHaveHappened, "error"));
+    fn the_table_has_no_mistakes() {
+        assert_eq!(TABLE.mistakes(), [""; 0]);
+    }
+
+    #[test]
+    fn a_commit_with_an_unknown_code_may_have_happened() {
+        let judged = |code| {
+            let error = of_commit(&refusal(code));
+            (error.certainty, error.class)
+        };
+        assert_eq!(judged(1213), (DidNotHappen, "deadlock"));
+        assert_eq!(judged(9999), (MayHaveHappened, "error"));
+    }
+
+    #[test]
+    fn the_code_of_a_refusal_says_whether_waiting_can_help() {
+        assert!(of_login(&refusal(1045)).permanent);
+        assert!(!of_login(&refusal(1040)).permanent);
+        assert!(!of_login(&Error::Driver(DriverError::ConnectionClosed)).permanent);
     }
 }

@@ -19,6 +19,7 @@ mod options;
 mod product;
 mod queue;
 mod registers;
+mod released;
 mod repair;
 mod replicas;
 mod set;

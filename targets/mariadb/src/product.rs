@@ -36,6 +36,8 @@ impl kit::Product for Product {
     const NAME: &'static str = "mariadb";
     const ABOUT: &'static str = "MariaDB, alone or as a Galera cluster, over SSH; or any server that speaks its protocol, such as MySQL: --at HOST:PORT";
 
+    const ERROR_CLASSES: &'static [kit::ErrorClass] = crate::errors::CLASSES;
+
     const OPTIONS: &'static [(&'static str, &'static str)] = &[
         (
             "isolation",
@@ -161,29 +163,23 @@ fn serving(
         options: Arc::new(options.clone()),
         space: space.into(),
     };
-    macro_rules! opens {
-        ($workload:ty) => {{
-            let clients = clients.clone();
-            move |node| clients.clone().open::<$workload>(node)
-        }};
-    }
     let level = promise(options.isolation, settings);
     let service = Service::new(system)
         .connecting_within(CONNECTED)
-        .serves::<Registers, _, _>(opens!(Registers))
-        .serves::<ListAppend, _, _>(opens!(ListAppend))
+        .serves_with::<Registers>(&clients)
+        .serves_with::<ListAppend>(&clients)
         .promising::<ListAppend>(level)
-        .serves::<RwRegister, _, _>(opens!(RwRegister))
+        .serves_with::<RwRegister>(&clients)
         .promising::<RwRegister>(level)
-        .serves::<Banks, _, _>(opens!(Banks))
+        .serves_with::<Banks>(&clients)
         .promising::<Banks>("no-overdraft")
-        .serves::<Sets, _, _>(opens!(Sets))
-        .serves::<Counters, _, _>(opens!(Counters))
-        .serves::<Queues, _, _>(opens!(Queues))
+        .serves_with::<Sets>(&clients)
+        .serves_with::<Counters>(&clients)
+        .serves_with::<Queues>(&clients)
         .promising::<Queues>("exactly-once")
-        .serves::<UniqueIds, _, _>(opens!(UniqueIds))
-        .serves::<Snapshots, _, _>(opens!(Snapshots))
-        .serves::<WriteSkew, _, _>(opens!(WriteSkew))
+        .serves_with::<UniqueIds>(&clients)
+        .serves_with::<Snapshots>(&clients)
+        .serves_with::<WriteSkew>(&clients)
         .promising::<WriteSkew>(match level {
             "serializable" => "serializable",
             _ => "read-committed",

@@ -31,7 +31,7 @@ impl Queue for MariadbClient {
             true => self.rows(&format!("{first} SKIP LOCKED")).await,
             false => self.rows(&first).await,
         };
-        if self.skips_locked && found.as_ref().is_err_and(|e| e.class == BAD_STATEMENT) {
+        if self.skips_locked && found.as_ref().is_err_and(|e| e.class == BAD_STATEMENT.name) {
             self.skips_locked = false;
             found = self.rows(&first).await;
         }

@@ -114,11 +114,8 @@ impl Mariadb {
             password: Some(password.clone()),
             tls: Tls::Off,
         };
-        let at = nodes.iter().map(|node| Server {
-            node: node.clone(),
-            port: PORT,
-        });
-        let access = Arc::new(Access::new(at.collect(), login));
+        let at = Server::on_each(&nodes, PORT);
+        let access = Arc::new(Access::new(at, login));
         Self {
             copies: Copies {
                 access: Arc::clone(&access),

@@ -3,7 +3,7 @@
 
 use kit::{CallError, Key, UniqueIds};
 
-use crate::MariadbClient;
+use crate::{MariadbClient, errors::NO_ID};
 
 impl UniqueIds for MariadbClient {
     async fn create(&mut self) -> Result<(), CallError> {
@@ -15,6 +15,6 @@ impl UniqueIds for MariadbClient {
         self.change("INSERT INTO ~.ids () VALUES ()").await?;
         let id = self.last_id().and_then(|id| i64::try_from(id).ok());
         id.map(Key::Int)
-            .ok_or_else(|| CallError::unsent("no-id", "the server returned no id"))
+            .ok_or_else(|| CallError::unsent(NO_ID.name, "the server returned no id"))
     }
 }

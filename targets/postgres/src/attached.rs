@@ -3,7 +3,7 @@
 
 use std::sync::Arc;
 
-use kit::{Attachment, Node, Replicas};
+use kit::{ConnectError, ExternalServers, Node, Replicas};
 
 use crate::{
     connection::{Access, To},
@@ -21,33 +21,27 @@ pub(crate) struct RunningServers {
 
 impl RunningServers {
     /// Sends a statement to the server that accepts writes, and returns the first value of the answer.
-    async fn ask(&self, node: &Node, statement: &str) -> Result<String, String> {
+    async fn ask(&self, node: &Node, statement: &str) -> Result<String, ConnectError> {
         let connection = self.access.connect(node, To::Primary).await?;
         Ok(connection.value(statement).await?.unwrap_or_default())
     }
 }
 
-impl Attachment for RunningServers {
+impl ExternalServers for RunningServers {
     const NAME: &'static str = "postgres";
 
-    async fn version(&self, node: &Node) -> Result<String, String> {
+    async fn version(&self, node: &Node) -> Result<String, ConnectError> {
         let said = self.ask(node, "SELECT version()").await?;
         Ok(said.trim_start_matches("PostgreSQL ").to_owned())
     }
 
-    fn stays(error: &str) -> bool {
-        // Retrying does not fix these errors. SQLSTATE class 28 means invalid authorization, and class 3D means that there is no
-        // such database. Errors about TLS, a certificate or a missing password have no SQLSTATE, so they are recognised by text.
-        let told = ["[28", "[3D", "certificate", "TLS", "password"];
-        told.iter().any(|sign| error.contains(sign))
-    }
-
     async fn remove(&self, node: &Node) -> Result<(), String> {
         let removal = format!("DROP SCHEMA IF EXISTS {} CASCADE", self.space);
-        self.ask(node, &removal).await.map(drop)
+        self.ask(node, &removal).await?;
+        Ok(())
     }
 
-    fn made(&self) -> String {
+    fn leftovers(&self) -> String {
         format!("the schema {}", self.space)
     }
 

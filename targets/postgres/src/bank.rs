@@ -8,7 +8,7 @@ use tokio_postgres::types::Type;
 use crate::{
     PostgresClient, Writes,
     client::{Value, id},
-    errors::PostgresError,
+    errors::{NO_ACCOUNT, PostgresError},
     stored,
 };
 
@@ -87,7 +87,8 @@ impl PostgresClient {
             let read = "SELECT balance FROM ~.accounts WHERE id = $1";
             let rows = self.step(read, &[(&account, Type::INT8)]).await?;
             let row = rows.first();
-            let there = row.ok_or_else(|| PostgresError::unsent("no-account", "no such account"));
+            let there =
+                row.ok_or_else(|| PostgresError::unsent(NO_ACCOUNT.name, "no such account"));
             *balance = stored::number(there?, 0, format_args!("account {account}"))?;
         }
         let [left, more] = [balances[0] - amount, balances[1] + amount];

@@ -3,17 +3,16 @@
 
 use std::sync::Arc;
 
-use kit::{AsClient, Certainty, Key, NO_CONNECTION, Node, Session};
+use kit::{AsClient, Certainty, Connector, Key, NO_CONNECTION, Node, Session};
 use tokio_postgres::{
     Row,
     types::{ToSql, Type},
 };
-use workloads::Workload;
 
 use crate::{
     Isolation, Options,
     connection::{Access, Connection, To},
-    errors::PostgresError,
+    errors::{BAD_KEY, PostgresError},
 };
 
 /// A value with its SQL type. The type is needed because statements are not prepared: each is sent in one message with its
@@ -43,15 +42,17 @@ pub struct PostgresClient {
     standby: Option<Connection>,
 }
 
-impl Clients {
-    /// Opens a client for a workload.
-    pub(crate) async fn open<W: Workload>(
+impl Connector for Clients {
+    type Client = AsClient<PostgresClient>;
+
+    async fn connect(
         self,
+        workload: &'static str,
         node: Node,
     ) -> Result<AsClient<PostgresClient>, String> {
         let mut client = PostgresClient {
             options: self.options,
-            workload: W::NAME,
+            workload,
             access: self.access,
             node,
             space: self.space,
@@ -238,7 +239,7 @@ pub(crate) fn id(key: &Key) -> Result<i64, PostgresError> {
     match key {
         Key::Int(id) => Ok(*id),
         Key::Text(_) => Err(PostgresError::unsent(
-            "bad-key",
+            BAD_KEY.name,
             format!("the key {key} is not a number"),
         )),
     }

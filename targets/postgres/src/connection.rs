@@ -1,8 +1,15 @@
 //! Opens connections to PostgreSQL: selects the server, the user, and the encryption.
 
-use std::{collections::BTreeMap, path::Path, sync::Arc, time::Duration};
+use std::{
+    path::Path,
+    sync::{
+        Arc,
+        atomic::{AtomicBool, Ordering},
+    },
+    time::Duration,
+};
 
-use kit::{Login, Node, Server, Tls};
+use kit::{ConnectError, Login, Node, Server, Tls};
 use openssl::ssl::{SslConnector, SslMethod, SslVerifyMode};
 use postgres_openssl::MakeTlsConnector;
 use tokio::task::JoinHandle;
@@ -11,7 +18,11 @@ use tokio_postgres::{
     config::{SslMode, TargetSessionAttrs},
 };
 
-use crate::{Isolation, errors::words};
+use crate::{
+    Isolation,
+    errors::words,
+    login::{self, Attempt},
+};
 
 /// The time within which one server must accept a connection.
 const CONNECT: Duration = Duration::from_secs(1);
@@ -22,11 +33,11 @@ const IDLE: &str = "SET LOCAL idle_in_transaction_session_timeout = '5s'";
 /// The addresses of the servers, and the credentials for them.
 #[derive(Clone)]
 pub(crate) struct Access {
-    servers: BTreeMap<String, Server>,
+    servers: Vec<Server>,
     user: String,
     password: Option<control::Password>,
     database: String,
-    tls: Option<Arc<MakeTlsConnector>>,
+    tls: Option<Encryption>,
     /// Whether a session may outlive its client and serve other applications, as it does behind a pooler.
     shares_sessions: bool,
 }
@@ -50,9 +61,9 @@ pub(crate) struct Connection {
 
 impl Connection {
     /// Sends a statement, and returns the first value of the answer. Returns `None` for no row and for `NULL`.
-    pub(crate) async fn value(&self, statement: &str) -> Result<Option<String>, String> {
+    pub(crate) async fn value(&self, statement: &str) -> Result<Option<String>, ConnectError> {
         let said = self.client.simple_query(statement).await;
-        let said = said.map_err(|e| words(&e))?;
+        let said = said.map_err(|e| login::of_statement(&e))?;
         Ok(said.iter().find_map(|message| match message {
             SimpleQueryMessage::Row(row) => row.get(0).map(str::to_owned),
             _ => None,
@@ -84,9 +95,9 @@ impl Access {
                 "" => user.clone(),
                 database => database.to_owned(),
             },
-            tls: connector(&login.tls)?.map(Arc::new),
+            tls: encryption(&login.tls)?,
             password: login.password.clone(),
-            servers: at.into_iter().map(|s| (s.node.name.clone(), s)).collect(),
+            servers: at,
             user,
             shares_sessions: false,
         })
@@ -101,7 +112,7 @@ impl Access {
     }
 
     /// Opens a connection for a client of this node.
-    pub(crate) async fn connect(&self, node: &Node, to: To) -> Result<Connection, String> {
+    pub(crate) async fn connect(&self, node: &Node, to: To) -> Result<Connection, ConnectError> {
         let mut config = Config::new();
         config
             .user(&self.user)
@@ -111,15 +122,23 @@ impl Access {
         if let Some(password) = &self.password {
             config.password(password.reveal());
         }
-        let own = self.servers.get(&node.name).ok_or("no such node")?;
+        let own = Server::of(&self.servers, node)?;
         config.host(&own.node.address).port(own.port);
         if to == To::Primary && self.servers.len() > 1 {
-            for other in self.servers.values().filter(|s| s.node != own.node) {
+            for other in self.servers.iter().filter(|s| s.node != own.node) {
                 config.host(&other.node.address).port(other.port);
             }
             config.target_session_attrs(TargetSessionAttrs::ReadWrite);
         }
-        let told = |e: tokio_postgres::Error| self.advise(words(&e));
+        let shown = Arc::new(AtomicBool::new(false));
+        let told = |error| {
+            let attempt = Attempt {
+                tls: self.tls.is_some(),
+                certificate: shown.load(Ordering::Relaxed),
+                password: self.password.is_some(),
+            };
+            attempt.failed(&error)
+        };
         let (client, driving) = match &self.tls {
             None => {
                 config.ssl_mode(SslMode::Disable);
@@ -128,7 +147,7 @@ impl Access {
             }
             Some(tls) => {
                 config.ssl_mode(SslMode::Require);
-                let connected = config.connect(MakeTlsConnector::clone(tls)).await;
+                let connected = config.connect(tls.connector(Arc::clone(&shown))).await;
                 let (client, connection) = connected.map_err(told)?;
                 (client, tokio::spawn(async { drop(connection.await) }))
             }
@@ -161,26 +180,37 @@ impl Access {
         connection.begin = if knows_limit { limited } else { plain };
         Ok(connection)
     }
+}
 
-    /// Appends advice to a connection error, if the error has a known remedy.
-    fn advise(&self, why: String) -> String {
-        let help = if self.tls.is_some() && why.contains("does not support TLS") {
-            "; use --set target.tls=off if you trust the network path to the server"
-        } else if self.tls.is_some() && why.contains("certificate verify failed") {
-            "; use --set target.ca=FILE to trust its certificate authority"
-        } else if self.tls.is_none() && (why.contains("no encryption") || why.contains("SSL off")) {
-            "; use --set target.tls=on"
-        } else if self.password.is_none() && why.contains("password") {
-            "; use --set 'target.password=${env:NAME}', or set PGPASSWORD"
-        } else {
-            ""
-        };
-        format!("{why}{help}")
+/// The settings of encrypted connections.
+#[derive(Clone)]
+struct Encryption {
+    context: SslConnector,
+    /// Whether the server's certificate is checked.
+    verify: bool,
+}
+
+impl Encryption {
+    /// Returns a connector that records in `shown` whether the server that it tried last has shown a certificate.
+    fn connector(&self, shown: Arc<AtomicBool>) -> MakeTlsConnector {
+        let verify = self.verify;
+        let mut connector = MakeTlsConnector::new(self.context.clone());
+        connector.set_callback(move |configuration, _| {
+            configuration.set_verify_hostname(verify);
+            shown.store(false, Ordering::Relaxed);
+            let (mode, shown) = (configuration.verify_mode(), Arc::clone(&shown));
+            configuration.set_verify_callback(mode, move |is_trusted, _| {
+                shown.store(true, Ordering::Relaxed);
+                is_trusted
+            });
+            Ok(())
+        });
+        connector
     }
 }
 
-/// Returns the connector that encrypts connections, or `None` if they are not encrypted.
-fn connector(tls: &Tls) -> Result<Option<MakeTlsConnector>, String> {
+/// Returns the settings of encrypted connections, or `None` if TLS is off.
+fn encryption(tls: &Tls) -> Result<Option<Encryption>, String> {
     let (ca, verify) = match tls {
         Tls::Off => return Ok(None),
         Tls::Verified { ca } => (ca.as_deref(), true),
@@ -198,12 +228,8 @@ fn connector(tls: &Tls) -> Result<Option<MakeTlsConnector>, String> {
             trust(&mut builder, file)?;
         }
     }
-    let mut connector = MakeTlsConnector::new(builder.build());
-    connector.set_callback(move |configuration, _| {
-        configuration.set_verify_hostname(verify);
-        Ok(())
-    });
-    Ok(Some(connector))
+    let context = builder.build();
+    Ok(Some(Encryption { context, verify }))
 }
 
 fn trust(builder: &mut openssl::ssl::SslConnectorBuilder, ca: &Path) -> Result<(), String> {

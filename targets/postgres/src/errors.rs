@@ -2,14 +2,16 @@
 //!
 //! If a statement fails, the server answers with a SQLSTATE. The transaction has then been rolled back, or will be (PostgreSQL's
 //! documentation, "Message Flow" and "Transactions"). So if an error comes before `COMMIT` is sent, the transaction certainly has
-//! no effect. For later errors, [`STATES`] says whether the transaction may have taken effect. But an error that ends the session
+//! no effect. For later errors, `ROWS` says whether the transaction may have taken effect. But an error that ends the session
 //! proves nothing, whatever its code: a full disk causes a `PANIC` when the commit may already be in the log.
 
 use std::fmt;
 
 use Certainty::{DidNotHappen, MayHaveHappened};
-use kit::{Certainty, NO_CONNECTION};
+use kit::{Certainty, ErrorClass, ErrorRow, ErrorTable, NO_CONNECTION};
 use tokio_postgres::error::{Severity, SqlState};
+
+pub use crate::released::{STATES, State};
 
 /// An error of a call.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -22,78 +24,154 @@ pub struct PostgresError {
     pub text: String,
 }
 
-/// A SQLSTATE or a prefix of SQLSTATEs, and whether a commit that failed with such a code may have taken effect.
-#[derive(Debug)]
-pub struct State {
-    /// A prefix of the SQLSTATE. If several entries match, the longest one counts.
-    pub code: &'static str,
-    /// Whether the commit may have taken effect.
-    pub certainty: Certainty,
-    /// A short name.
-    pub class: &'static str,
-    /// The source that documents the meaning of this code.
-    pub source: &'static str,
-}
-
-const fn state(
-    code: &'static str,
-    certainty: Certainty,
-    class: &'static str,
-    source: &'static str,
-) -> State {
-    State {
-        code,
-        certainty,
-        class,
-        source,
-    }
-}
-
 const APPENDIX: &str = "PostgreSQL's documentation, appendix A";
 const FLOW: &str = "PostgreSQL's documentation, Message Flow: an error rolls the transaction back";
 const RETRIES: &str = "PostgreSQL's documentation, Serialization Failure Handling";
 const SHUTDOWN: &str =
     "src/backend/tcop/postgres.c, ProcessInterrupts: it can occur between a commit and its answer";
 
-/// The SQLSTATEs with a known special meaning. After any other error, a commit may have happened.
-pub const STATES: &[State] = &[
-    state("08", MayHaveHappened, "connection-lost", APPENDIX),
-    state("08001", DidNotHappen, "refused", APPENDIX),
-    state("08004", DidNotHappen, "refused", APPENDIX),
-    state("22", DidNotHappen, "bad-value", FLOW),
-    state("23", DidNotHappen, "constraint", FLOW),
-    state("25006", DidNotHappen, "read-only", FLOW),
-    state("25P03", DidNotHappen, "idle-too-long", FLOW),
-    state("25P04", DidNotHappen, "transaction-too-long", FLOW),
-    state("40", DidNotHappen, "rolled-back", RETRIES),
-    state("40001", DidNotHappen, "serialization-failure", RETRIES),
-    state(
+/// The SQLSTATEs and prefixes of SQLSTATEs with a known meaning. The first row that matches counts. After any other error, a commit
+/// may have happened.
+pub(crate) const ROWS: &[ErrorRow<&str>] = &[
+    ErrorRow::new("08001", DidNotHappen, "refused", APPENDIX),
+    ErrorRow::new("08004", DidNotHappen, "refused", APPENDIX),
+    ErrorRow::new("08", MayHaveHappened, CONNECTION_LOST.name, APPENDIX),
+    ErrorRow::new("22", DidNotHappen, "bad-value", FLOW),
+    ErrorRow::new("23", DidNotHappen, "constraint", FLOW),
+    ErrorRow::new("25006", DidNotHappen, "read-only", FLOW),
+    ErrorRow::new("25P03", DidNotHappen, "idle-too-long", FLOW),
+    ErrorRow::new("25P04", DidNotHappen, "transaction-too-long", FLOW),
+    ErrorRow::new("40001", DidNotHappen, SERIALIZATION_FAILURE.name, RETRIES),
+    ErrorRow::new(
         "40003",
         MayHaveHappened,
         "completion-unknown",
         "CockroachDB's documentation, Common Errors: result is ambiguous",
     ),
-    state("40P01", DidNotHappen, "deadlock", RETRIES),
-    state("42", DidNotHappen, "bad-statement", FLOW),
-    state("53", DidNotHappen, "out-of-resources", FLOW),
-    state("55P03", DidNotHappen, "locked", FLOW),
-    state("57014", DidNotHappen, "canceled", FLOW),
-    state("57P", MayHaveHappened, "shutting-down", SHUTDOWN),
-    state("57P03", DidNotHappen, "not-ready", APPENDIX),
+    ErrorRow::new("40P01", DidNotHappen, DEADLOCK.name, RETRIES),
+    ErrorRow::new("40", DidNotHappen, "rolled-back", RETRIES),
+    ErrorRow::new("42", DidNotHappen, "bad-statement", FLOW),
+    ErrorRow::new("53", DidNotHappen, "out-of-resources", FLOW),
+    ErrorRow::new("55P03", DidNotHappen, "locked", FLOW),
+    ErrorRow::new("57014", DidNotHappen, "canceled", FLOW),
+    ErrorRow::new("57P03", DidNotHappen, "not-ready", APPENDIX),
+    ErrorRow::new("57P", MayHaveHappened, "shutting-down", SHUTDOWN),
     // Errors of the server's files and of the server itself. Other databases that speak PostgreSQL's protocol also use these
     // codes for errors that have no code of their own.
-    state("58", MayHaveHappened, "system-error", APPENDIX),
-    state("F0", MayHaveHappened, "system-error", APPENDIX),
-    state("XX", MayHaveHappened, "internal-error", APPENDIX),
+    ErrorRow::new("58", MayHaveHappened, "system-error", APPENDIX),
+    ErrorRow::new("F0", MayHaveHappened, "system-error", APPENDIX),
+    ErrorRow::new("XX", MayHaveHappened, "internal-error", APPENDIX),
 ];
+
+pub(crate) const BAD_KEY: ErrorClass = ErrorClass::new(
+    "bad-key",
+    "the workload used a key that is not a number, which the tables cannot store, so the call did not take effect",
+);
+pub(crate) const NO_ACCOUNT: ErrorClass = ErrorClass::new(
+    "no-account",
+    "an account of the transfer has no row, so no money moved",
+);
+pub(crate) const NO_ID: ErrorClass = ErrorClass::new(
+    "no-id",
+    "the sequence returned no value, so the call has no id",
+);
+const CONNECTION_LOST: ErrorClass = ErrorClass::new(
+    "connection-lost",
+    "the connection broke before the answer came, so a commit may have taken effect",
+);
+pub(crate) const STRANGE_ANSWER: ErrorClass = ErrorClass::new(
+    "strange-answer",
+    "the server returned a column of a type that the client cannot read, so a change may have taken effect",
+);
+const SERIALIZATION_FAILURE: ErrorClass = ErrorClass::new(
+    "serialization-failure",
+    "the transaction conflicted with another one and was rolled back, which is normal at repeatable read and serializable",
+);
+const DEADLOCK: ErrorClass = ErrorClass::new(
+    "deadlock",
+    "transactions waited for each other's locks, and the server rolled this one back",
+);
+
+/// Every class of errors that a client records.
+pub(crate) const CLASSES: &[ErrorClass] = &[
+    BAD_KEY,
+    NO_ACCOUNT,
+    NO_ID,
+    CONNECTION_LOST,
+    STRANGE_ANSWER,
+    SERIALIZATION_FAILURE,
+    DEADLOCK,
+    ErrorClass::new(
+        "refused",
+        "the server could not open a connection that the call needed, so the call did not take effect",
+    ),
+    ErrorClass::new(
+        "bad-value",
+        "the server refused a value, such as a number that is out of range, and rolled the transaction back",
+    ),
+    ErrorClass::new(
+        "constraint",
+        "the change would have violated a constraint, such as a unique key, so the transaction was rolled back",
+    ),
+    ErrorClass::new(
+        "read-only",
+        "the server accepts no writes, as a standby does not, so the call did not take effect",
+    ),
+    ErrorClass::new(
+        "idle-too-long",
+        "the server ended a session that left its transaction idle for too long",
+    ),
+    ErrorClass::new(
+        "transaction-too-long",
+        "the server ended a session whose transaction lasted too long",
+    ),
+    ErrorClass::new(
+        "completion-unknown",
+        "the server does not know whether the transaction was committed",
+    ),
+    ErrorClass::new(
+        "rolled-back",
+        "the server rolled the transaction back, for a reason other than a serialization failure or a deadlock",
+    ),
+    ErrorClass::new(
+        "bad-statement",
+        "the server refused the statement because of its syntax, a missing table or a missing privilege, so the call did not take effect",
+    ),
+    ErrorClass::new(
+        "out-of-resources",
+        "the server lacked disk space, memory or connections; the call did not take effect, unless the error ended the session during the commit",
+    ),
+    ErrorClass::new(
+        "locked",
+        "the statement could not get a lock in time, so the call did not take effect",
+    ),
+    ErrorClass::new(
+        "canceled",
+        "the statement was canceled, as by statement_timeout, so the call did not take effect",
+    ),
+    ErrorClass::new(
+        "not-ready",
+        "the server was starting, stopping or recovering, so the call did not take effect",
+    ),
+    ErrorClass::new(
+        "shutting-down",
+        "the server ended the session, as it does when it stops, so a commit may have taken effect",
+    ),
+    ErrorClass::new(
+        "system-error",
+        "the server had an error of its operating system or its files, so a commit may have taken effect",
+    ),
+    ErrorClass::new(
+        "internal-error",
+        "the server reported an internal error or damaged data, so a commit may have taken effect",
+    ),
+];
+
+const TABLE: ErrorTable<&str> = ErrorTable::new(ROWS, CLASSES);
 
 /// Returns whether a commit that failed with this SQLSTATE may have taken effect, and the short name of the error.
 fn look_up(code: &str) -> (Certainty, &'static str) {
-    let known = STATES.iter().filter(|state| code.starts_with(state.code));
-    match known.max_by_key(|state| state.code.len()) {
-        Some(state) => (state.certainty, state.class),
-        None => (MayHaveHappened, "error"),
-    }
+    TABLE.classify_by(|prefix| code.starts_with(prefix))
 }
 
 /// Returns the same as [`look_up`], but for an error that may have ended the session.
@@ -123,7 +201,7 @@ impl PostgresError {
     pub(crate) fn of_commit(error: &tokio_postgres::Error) -> Self {
         let (certainty, class) = match error.code() {
             Some(code) => at_commit(code.code(), ends_session(error)),
-            None => (MayHaveHappened, "connection-lost"),
+            None => (MayHaveHappened, CONNECTION_LOST.name),
         };
         Self {
             certainty,
@@ -144,7 +222,7 @@ impl PostgresError {
     /// Returns whether the same transaction may succeed if it is tried again.
     pub(crate) fn is_conflict(&self) -> bool {
         self.certainty == DidNotHappen
-            && ["serialization-failure", "deadlock"].contains(&self.class)
+            && [SERIALIZATION_FAILURE.name, DEADLOCK.name].contains(&self.class)
     }
 }
 
@@ -210,10 +288,15 @@ mod tests {
     }
 
     #[test]
-    fn each_sqlstate_is_listed_once_with_a_source() {
-        for (at, state) in STATES.iter().enumerate() {
-            let again = STATES[..at].iter().any(|other| other.code == state.code);
-            assert!(!again && !state.source.is_empty(), "{}", state.code);
+    fn the_table_has_no_mistakes() {
+        assert_eq!(TABLE.mistakes(), [""; 0]);
+    }
+
+    #[test]
+    fn no_prefix_hides_a_longer_code() {
+        for state in STATES {
+            let own = (state.certainty, state.class);
+            assert_eq!(look_up(state.code), own, "{}", state.code);
         }
     }
 }

@@ -30,6 +30,8 @@ impl kit::Product for Product {
     const NAME: &'static str = "postgres";
     const ABOUT: &'static str = "PostgreSQL, alone or with standbys, over SSH; or any server that speaks its protocol: --at HOST:PORT";
 
+    const ERROR_CLASSES: &'static [kit::ErrorClass] = crate::errors::CLASSES;
+
     const OPTIONS: &'static [(&'static str, &'static str)] = &[
         (
             "isolation",
@@ -172,26 +174,20 @@ pub(crate) fn serving(
         options: Arc::new(options.clone()),
         space: space.into(),
     };
-    macro_rules! opens {
-        ($workload:ty) => {{
-            let clients = clients.clone();
-            move |node| clients.clone().open::<$workload>(node)
-        }};
-    }
     let service = Service::new(system)
         .connecting_within(CONNECTED)
-        .serves::<Registers, _, _>(opens!(Registers))
-        .serves::<ListAppend, _, _>(opens!(ListAppend))
-        .serves::<RwRegister, _, _>(opens!(RwRegister))
-        .serves::<Banks, _, _>(opens!(Banks))
+        .serves_with::<Registers>(&clients)
+        .serves_with::<ListAppend>(&clients)
+        .serves_with::<RwRegister>(&clients)
+        .serves_with::<Banks>(&clients)
         .promising::<Banks>("no-overdraft")
-        .serves::<Sets, _, _>(opens!(Sets))
-        .serves::<Counters, _, _>(opens!(Counters))
-        .serves::<Queues, _, _>(opens!(Queues))
+        .serves_with::<Sets>(&clients)
+        .serves_with::<Counters>(&clients)
+        .serves_with::<Queues>(&clients)
         .promising::<Queues>("exactly-once")
-        .serves::<UniqueIds, _, _>(opens!(UniqueIds))
-        .serves::<Snapshots, _, _>(opens!(Snapshots))
-        .serves::<WriteSkew, _, _>(opens!(WriteSkew))
+        .serves_with::<UniqueIds>(&clients)
+        .serves_with::<Snapshots>(&clients)
+        .serves_with::<WriteSkew>(&clients)
         .promising::<WriteSkew>(match options.isolation {
             Isolation::Serializable => "serializable",
             Isolation::ReadCommitted | Isolation::RepeatableRead => "read-committed",

@@ -7,7 +7,7 @@ use tokio_postgres::{
     types::{FromSql, Type},
 };
 
-use crate::errors::PostgresError;
+use crate::errors::{PostgresError, STRANGE_ANSWER};
 
 /// The largest number of bytes of a corrupt value that an error quotes.
 const QUOTED: usize = 200;
@@ -43,7 +43,7 @@ impl<'a> Stored<'a> {
         // A column of another type says nothing about the stored value.
         row.try_get(column).map_err(|e| PostgresError {
             certainty: kit::Certainty::MayHaveHappened,
-            class: "strange-answer",
+            class: STRANGE_ANSWER.name,
             text: kit::causes(&e),
         })
     }

@@ -2,7 +2,11 @@
 
 use kit::{Key, UniqueIds};
 
-use crate::{PostgresClient, errors::PostgresError, stored};
+use crate::{
+    PostgresClient,
+    errors::{NO_ID, PostgresError},
+    stored,
+};
 
 impl UniqueIds for PostgresClient {
     async fn create(&mut self) -> Result<(), PostgresError> {
@@ -11,8 +15,8 @@ impl UniqueIds for PostgresClient {
 
     async fn generate(&mut self) -> Result<Key, PostgresError> {
         let next = self.change_one("SELECT nextval('~.ids')", &[]).await?;
-        let next =
-            next.ok_or_else(|| PostgresError::unsent("no-id", "the sequence returned no value"))?;
+        let next = next
+            .ok_or_else(|| PostgresError::unsent(NO_ID.name, "the sequence returned no value"))?;
         stored::number(&next, 0, "the sequence").map(Key::Int)
     }
 }

@@ -3,12 +3,12 @@
 
 use std::{collections::BTreeSet, sync::Arc};
 
-use kit::{Attachment, Node};
+use kit::{ConnectError, ExternalServers, Node};
 use serde_json::json;
 
 use crate::{
     connection::{Access, Link},
-    errors::{NO_QUEUE, SqsError},
+    errors::{SqsError, lacks_queue, of_probe},
     queues::Queues,
 };
 
@@ -31,25 +31,14 @@ pub(crate) async fn queues_of(link: &mut Link, space: &str) -> Result<BTreeSet<S
         .collect())
 }
 
-impl Attachment for RunningServers {
+impl ExternalServers for RunningServers {
     const NAME: &'static str = "sqs";
 
-    async fn version(&self, node: &Node) -> Result<String, String> {
+    async fn version(&self, node: &Node) -> Result<String, ConnectError> {
         let mut link = self.access.open(node).await?;
         let listed = queues_of(&mut link, &self.queues.space).await;
-        listed.map_err(|e| e.to_string())?;
+        listed.map_err(|e| of_probe(&e))?;
         Ok(INTERFACE.to_owned())
-    }
-
-    fn stays(error: &str) -> bool {
-        let told = [
-            "TLS: ",
-            "AccessDenied",
-            "InvalidClientTokenId",
-            "Signature",
-            "security token",
-        ];
-        told.iter().any(|sign| error.contains(sign))
     }
 
     async fn remove(&self, node: &Node) -> Result<(), String> {
@@ -62,27 +51,14 @@ impl Attachment for RunningServers {
         for url in all {
             let removed = link.ask("DeleteQueue", &json!({ "QueueUrl": url })).await;
             match removed {
-                Err(SqsError::Refused { name, .. }) if name == NO_QUEUE => {}
+                Err(error) if lacks_queue(&error) => {}
                 removed => drop(removed.map_err(|e| e.to_string())?),
             }
         }
         Ok(())
     }
 
-    fn made(&self) -> String {
+    fn leftovers(&self) -> String {
         format!("the queues whose names begin with {}_", self.queues.space)
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn wrong_credentials_are_a_permanent_error() {
-        for stays in ["InvalidClientTokenId: ", "SignatureDoesNotMatch: "] {
-            assert!(RunningServers::stays(stays), "{stays}");
-        }
-        assert!(!RunningServers::stays("no connection: refused"));
     }
 }

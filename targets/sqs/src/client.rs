@@ -8,7 +8,7 @@ use serde_json::Value;
 use crate::{
     Acknowledge,
     connection::{Access, Link},
-    errors::{NO_QUEUE, SqsError},
+    errors::{SqsError, lacks_queue},
     queues::Queues,
 };
 
@@ -60,15 +60,15 @@ impl SqsClient {
             _ => {
                 queues.restarted();
                 let opened = self.clients.access.open(&self.node).await;
-                opened.map_err(SqsError::Unconnected)?
+                opened.map_err(|e| SqsError::NotConnected(e.text))?
             }
         };
         let answer = link.ask(action, asked).await;
-        if let Err(SqsError::Unconnected(_) | SqsError::Unanswered(_)) = answer {
+        if let Err(SqsError::NotConnected(_) | SqsError::NoAnswer(_)) = answer {
             return answer;
         }
         attempt.answered();
-        queues.lacked(matches!(&answer, Err(SqsError::Refused { name, .. }) if name == NO_QUEUE));
+        queues.lacked(answer.as_ref().is_err_and(lacks_queue));
         self.link = Some(link);
         answer
     }

@@ -1,10 +1,10 @@
 //! Sends requests to SQS: JSON over HTTP (AWS documentation, "Making API requests using AWS JSON protocol"). Each client has a
 //! connection of its own, on which it sends one request after another. No request is sent twice.
 //!
-//! The crate `reqwest` is not used, because it would have to be built with TLS. In such a build, every new `reqwest` client loads
+//! The client of `kit::http` is not used, because `reqwest` would have to be built with TLS. In such a build, every new `reqwest` client loads
 //! the operating system's certificates, which would slow down the other targets that use `reqwest`.
 
-use std::{collections::BTreeMap, path::Path, pin::Pin, sync::Arc, time::Duration};
+use std::{path::Path, pin::Pin, sync::Arc, time::Duration};
 
 use chrono::Utc;
 use http_body_util::BodyExt as _;
@@ -13,8 +13,11 @@ use hyper::{
     client::conn::http1::{SendRequest, handshake},
 };
 use hyper_util::rt::TokioIo;
-use kit::{Login, Node, Server, Tls};
-use openssl::ssl::{SslConnector, SslConnectorBuilder, SslMethod, SslVerifyMode};
+use kit::{ConnectError, Login, Node, Server, Tls};
+use openssl::{
+    ssl::{SslConnector, SslConnectorBuilder, SslMethod, SslVerifyMode},
+    x509::X509VerifyResult,
+};
 use serde_json::Value;
 use tokio::{
     io::{AsyncRead, AsyncWrite},
@@ -23,7 +26,10 @@ use tokio::{
 };
 use tokio_openssl::SslStream;
 
-use crate::{errors::SqsError, signature::Signer};
+use crate::{
+    errors::{Refusal, SqsError},
+    signature::Signer,
+};
 
 /// The time limit for opening a connection. A node that is cut off does not answer at all, not even with a refusal.
 const CONNECT: Duration = Duration::from_secs(2);
@@ -32,7 +38,7 @@ const JSON: &str = "application/x-amz-json-1.0";
 /// The addresses of the servers, and how to talk to them.
 #[derive(Clone)]
 pub(crate) struct Access {
-    servers: Arc<BTreeMap<String, Server>>,
+    servers: Arc<[Server]>,
     signer: Option<Signer>,
     encryption: Option<Encryption>,
 }
@@ -67,17 +73,16 @@ impl Access {
         login: &Login,
         signer: Option<Signer>,
     ) -> Result<Self, String> {
-        let servers = at.into_iter().map(|s| (s.node.name.clone(), s));
         Ok(Self {
-            servers: Arc::new(servers.collect()),
+            servers: at.into(),
             signer,
             encryption: encryption(&login.tls)?,
         })
     }
 
     /// Opens a connection to a node.
-    pub(crate) async fn open(&self, node: &Node) -> Result<Link, String> {
-        let server = self.servers.get(&node.name).ok_or("no such node")?;
+    pub(crate) async fn open(&self, node: &Node) -> Result<Link, ConnectError> {
+        let server = Server::of(&self.servers, node)?;
         let opened = tokio::time::timeout(CONNECT, self.connect(server)).await;
         let (sender, driving) =
             opened.map_err(|_| format!("not accepted within {CONNECT:?}"))??;
@@ -92,7 +97,7 @@ impl Access {
     async fn connect(
         &self,
         server: &Server,
-    ) -> Result<(SendRequest<String>, JoinHandle<()>), String> {
+    ) -> Result<(SendRequest<String>, JoinHandle<()>), ConnectError> {
         let host = &server.node.address;
         let stream = TcpStream::connect((host.as_str(), server.port)).await;
         let stream = stream.map_err(|e| e.to_string())?;
@@ -111,11 +116,11 @@ impl Access {
         let secured = Pin::new(&mut stream).connect().await;
         secured.map_err(|e| {
             let why = kit::causes(&e);
-            let help = match why.contains("certificate verify failed") {
+            let help = match *verified && stream.ssl().verify_result() != X509VerifyResult::OK {
                 true => "; use --set target.ca=FILE to trust its certificate authority",
                 false => "",
             };
-            format!("TLS: {why}{help}")
+            ConnectError::permanent(format!("TLS: {why}{help}"))
         })?;
         drive(stream).await
     }
@@ -123,18 +128,14 @@ impl Access {
     /// Returns the `Host` header, which omits the port if it is the default port. The request signature covers this header.
     fn host(&self, server: &Server) -> String {
         let usual = if self.encryption.is_some() { 443 } else { 80 };
-        let host = &server.node.address;
-        match (host.contains(':'), server.port == usual) {
-            (false, true) => host.clone(),
-            (false, false) => format!("{host}:{}", server.port),
-            (true, true) => format!("[{host}]"),
-            (true, false) => format!("[{host}]:{}", server.port),
-        }
+        let address = server.address();
+        let short = address.strip_suffix(&format!(":{usual}"));
+        short.unwrap_or(&address).to_owned()
     }
 }
 
 /// Starts HTTP on a stream. Returns the sender for requests, and the task that reads from the stream and writes to it.
-async fn drive<T>(stream: T) -> Result<(SendRequest<String>, JoinHandle<()>), String>
+async fn drive<T>(stream: T) -> Result<(SendRequest<String>, JoinHandle<()>), ConnectError>
 where
     T: AsyncRead + AsyncWrite + Unpin + Send + 'static,
 {
@@ -154,8 +155,8 @@ impl Link {
 
     /// Sends a request for an SQS action, such as `SendMessage`, and returns the answer.
     pub(crate) async fn ask(&mut self, action: &str, asked: &Value) -> Result<Value, SqsError> {
-        let unsent = |e: &dyn std::error::Error| SqsError::Unconnected(kit::causes(e));
-        let unanswered = |e: &dyn std::error::Error| SqsError::Unanswered(kit::causes(e));
+        let unsent = |e: &dyn std::error::Error| SqsError::NotConnected(kit::causes(e));
+        let unanswered = |e: &dyn std::error::Error| SqsError::NoAnswer(kit::causes(e));
         let (target, body) = (format!("AmazonSQS.{action}"), asked.to_string());
         let headers = [
             ("host", self.host.as_str()),
@@ -193,10 +194,7 @@ fn read(status: StatusCode, body: &[u8]) -> Result<Value, SqsError> {
         b"" => Some(Value::Null),
         body => serde_json::from_slice(body).ok(),
     };
-    let strange = || SqsError::Strange {
-        status: status.as_u16(),
-        body: String::from_utf8_lossy(body).chars().take(200).collect(),
-    };
+    let strange = || SqsError::malformed(status.as_u16(), String::from_utf8_lossy(body));
     let answer = answer.ok_or_else(strange)?;
     if status.is_success() {
         return Ok(answer);
@@ -205,10 +203,10 @@ fn read(status: StatusCode, body: &[u8]) -> Result<Value, SqsError> {
     let name = answer["__type"].as_str().ok_or_else(strange)?;
     let name = name.rsplit('#').next().unwrap_or(name);
     let message = answer["message"].as_str().or(answer["Message"].as_str());
-    Err(SqsError::Refused {
+    Err(SqsError::Refused(Refusal {
         name: name.to_owned(),
         message: message.unwrap_or_default().to_owned(),
-    })
+    }))
 }
 
 /// Returns the settings for encrypted connections, or `None` if TLS is off.
@@ -245,14 +243,14 @@ mod tests {
         let said = br#"{"__type":"com.amazonaws.sqs#QueueDoesNotExist","message":"no such queue"}"#;
         let error = read(StatusCode::BAD_REQUEST, said).unwrap_err();
         assert_eq!(error.to_string(), "QueueDoesNotExist: no such queue");
-        assert!(matches!(error, SqsError::Refused { .. }));
+        assert!(matches!(error, SqsError::Refused(_)));
         for (status, body) in [
             (StatusCode::BAD_GATEWAY, &b"<html>"[..]),
             (StatusCode::INTERNAL_SERVER_ERROR, b""),
             (StatusCode::OK, b"{"),
         ] {
             let error = read(status, body).unwrap_err();
-            assert!(matches!(error, SqsError::Strange { .. }), "{error}");
+            assert!(matches!(error, SqsError::Malformed { .. }), "{error}");
         }
         assert_eq!(read(StatusCode::OK, b"").unwrap(), Value::Null);
     }

@@ -38,6 +38,8 @@ impl kit::Product for Product {
 
     const DEFAULTS: &'static [(&'static str, &'static str)] = &[("workload", "queue")];
 
+    const ERROR_CLASSES: &'static [kit::ErrorClass] = crate::errors::CLASSES;
+
     const OPTIONS: &'static [(&'static str, &'static str)] = &[
         (
             "fifo",

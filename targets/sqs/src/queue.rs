@@ -13,7 +13,7 @@ use workloads::{Queues as Workload, queue::QueueSettings};
 
 use crate::{
     Acknowledge, SqsClient,
-    errors::{SqsError, before_change, of_change},
+    errors::{IN_FLIGHT, QUEUE_MISSING, SqsError, before_change, of_change},
 };
 
 /// The time for which a consumer waits for a message that other consumers have received but not deleted.
@@ -79,7 +79,7 @@ impl Queue for SqsClient {
         let url = self.url(queue).await?;
         let Ok(taken) = tokio::time::timeout(RECEIVED, self.take(&url)).await else {
             let why = format!("no answer within {RECEIVED:?}");
-            return Err(before_change(&SqsError::Unanswered(why)));
+            return Err(before_change(&SqsError::NoAnswer(why)));
         };
         let Some(Delivery { body, receipt }) = taken? else {
             return Ok(None);
@@ -88,7 +88,7 @@ impl Queue for SqsClient {
         let deletion = tokio::time::timeout(DELETED, self.ask("DeleteMessage", &asked)).await;
         let deleted = deletion.unwrap_or_else(|_| {
             let why = format!("no answer within {DELETED:?}");
-            Err(SqsError::Unanswered(why))
+            Err(SqsError::NoAnswer(why))
         });
         // Garbage is deleted like any other message, so that it does not block the messages behind it.
         let message = message(&url, &body)?;
@@ -108,10 +108,9 @@ impl SqsClient {
     async fn create(&mut self, queue: Key) -> Result<(), SqsError> {
         let creation = self.clients.queues.creation(&queue);
         let made = self.ask("CreateQueue", &creation).await?;
-        let url = made["QueueUrl"].as_str().ok_or_else(|| SqsError::Strange {
-            status: 200,
-            body: made.to_string(),
-        })?;
+        let url = made["QueueUrl"]
+            .as_str()
+            .ok_or_else(|| SqsError::malformed(200, &made))?;
         self.clients.queues.urls().insert(queue, url.to_owned());
         Ok(())
     }
@@ -128,7 +127,10 @@ impl SqsClient {
         }
         let url = self.clients.queues.urls().get(queue).cloned();
         url.ok_or_else(|| {
-            CallError::unsent("no-queue", format!("the queue {queue} was never created"))
+            CallError::unsent(
+                QUEUE_MISSING.name,
+                format!("the queue {queue} was never created"),
+            )
         })
     }
 
@@ -147,7 +149,7 @@ impl SqsClient {
             tokio::time::sleep(PAUSE).await;
         }
         let why = "there may be messages that other clients have received but not deleted";
-        Err(CallError::unsent("in-flight", why))
+        Err(CallError::unsent(IN_FLIGHT.name, why))
     }
 
     async fn receive(&mut self, url: &str) -> Result<Option<Delivery>, CallError> {
@@ -160,12 +162,9 @@ impl SqsClient {
         let Some(first) = answer["Messages"].get(0) else {
             return Ok(None);
         };
-        delivery(first).map(Some).ok_or_else(|| {
-            before_change(&SqsError::Strange {
-                status: 200,
-                body: first.to_string().chars().take(200).collect(),
-            })
-        })
+        delivery(first)
+            .map(Some)
+            .ok_or_else(|| before_change(&SqsError::malformed(200, first)))
     }
 
     /// Returns whether a queue is empty. A message that another consumer has received but not deleted is still in the queue. If

@@ -28,12 +28,10 @@ const TOLD: Duration = Duration::from_secs(3);
 /// Creates the directory of a node. The script reads the configuration from its standard input.
 const PREPARE: &str = r#"mkdir -p "$1/data" && cat >"$1/elasticmq.conf""#;
 
-/// Runs the server. The JVM options favour a quick start over peak performance, because tests are too short for full JIT
-/// optimization to pay off.
+/// Runs the server.
 const RUN: &str = r#"
 cd "$2" || exit 1
-exec java -Xmx256m -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:+ExitOnOutOfMemoryError -Djava.net.preferIPv4Stack=true \
-  -Dconfig.file="$2/elasticmq.conf" -cp "$jars" org.elasticmq.server.Main
+exec_java -Xmx256m -Djava.net.preferIPv4Stack=true -Dconfig.file="$2/elasticmq.conf" -cp "$jars" org.elasticmq.server.Main
 "#;
 
 /// An ElasticMQ server.
@@ -53,12 +51,9 @@ impl Elasticmq {
                 "ElasticMQ is a single server and has no cluster mode: use --lab 1".to_owned(),
             );
         }
-        let at = nodes.iter().map(|node| Server {
-            node: node.clone(),
-            port: PORT,
-        });
+        let at = Server::on_each(&nodes, PORT);
         Ok(Self {
-            access: Access::new(at.collect(), &Login::default(), None)?,
+            access: Access::new(at, &Login::default(), None)?,
             queues: Arc::new(Queues::new(SPACE, options, false)),
             java: JARS.or_in(&options.binaries),
             options: options.clone(),

@@ -243,7 +243,7 @@ async fn look(scene: &Scene, worker: &mut Worker) -> Result<Value, Reason> {
             Outcome::Ok(seen) => return Ok(seen),
             Outcome::Fail(why) | Outcome::Info(why) if tries == TRIES => return Err(why),
             Outcome::Fail(why)
-                if [crate::garbage::STRANGE, kit::CORRUPT_VALUE].contains(&why.class()) =>
+                if [crate::errors::STRANGE.name, kit::CORRUPT_VALUE].contains(&why.class()) =>
             {
                 return Err(why);
             }

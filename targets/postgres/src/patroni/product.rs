@@ -44,6 +44,8 @@ impl kit::Product for Product {
     const NAME: &'static str = "patroni";
     const ABOUT: &'static str = "PostgreSQL under Patroni, which replaces a failed primary automatically, over SSH; three nodes or more";
 
+    const ERROR_CLASSES: &'static [kit::ErrorClass] = crate::errors::CLASSES;
+
     const OPTIONS: &'static [(&'static str, &'static str)] = &[
         (
             "isolation",

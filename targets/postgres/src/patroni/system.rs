@@ -72,11 +72,8 @@ impl Patroni {
             password: Some(password.clone()),
             tls: Tls::Off,
         };
-        let at = nodes.iter().map(|node| Server {
-            node: node.clone(),
-            port: PORT,
-        });
-        let access = Arc::new(Access::new(at.collect(), &login, "postgres")?);
+        let at = Server::on_each(&nodes, PORT);
+        let access = Arc::new(Access::new(at, &login, "postgres")?);
         Ok(Self {
             copies: Copies {
                 access: Arc::clone(&access),

@@ -1,0 +1,70 @@
+//! The classes of errors that schism gives to the calls of adapters. An adapter program can add classes of its own: the first
+//! words of its error.
+
+use kit::ErrorClass;
+
+pub(crate) const CONNECTION_LOST: ErrorClass = ErrorClass::new(
+    "connection-lost",
+    "the connection ended before the answer was complete; the adapter's rule for `reset` decides whether the call may have taken effect",
+);
+pub(crate) const CLIENT_TIMEOUT: ErrorClass = ErrorClass::new(
+    "client-timeout",
+    "no answer came within the adapter's own `timeout`; its rule for `timeout` decides whether the call may have taken effect",
+);
+pub(crate) const REFUSED: ErrorClass = ErrorClass::new(
+    "refused",
+    "the database refused the call because of the stored data, as the request's `mismatch` defines it, so the call did not take effect",
+);
+pub(crate) const CAS_MISMATCH: ErrorClass = ErrorClass::new(
+    "cas-mismatch",
+    "a compare-and-set found a different value, so it changed nothing",
+);
+pub(crate) const STRANGE: ErrorClass = ErrorClass::new(
+    "strange-answer",
+    "the answer says that the call succeeded, but its value cannot be read, so a change may have taken effect",
+);
+pub(crate) const UNSUPPORTED: ErrorClass = ErrorClass::new(
+    "unsupported",
+    "the adapter does not offer this call, so nothing was sent",
+);
+pub(crate) const ENDED: ErrorClass = ErrorClass::new(
+    "adapter-ended",
+    "the adapter's program gave no valid reply, so a change may have taken effect",
+);
+pub(crate) const FAIL: ErrorClass = ErrorClass::new(
+    "adapter-fail",
+    "the adapter's program replied `fail` without words that can serve as a class, so the call did not take effect",
+);
+pub(crate) const INFO: ErrorClass = ErrorClass::new(
+    "adapter-info",
+    "the adapter's program replied `info` without words that can serve as a class, so a change may have taken effect",
+);
+
+/// The classes of errors that schism gives to the calls of adapters, apart from [`kit::COMMON_CLASSES`]. `http-NNN` stands for
+/// one class for each HTTP status, such as `http-503`.
+pub const ERROR_CLASSES: &[ErrorClass] = &[
+    CONNECTION_LOST,
+    CLIENT_TIMEOUT,
+    REFUSED,
+    CAS_MISMATCH,
+    STRANGE,
+    UNSUPPORTED,
+    ENDED,
+    FAIL,
+    INFO,
+    ErrorClass::new(
+        "http-NNN",
+        "the server answered with the HTTP status NNN; the adapter's `outcomes` decide whether the call may have taken effect",
+    ),
+];
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn each_class_has_one_meaning() {
+        let table = kit::ErrorTable::<()>::new(&[], ERROR_CLASSES);
+        assert_eq!(table.mistakes(), [""; 0]);
+    }
+}
