@@ -1,11 +1,13 @@
 //! Reads and writes files at paths that the user has given. An input file may be plain text, compressed, or encoded in UTF-16.
-//! If an output file already exists, it is replaced atomically where possible.
+//! If an output file already exists, it is replaced atomically where possible. Also reads the state of a process from `/proc`.
 
 mod input;
 mod output;
+mod proc_stat;
 mod text;
 mod zstd;
 
 pub use input::{Source, is_there, open};
 pub use output::write;
+pub use proc_stat::ProcStat;
 pub use text::{from_yaml, home, read, read_yaml};

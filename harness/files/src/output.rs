@@ -149,9 +149,8 @@ mod tests {
         assert!(fs::metadata(&path).unwrap().file_type().is_fifo());
     }
 
-    /// Creates a device like `/dev/null` or `/dev/full`. Returns `None` if this process is not root, and so may not create
-    /// devices.
-    fn device(path: &Path, minor: u32) -> Option<()> {
+    /// Creates a device like `/dev/null` or `/dev/full`. Only root may do this.
+    fn device(path: &Path, minor: u32) {
         use rustix::fs::{CWD, FileType, Mode, makedev, mknodat};
         let mode = Mode::RUSR | Mode::WUSR;
         let made = mknodat(
@@ -161,19 +160,16 @@ mod tests {
             mode,
             makedev(1, minor),
         );
-        if made.is_err() {
-            writeln!(io::stderr(), "not root: no device was written to").unwrap();
-        }
-        made.ok()
+        made.expect("this test needs root, because it creates devices");
     }
 
     #[test]
+    #[ignore = "needs root"]
     fn a_device_stays_a_device_and_a_full_one_is_an_error() {
         let dir = tempfile::tempdir().unwrap();
         let (null, full) = (dir.path().join("null"), dir.path().join("full"));
-        let Some(((), ())) = device(&null, 3).zip(device(&full, 7)) else {
-            return;
-        };
+        device(&null, 3);
+        device(&full, 7);
         put(&null, "nowhere").unwrap();
         let said = put(&full, "text").unwrap_err();
         assert_eq!(said.kind(), io::ErrorKind::StorageFull);

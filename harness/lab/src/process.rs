@@ -75,23 +75,12 @@ pub(crate) fn pid(number: u32) -> io::Result<Pid> {
 
 /// Returns the state and the start time of a process; `None` if no process has this PID.
 fn stat(pid: u32) -> io::Result<Option<(char, u64)>> {
-    match fs::read_to_string(format!("/proc/{pid}/stat")) {
-        Ok(text) => parse_stat(&text)
-            .map(Some)
-            .ok_or_else(|| Errno::INVAL.into()),
+    match files::ProcStat::read(pid) {
+        Ok(stat) => Ok(Some((stat.state, stat.started))),
         Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
         Err(error) if error.raw_os_error() == Some(Errno::SRCH.raw_os_error()) => Ok(None),
         Err(error) => Err(error),
     }
-}
-
-/// Parses fields 3 (the state) and 22 (the start time) of proc_pid_stat(5). Field 2 is the name in parentheses, and may contain
-/// any character. So the fields are counted from the last `)`.
-fn parse_stat(text: &str) -> Option<(char, u64)> {
-    let (_, behind) = text.rsplit_once(')')?;
-    let mut fields = behind.split_ascii_whitespace();
-    let state = fields.next()?.chars().next()?;
-    Some((state, fields.nth(18)?.parse().ok()?))
 }
 
 #[cfg(test)]
@@ -99,13 +88,6 @@ mod tests {
     use std::process::{Command, Stdio};
 
     use super::*;
-
-    #[test]
-    fn stat_is_parsed_even_if_the_name_contains_parentheses() {
-        let text = "12 (a) Z 9 (b)) S 1 12 12 0 -1 4194560 1 0 0 0 0 0 0 0 20 0 1 0 4711 9 9";
-        assert_eq!(parse_stat(text), Some(('S', 4711)));
-        assert_eq!(parse_stat("12 (a"), None);
-    }
 
     #[test]
     fn this_process_is_alive_and_an_earlier_process_with_the_same_pid_is_not() {

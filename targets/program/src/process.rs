@@ -125,13 +125,8 @@ impl Process {
 
     /// Returns the state of the first process of the group.
     pub(crate) fn state(&self) -> State {
-        let stat = fs::read_to_string(format!("/proc/{}/stat", self.group.as_raw_pid()));
-        let stat = stat.unwrap_or_default();
-        // The name of the process is in parentheses. It may contain any characters, so look for the last parenthesis.
-        match stat
-            .rsplit_once(") ")
-            .and_then(|(_, rest)| rest.chars().next())
-        {
+        let stat = files::ProcStat::read(self.group.as_raw_pid());
+        match stat.ok().map(|stat| stat.state) {
             None | Some('Z' | 'X') => State::Gone,
             Some('T' | 't') => State::Paused,
             Some(_) => State::Running,

@@ -197,12 +197,7 @@ fn threads(pid: i32) -> io::Result<Vec<i32>> {
 }
 
 fn dead(pid: i32, tid: i32) -> bool {
-    fs::read_to_string(format!("/proc/{pid}/task/{tid}/stat")).map_or(true, |stat| {
-        let state = stat
-            .rsplit_once(") ")
-            .and_then(|(_, rest)| rest.chars().next());
-        matches!(state, Some('Z' | 'X') | None)
-    })
+    files::ProcStat::read(format!("{pid}/task/{tid}")).map_or(true, |stat| stat.has_ended())
 }
 
 fn seize(tid: i32) -> io::Result<()> {

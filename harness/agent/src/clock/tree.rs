@@ -8,6 +8,7 @@ use std::{
     path::PathBuf,
 };
 
+use files::ProcStat;
 use serde::{Deserialize, Serialize};
 
 /// The identity of a process: its ID and its start time. Process IDs are reused, but this pair is unique until the machine restarts.
@@ -28,20 +29,13 @@ pub(super) struct Aim {
     pub(super) processes: Vec<Identity>,
 }
 
-struct Stat {
-    parent: i32,
-    session: i32,
-    dead: bool,
-    start: u64,
-}
-
 impl Identity {
     /// Returns the process that has this ID now.
     pub(super) fn of(pid: i32) -> Option<Self> {
-        let stat = Stat::read(pid)?;
-        (!stat.dead).then_some(Self {
+        let stat = ProcStat::read(pid).ok()?;
+        (!stat.has_ended()).then_some(Self {
             pid,
-            start: stat.start,
+            start: stat.started,
         })
     }
 
@@ -58,46 +52,26 @@ pub(super) fn name(pid: i32) -> String {
     name.trim_end().chars().map(plain).collect()
 }
 
-impl Stat {
-    fn read(pid: i32) -> Option<Self> {
-        Self::parse(&fs::read(format!("/proc/{pid}/stat")).ok()?)
-    }
-
-    /// Parses `/proc/PID/stat`. The file has the name of the process in parentheses. The name may contain anything, even
-    /// parentheses and newlines.
-    fn parse(stat: &[u8]) -> Option<Self> {
-        let behind = stat.iter().rposition(|byte| *byte == b')')? + 1;
-        let rest = std::str::from_utf8(&stat[behind..]).ok()?;
-        let fields: Vec<&str> = rest.split_ascii_whitespace().collect();
-        Some(Self {
-            dead: matches!(*fields.first()?, "Z" | "X"),
-            parent: fields.get(1)?.parse().ok()?,
-            session: fields.get(3)?.parse().ok()?,
-            start: fields.get(19)?.parse().ok()?,
-        })
-    }
-}
-
 /// Returns all processes that `/proc` shows.
 pub(super) fn all() -> io::Result<BTreeSet<Identity>> {
     Ok(table()?
         .into_iter()
         .map(|(pid, stat)| Identity {
             pid,
-            start: stat.start,
+            start: stat.started,
         })
         .collect())
 }
 
-fn table() -> io::Result<BTreeMap<i32, Stat>> {
+fn table() -> io::Result<BTreeMap<i32, ProcStat>> {
     let mut table = BTreeMap::new();
     for entry in fs::read_dir("/proc")? {
         let name = entry?.file_name();
         let Some(pid) = name.to_str().and_then(|name| name.parse().ok()) else {
             continue;
         };
-        match Stat::read(pid) {
-            Some(stat) if !stat.dead => drop(table.insert(pid, stat)),
+        match ProcStat::read(pid).ok() {
+            Some(stat) if !stat.has_ended() => drop(table.insert(pid, stat)),
             _ => {}
         }
     }
@@ -124,7 +98,7 @@ impl Aim {
             let Some(stat) = table.get(&pid) else {
                 continue;
             };
-            let start = stat.start;
+            let start = stat.started;
             if pid != own && members.insert(Identity { pid, start }) {
                 queue.extend(children.get(&pid).into_iter().flatten());
             }
@@ -132,7 +106,7 @@ impl Aim {
         Ok(members)
     }
 
-    fn roots(&self, table: &BTreeMap<i32, Stat>) -> Vec<i32> {
+    fn roots(&self, table: &BTreeMap<i32, ProcStat>) -> Vec<i32> {
         let named = self.processes.iter().copied();
         let from_files = self.pid_files.iter().filter_map(|file| {
             let text = fs::read_to_string(file).ok()?;
@@ -140,13 +114,13 @@ impl Aim {
             let pid = words.next()?.parse().ok()?;
             let start = match words.next() {
                 Some(start) => start.parse().ok()?,
-                None => table.get(&pid)?.start,
+                None => table.get(&pid)?.started,
             };
             Some(Identity { pid, start })
         });
         named
             .chain(from_files)
-            .filter(|who| table.get(&who.pid).is_some_and(|s| s.start == who.start))
+            .filter(|who| table.get(&who.pid).is_some_and(|s| s.started == who.start))
             .map(|who| who.pid)
             .collect()
     }
@@ -167,15 +141,6 @@ mod tests {
     }
 
     #[test]
-    fn stat_is_parsed_even_if_the_process_name_has_parentheses() {
-        let stat = b"7 (a) Z 1 (b)\n) S 3 4 5 0 -1 4194560 1 2 3 4 5 6 7 8 20 0 1 0 99 1 2";
-        let stat = Stat::parse(stat).unwrap();
-        assert_eq!((stat.parent, stat.session, stat.start), (3, 5, 99));
-        assert!(!stat.dead);
-        assert!(Stat::parse(b"7 (cut").is_none());
-    }
-
-    #[test]
     fn a_tree_contains_only_its_root_and_the_descendants() {
         let shell = "sleep 60 & (sleep 60 & wait) & wait";
         let root = Ended(Command::new("sh").args(["-c", shell]).spawn().unwrap());
@@ -191,7 +156,9 @@ mod tests {
         }
         for member in aim.members().unwrap() {
             assert!(["sh", "sleep"].contains(&&*name(member.pid)));
-            let _ = Command::new("kill").arg(member.pid.to_string()).status();
+            let _ = Command::new("sh")
+                .args(["-c", &format!("kill {}", member.pid)])
+                .status();
         }
     }
 

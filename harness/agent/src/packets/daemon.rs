@@ -48,11 +48,7 @@ pub(super) fn settle(pid_file: &Path) -> io::Result<()> {
     if let Some(directory) = pid_file.parent() {
         fs::create_dir_all(directory)?;
     }
-    let stat = fs::read_to_string("/proc/self/stat")?;
-    let start = stat
-        .rsplit_once(") ")
-        .and_then(|(_, rest)| rest.split(' ').nth(19))
-        .ok_or(io::ErrorKind::InvalidData)?;
+    let start = files::ProcStat::read("self")?.started;
     let new = pid_file.with_extension("new");
     fs::write(&new, format!("{} {start}\n", std::process::id()))?;
     fs::rename(new, pid_file)

@@ -7,6 +7,7 @@ use std::{
     time::{Duration, Instant},
 };
 
+use files::ProcStat;
 use rustix::{
     event::{PollFd, PollFlags, Timespec, poll},
     io::Errno,
@@ -34,20 +35,15 @@ pub(super) struct Stat {
 impl Stat {
     /// Reads the data of a process; `None` if it does not exist.
     pub(super) fn of(pid: i32) -> Option<Self> {
-        let text = fs::read(format!("/proc/{pid}/stat")).ok()?;
-        let text = String::from_utf8_lossy(&text);
-        // The second field is the name in parentheses, and may contain any characters.
-        let (_, rest) = text.rsplit_once(") ")?;
-        let fields: Vec<&str> = rest.split(' ').collect();
-        let number = |field: usize| fields.get(field - 3)?.parse().ok();
+        let stat = ProcStat::read(pid).ok()?;
         Some(Self {
             identity: Identity {
                 pid,
-                started: number(22)?,
+                started: stat.started,
             },
-            parent: fields.get(1)?.parse().ok()?,
-            state: *fields.first()?.as_bytes().first()?,
-            ticks: number(14)? + number(15)?,
+            parent: stat.parent,
+            state: stat.state as u8,
+            ticks: stat.ticks,
         })
     }
 }

@@ -1,7 +1,5 @@
 //! The contents of a run's `state.json`: the process that executes the run, and the run's current phase.
 
-use std::fs;
-
 use chrono::{DateTime, Utc};
 use history::Nanos;
 use serde::{Deserialize, Serialize};
@@ -90,15 +88,6 @@ impl State {
 
 /// Returns the start time of a process; `None` if it does not exist or has already ended.
 fn start_of(pid: u32) -> Option<u64> {
-    let stat = fs::read(format!("/proc/{pid}/stat")).ok()?;
-    // The process name in parentheses can contain spaces and parentheses, so count the fields from the last parenthesis.
-    let close = stat.iter().rposition(|b| *b == b')')?;
-    let rest = std::str::from_utf8(&stat[close + 1..]).ok()?;
-    let mut fields = rest.split_ascii_whitespace();
-    let state = fields.next()?;
-    if matches!(state, "Z" | "X" | "x") {
-        return None;
-    }
-    // `state` was field 3, so `nth(0)` is now field 4.
-    fields.nth(22 - 4)?.parse().ok()
+    let stat = files::ProcStat::read(pid).ok()?;
+    (!stat.has_ended()).then_some(stat.started)
 }

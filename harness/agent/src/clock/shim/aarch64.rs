@@ -80,7 +80,7 @@ mod here {
 
 #[cfg(test)]
 mod tests {
-    use std::{fs, io, process::Command};
+    use std::{fs, process::Command};
 
     use super::*;
     use crate::clock::{
@@ -127,8 +127,8 @@ _start: sub     sp, sp, #48
         svc     #0
 ";
 
-    /// Returns the times that the program prints, in nanoseconds; `None` if the tools are missing.
-    fn run(skew: Skew) -> Option<[i64; 3]> {
+    /// Returns the times that the program prints, in nanoseconds.
+    fn run(skew: Skew) -> [i64; 3] {
         let dir = tempfile::tempdir().unwrap();
         let path = |name: &str| dir.path().join(name);
         let state = State {
@@ -142,30 +142,25 @@ _start: sub     sp, sp, #48
         fs::write(path("a.s"), format!("{shim}{PROGRAM}")).unwrap();
         let tool = |name: &str, args: &[&str]| {
             let out = Command::new(name).args(args).current_dir(&dir).output();
-            match out {
-                Err(e) if e.kind() == io::ErrorKind::NotFound => None,
-                out => {
-                    let out = out.unwrap();
-                    let said = String::from_utf8_lossy(&out.stderr).into_owned();
-                    assert!(out.status.success(), "{name}: {said}");
-                    Some(out.stdout)
-                }
-            }
+            let out = out.unwrap_or_else(|error| panic!("this test needs {name}: {error}"));
+            let said = String::from_utf8_lossy(&out.stderr).into_owned();
+            assert!(out.status.success(), "{name}: {said}");
+            out.stdout
         };
-        tool("aarch64-linux-gnu-as", &["-o", "a.o", "a.s"])?;
-        tool("aarch64-linux-gnu-ld", &["-o", "a", "a.o"])?;
-        let out = tool("qemu-aarch64", &["./a"])?;
+        tool("aarch64-linux-gnu-as", &["-o", "a.o", "a.s"]);
+        tool("aarch64-linux-gnu-ld", &["-o", "a", "a.o"]);
+        let out = tool("qemu-aarch64", &["./a"]);
         let numbers: Vec<i64> = out
             .chunks_exact(8)
             .map(|eight| i64::from_le_bytes(eight.try_into().unwrap()))
             .collect();
         let nanoseconds =
             |at: usize, unit: i64| numbers[at] * 1_000_000_000 + numbers[at + 1] * unit;
-        Some([nanoseconds(0, 1), nanoseconds(2, 1), nanoseconds(4, 1_000)])
+        [nanoseconds(0, 1), nanoseconds(2, 1), nanoseconds(4, 1_000)]
     }
 
     #[test]
-    #[expect(clippy::print_stdout, reason = "a test that does nothing says so")]
+    #[ignore = "needs qemu-aarch64, aarch64-linux-gnu-as and aarch64-linux-gnu-ld"]
     fn the_shim_applies_the_skew_under_an_emulator() {
         let ten_minutes = 600_000_000_000;
         for skew in [
@@ -174,10 +169,7 @@ _start: sub     sp, sp, #48
             Skew::new(7, -200_000.0, now() - ten_minutes),
         ] {
             let before = now();
-            let Some([time, monotonic, day]) = run(skew) else {
-                println!("skipped: needs aarch64-linux-gnu-as and -ld, and qemu-aarch64");
-                return;
-            };
+            let [time, monotonic, day] = run(skew);
             let after = now();
             for shown in [time, day] {
                 // `gettimeofday` rounds down to whole microseconds.
