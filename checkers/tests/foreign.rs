@@ -1,10 +1,6 @@
 //! Tests the checkers with histories that other projects recorded. The table `corpora.tsv` lists these histories. Each history
 //! must get the verdict that its source project states.
-#![expect(
-    clippy::print_stderr,
-    clippy::unwrap_used,
-    reason = "all of this file is a test, and the test prints a warning if the corpora are missing"
-)]
+#![expect(clippy::unwrap_used, reason = "all of this file is a test")]
 
 use std::{fs, path::PathBuf};
 
@@ -38,26 +34,20 @@ fn assumptions(model: &str, otherwise: Assumptions) -> Option<Assumptions> {
     Some(told)
 }
 
-/// Returns the directory of the recorded histories, and the text of their table. If the table is missing, prints a warning
-/// and returns `None`.
-fn corpora() -> Option<(PathBuf, String)> {
-    let root = std::env::var_os("SCHISM_CORPORA")
-        .map_or_else(|| PathBuf::from("../../shared/corpora"), PathBuf::from);
-    let table = fs::read_to_string(root.join("corpora.tsv")).ok();
-    if table.is_none() {
-        eprintln!(
-            "\n*** NOT TESTED: there are no corpora at {}; name them with SCHISM_CORPORA ***\n",
-            root.display()
-        );
-    }
-    Some((root, table?))
+/// Returns the directory of the recorded histories, and the text of their table.
+fn corpora() -> (PathBuf, String) {
+    let root = std::env::var_os("SCHISM_CORPORA");
+    let root =
+        PathBuf::from(root.expect("this test needs SCHISM_CORPORA, the folder with corpora.tsv"));
+    let table =
+        fs::read_to_string(root.join("corpora.tsv")).expect("SCHISM_CORPORA has corpora.tsv");
+    (root, table)
 }
 
 #[test]
-fn recorded_registers_get_the_verdicts_of_their_sources() {
-    let Some((root, table)) = corpora() else {
-        return;
-    };
+#[ignore = "needs SCHISM_CORPORA"]
+fn registers_of_the_corpora_get_the_verdicts_of_their_sources() {
+    let (root, table) = corpora();
     let mut wrong = Vec::new();
     let mut judged = 0;
     for row in table.lines().skip(1) {
@@ -107,10 +97,9 @@ impl models::Visitor for Recorded<'_> {
 }
 
 #[test]
-fn recorded_objects_get_the_verdicts_of_their_sources() {
-    let Some((root, table)) = corpora() else {
-        return;
-    };
+#[ignore = "needs SCHISM_CORPORA"]
+fn objects_of_the_corpora_get_the_verdicts_of_their_sources() {
+    let (root, table) = corpora();
     let mut judged = Vec::new();
     for row in table.lines().skip(1) {
         let [path, _, model, expected, ..] = row.split('\t').collect::<Vec<_>>()[..] else {
@@ -151,10 +140,9 @@ fn transactions(text: &[u8]) -> (Imported<Txn>, Start) {
 /// serializability, but at that level the table's verdict for `rw-register` is wrong: see [`RW_REGISTER`], and
 /// `docs/design/decisions/0007-what-was-there-first.md`.
 #[test]
-fn recorded_transactions_get_the_verdicts_of_their_sources() {
-    let Some((root, table)) = corpora() else {
-        return;
-    };
+#[ignore = "needs SCHISM_CORPORA"]
+fn transactions_of_the_corpora_get_the_verdicts_of_their_sources() {
+    let (root, table) = corpora();
     let mut judged = Vec::new();
     for row in table.lines().skip(1) {
         let [path, _, model, expected, ..] = row.split('\t').collect::<Vec<_>>()[..] else {
@@ -179,10 +167,9 @@ fn recorded_transactions_get_the_verdicts_of_their_sources() {
 }
 
 #[test]
-fn recorded_sessions_get_the_strongest_weak_level_of_their_sources() {
-    let Some((root, table)) = corpora() else {
-        return;
-    };
+#[ignore = "needs SCHISM_CORPORA"]
+fn sessions_of_the_corpora_get_the_strongest_weak_level_of_their_sources() {
+    let (root, table) = corpora();
     let mut judged = 0;
     for row in table.lines().skip(1) {
         let [path, _, model, expected, ..] = row.split('\t').collect::<Vec<_>>()[..] else {

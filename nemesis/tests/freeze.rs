@@ -1,8 +1,7 @@
 //! Tests the freezing of processes with the kernel's real control groups. The test starts busy processes. The fault moves them
 //! into a control group and freezes that group. The CPU time of the processes shows whether they are frozen.
 //!
-//! The test needs root and writable control groups. Without these, it prints a message and is skipped. If
-//! `SCHISM_REQUIRE_ROOT=1` is set, it fails instead of being skipped.
+//! The test needs root and writable control groups.
 #![expect(
     clippy::unwrap_used,
     reason = "a panic is the right way to fail a test"
@@ -10,7 +9,7 @@
 
 use std::{
     fs,
-    io::Write,
+    hash::{BuildHasher, RandomState},
     path::{Path, PathBuf},
     sync::Arc,
 };
@@ -78,27 +77,22 @@ impl System for Busy {
     }
 }
 
-fn possible(faults: &Faults, busy: &Busy) -> bool {
-    let Err(refused) = preflight(faults, &cluster(2), busy, Path::new("/nowhere")) else {
-        return true;
-    };
-    let why = refused[0].to_string();
-    assert!(
-        std::env::var_os("SCHISM_REQUIRE_ROOT").is_none_or(|v| v != "1"),
-        "{why}, and SCHISM_REQUIRE_ROOT=1"
-    );
-    // The test runner would hide the output of `eprintln!`, but a skipped test must not look like a passed one.
-    let _ = writeln!(std::io::stderr(), "SKIPPED: nothing was frozen: {why}");
-    false
+/// Returns a number for the name of a control group. A process ID would not do: PID namespaces share the control groups.
+fn unique() -> u64 {
+    RandomState::new().hash_one(())
 }
 
 #[test]
+#[ignore = "needs root and control groups"]
 fn a_frozen_process_tree_uses_no_cpu_and_returns_to_its_cgroup_when_thawed() {
     let dir = tempfile::tempdir().unwrap();
     let busy = Arc::new(Busy(dir.path().to_owned()));
     let faults: Faults = "freeze@n1".parse().unwrap();
-    if !possible(&faults, &busy) {
-        return;
+    if let Err(refused) = preflight(&faults, &cluster(2), &*busy, Path::new("/nowhere")) {
+        panic!(
+            "this test needs root and writable control groups: {}",
+            refused[0]
+        );
     }
     for node in nodes(2) {
         cluster(2)
@@ -129,7 +123,7 @@ fn a_frozen_process_tree_uses_no_cpu_and_returns_to_its_cgroup_when_thawed() {
         let injected = injector.carry_out(&Order::Inject {
             fault,
             spec: faults.0[0].fault.clone(),
-            seed: u64::from(std::process::id()),
+            seed: unique(),
         });
         assert!(
             matches!(
@@ -194,7 +188,7 @@ impl Scope {
         } else {
             all.to_owned()
         };
-        let own = base.join(format!("schism-test-{}", std::process::id()));
+        let own = base.join(format!("schism-test-{:x}", unique()));
         fs::create_dir(&own).unwrap();
         Self(own)
     }

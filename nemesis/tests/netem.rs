@@ -1,8 +1,7 @@
 //! Tests the `tc netem` commands of the fault `packets` on a device in a network namespace. Checks which packets the commands
 //! affect, and whether undoing the fault restores the device's old settings.
 //!
-//! The tests need root, `unshare`, `nsenter`, `ip`, `tc` and `ping`. If any of these is missing, the tests print a message and
-//! are skipped. With `SCHISM_REQUIRE_ROOT=1`, they fail instead.
+//! The tests need root, `unshare`, `nsenter`, `ip`, `tc` and `ping`.
 #![expect(
     clippy::unwrap_used,
     reason = "a panic is the right way to fail a test"
@@ -22,11 +21,9 @@ use crate::support;
 /// bucket is smaller than any packet, so the filter drops every packet that it gets. These losses show which packets netem would
 /// get. Everything else uses the kernel's real traffic control.
 #[test]
-#[ignore = "long"]
+#[ignore = "needs root, nft, iptables, tc and ping"]
 fn netem_affects_only_packets_to_the_chosen_peers_and_undo_restores_the_qdiscs() {
-    let Some(world) = World::new(4, four) else {
-        return;
-    };
+    let world = World::new(4, four);
     let bin = tempfile::tempdir().unwrap();
     let tc = bin.path().join("tc");
     let shim = r#"#!/bin/sh

@@ -2,8 +2,7 @@
 //! heal the links in any order. Each test creates its own real network namespaces. The tests never touch the host's namespace: even
 //! the bridge that connects the nodes is in a separate one.
 //!
-//! The tests need root, `unshare`, `nsenter`, `ip`, `nft` and `iptables`. If any of these is missing, the tests print a message and
-//! are skipped. With `SCHISM_REQUIRE_ROOT=1`, they fail instead.
+//! The tests need root, `unshare`, `nsenter`, `ip`, `nft` and `iptables`.
 #![expect(
     clippy::unwrap_used,
     reason = "a panic is the right way to fail a test"
@@ -27,13 +26,11 @@ use crate::support;
 const FILTERS: [Filter; 2] = [Filter::Nftables, Filter::Iptables];
 
 #[test]
-#[ignore = "long"]
+#[ignore = "needs root, nft and iptables"]
 fn cuts_take_effect_and_heal_in_any_order() {
     for filter in FILTERS {
         for address in [four as fn(usize) -> String, six] {
-            let Some(world) = World::new(3, address) else {
-                return;
-            };
+            let world = World::new(3, address);
             let net = world.net(filter, 22);
             let peer = |i| Peer::Node(world.node(i));
             let n1 = world.node(1);
@@ -64,6 +61,7 @@ fn cuts_take_effect_and_heal_in_any_order() {
 }
 
 #[test]
+#[ignore = "needs root, nft, iptables and python3"]
 fn a_rejecting_cut_refuses_connections_and_a_port_cut_blocks_only_that_port() {
     let tries = |world: &World, from: usize, port: u16| {
         let text = "import socket, sys
@@ -81,9 +79,7 @@ except OSError: print('silence')";
     };
     for filter in FILTERS {
         for address in [four as fn(usize) -> String, six] {
-            let Some(world) = World::new(2, address) else {
-                return;
-            };
+            let world = World::new(2, address);
             let net = world.net(filter, 22);
             let (n1, from) = (world.node(1), [Peer::Node(world.node(2))]);
             eventually("the bridge forwards", || world.reaches(&net, 1, 2));
@@ -110,11 +106,9 @@ except OSError: print('silence')";
 }
 
 #[test]
-#[ignore = "long"]
+#[ignore = "needs root, nft, iptables, nc, python3 and ping"]
 fn probes_work_with_whatever_a_node_has() {
-    let Some(world) = World::new(2, four) else {
-        return;
-    };
+    let world = World::new(2, four);
     let net = world.net(Filter::Nftables, 22);
     let (n1, n2) = (world.node(1), world.node(2));
     eventually("the bridge forwards", || world.reaches(&net, 1, 2));
@@ -137,9 +131,7 @@ fn probes_work_with_whatever_a_node_has() {
                     .find(|path| std::path::Path::new(path).exists())
             })
             .collect();
-        if found.len() < tools.len() {
-            continue;
-        }
+        assert_eq!(found.len(), tools.len(), "this test needs {tools:?}");
         let path = tempfile::tempdir().unwrap();
         for (tool, file) in tools.iter().zip(&found) {
             std::os::unix::fs::symlink(file, path.path().join(tool)).unwrap();
@@ -160,6 +152,7 @@ fn probes_work_with_whatever_a_node_has() {
 }
 
 #[test]
+#[ignore = "needs root, nft and iptables"]
 fn a_one_way_cut_lets_the_other_way_through() {
     // The kernel counts datagrams that arrive at a UDP port without a listener, so the test can detect arrivals without replies.
     let arrived = |world: &World, i: usize| -> u64 {
@@ -174,9 +167,7 @@ fn a_one_way_cut_lets_the_other_way_through() {
         Command::new(["bash", "-c", "echo x >/dev/udp/$0/9"].map(String::from)).with_word(&four(to))
     };
     for filter in FILTERS {
-        let Some(world) = World::new(2, four) else {
-            return;
-        };
+        let world = World::new(2, four);
         let net = world.net(filter, 22);
         let n1 = world.node(1);
         eventually("the bridge forwards", || world.reaches(&net, 1, 2));
@@ -215,11 +206,10 @@ impl WithWord for Command {
 }
 
 #[test]
+#[ignore = "needs root, nft and iptables"]
 fn cutting_off_clients_blocks_the_client_port_but_not_ssh() {
     for filter in FILTERS {
-        let Some(world) = World::new(1, four) else {
-            return;
-        };
+        let world = World::new(1, four);
         let (ssh, store) = (world.net(filter, 22), world.net(filter, 7000));
         let n1 = world.node(1);
         eventually("the bridge forwards", || world.clients_reach(&store, 1));
@@ -241,16 +231,14 @@ fn cutting_off_clients_blocks_the_client_port_but_not_ssh() {
 /// Tests that a cut also blocks the published ports of a container. The container has its own network. So a packet for a published
 /// port is not delivered to the node itself: the node forwards it to the container.
 #[test]
-#[ignore = "long"]
+#[ignore = "needs root, nft, iptables and ping"]
 fn published_ports_of_containers_are_cut_too() {
     const PUBLISH: &str = r#"
 ip link add inner type veth peer name eth0 netns "$1" && ip addr add 10.88.0.1/24 dev inner && ip link set inner up
 echo 1 >/proc/sys/net/ipv4/ip_forward
 nft 'table ip published { chain in { type nat hook prerouting priority dstnat; tcp dport 7000 dnat to 10.88.0.2:80; }; }'"#;
     for filter in FILTERS {
-        let Some(world) = World::new(2, four) else {
-            return;
-        };
+        let world = World::new(2, four);
         let container = Space::new(Some(&world.spaces[0]));
         let pid = container.0.id().to_string();
         world.run(1, &Command::script(PUBLISH, [pid]));
@@ -299,10 +287,9 @@ nft 'table ip published { chain in { type nat hook prerouting priority dstnat; t
 }
 
 #[test]
+#[ignore = "needs root, nft and iptables"]
 fn rules_of_others_stay_as_they_were() {
-    let Some(world) = World::new(1, four) else {
-        return;
-    };
+    let world = World::new(1, four);
     let n1 = world.node(1);
     let list = |command: &str| world.run(1, &Command::new(command.split_whitespace()));
     world.spaces[0].run("nft add table inet firewall");
@@ -327,10 +314,9 @@ fn rules_of_others_stay_as_they_were() {
 }
 
 #[test]
+#[ignore = "needs root, nft and iptables"]
 fn the_packet_filter_and_unreachable_nodes_are_detected() {
-    let Some(world) = World::new(3, four) else {
-        return;
-    };
+    let world = World::new(3, four);
     let dir = tempfile::tempdir().unwrap();
     let mut toy = Toy::new(dir.path(), 3);
     toy.with_net = false;
@@ -364,12 +350,10 @@ fn the_packet_filter_and_unreachable_nodes_are_detected() {
 }
 
 #[test]
-#[ignore = "long"]
+#[ignore = "needs root, nft and iptables"]
 fn partitions_between_real_nodes_are_verified() {
     for filter in FILTERS {
-        let Some(world) = World::new(5, four) else {
-            return;
-        };
+        let world = World::new(5, four);
         let dir = tempfile::tempdir().unwrap();
         let mut toy = Toy::new(dir.path(), 5);
         toy.with_net = false;

@@ -1,8 +1,7 @@
 //! Tests faults that delay, lose, duplicate, reorder, corrupt and slow down packets between real network namespaces. The tests
 //! use `ping` as an independent check: it measures both the targeted links and the other links before, during and after each fault.
 //!
-//! The tests need root, `unshare`, `nsenter`, `ip`, `nft`, `iptables`, `tc` and `ping`. If any of these is missing, the tests print a
-//! message and are skipped. With `SCHISM_REQUIRE_ROOT=1`, they fail instead.
+//! The tests need root, `unshare`, `nsenter`, `ip`, `nft`, `iptables`, `tc` and `ping`.
 #![expect(
     clippy::unwrap_used,
     reason = "a panic is the right way to fail a test"
@@ -10,7 +9,7 @@
 
 use std::{
     path::{Path, PathBuf},
-    sync::{Arc, OnceLock},
+    sync::Arc,
     time::Duration,
 };
 
@@ -27,19 +26,17 @@ use tempfile::TempDir;
 
 use crate::support;
 
-/// Returns the path of `schism-node`, the helper program that faults start on the nodes. The first call builds it.
-fn helper() -> &'static Path {
-    static BUILT: OnceLock<PathBuf> = OnceLock::new();
-    BUILT.get_or_init(|| {
-        let built = std::process::Command::new(env!("CARGO"))
-            .args(["build", "-q", "-p", "schism-agent", "--bin", "schism-node"])
-            .status()
-            .unwrap();
-        assert!(built.success());
-        // This test is target/debug/deps/packets-…, and the program is in target/debug.
-        let own = std::env::current_exe().unwrap();
-        own.ancestors().nth(2).unwrap().join("schism-node")
-    })
+/// Returns the path of `schism-node`, the helper program that faults start on the nodes.
+fn helper() -> PathBuf {
+    // This test is target/debug/deps/main-…, and the program is in target/debug.
+    let own = std::env::current_exe().unwrap();
+    let helper = own.ancestors().nth(2).unwrap().join("schism-node");
+    assert!(
+        helper.exists(),
+        "this test needs {}: run `cargo build -p schism-agent`",
+        helper.display()
+    );
+    helper
 }
 
 /// Nodes that are set up for traffic shaping, and the injector that applies faults to them.
@@ -53,8 +50,8 @@ struct Scene {
 
 impl Scene {
     /// Returns a scene for these faults. Tests inject a fault by its position in `faults`.
-    fn new(nodes: usize, address: fn(usize) -> String, faults: &str) -> Option<Self> {
-        let world = World::new(nodes, address)?;
+    fn new(nodes: usize, address: fn(usize) -> String, faults: &str) -> Self {
+        let world = World::new(nodes, address);
         let dir = tempfile::tempdir().unwrap();
         let mut toy = Toy::new(dir.path(), nodes);
         toy.with_net = false;
@@ -77,20 +74,20 @@ impl Scene {
         eventually("the bridge forwards", || {
             (2..=nodes).all(|to| world.pings(1, to, "-c1 -W1").is_some_and(|p| p.lost == 0))
         });
-        let prepared = preflight(&faults, &world.cluster(), &toy, helper());
+        let prepared = preflight(&faults, &world.cluster(), &toy, &helper());
         let capabilities = match prepared {
             Ok(prepared) => prepared.capabilities,
             Err(refused) => panic!("{refused:?}"),
         };
         let steps = Steps::default();
         let injector = injector(&world, dir.path(), toy, capabilities, &steps);
-        Some(Self {
+        Self {
             world,
             injector,
             steps,
             faults,
             _dir: dir,
-        })
+        }
     }
 
     fn inject(&self, i: usize) {
@@ -212,7 +209,7 @@ impl World {
 const MANY: &str = "-c100 -i0.005 -W1 -s200";
 
 #[test]
-#[ignore = "long"]
+#[ignore = "needs root, nft, iptables, tc and ping"]
 fn every_effect_hits_only_its_target_links_and_heals() {
     type Bites = fn(&Ping) -> bool;
     let average = |ping: &Ping| ping.average.unwrap_or(f64::MAX);
@@ -237,9 +234,7 @@ fn every_effect_hits_only_its_target_links_and_heals() {
         let some = if address(1) == four(1) { 1 } else { 3 };
         for (effect, bites) in effects.iter().step_by(some) {
             let line = format!("packets: {{ at: [[n1]], {effect} }}");
-            let Some(scene) = Scene::new(3, address, &line) else {
-                return;
-            };
+            let scene = Scene::new(3, address, &line);
             let world = &scene.world;
             let before: Vec<String> = (1..=3).map(|i| scene.traces(i)).collect();
             let quiet = |ping: &Ping| {
@@ -307,11 +302,9 @@ except OSError: pass
 }
 
 #[test]
-#[ignore = "long"]
+#[ignore = "needs root, nft, iptables, tc, ping and python3"]
 fn a_rate_limits_what_tcp_gets_through() {
-    let Some(scene) = Scene::new(3, four, "packets: { at: [[n1]], rate: 2mbit }") else {
-        return;
-    };
+    let scene = Scene::new(3, four, "packets: { at: [[n1]], rate: 2mbit }");
     assert!(throughput(&scene.world, 2, 1) > 20_000);
     scene.inject(0);
     let limited = throughput(&scene.world, 2, 1);
@@ -322,11 +315,9 @@ fn a_rate_limits_what_tcp_gets_through() {
 }
 
 #[test]
-#[ignore = "long"]
+#[ignore = "needs root, nft, iptables, tc and ping"]
 fn killing_the_delayer_ends_the_delay_and_healing_still_removes_the_rules() {
-    let Some(scene) = Scene::new(2, four, "packets: { at: [[n1]], delay: 300ms }") else {
-        return;
-    };
+    let scene = Scene::new(2, four, "packets: { at: [[n1]], delay: 300ms }");
     let world = &scene.world;
     let before = scene.traces(1);
     scene.inject(0);
@@ -352,13 +343,11 @@ fn killing_the_delayer_ends_the_delay_and_healing_still_removes_the_rules() {
 }
 
 #[test]
-#[ignore = "long"]
+#[ignore = "needs root, nft, iptables, tc and ping"]
 fn packets_and_a_partition_heal_in_either_order() {
     for first in [0, 1] {
         let faults = "packets: { at: [[n1]], delay: 60ms }\npartition: { at: [[n1]] }";
-        let Some(scene) = Scene::new(3, four, faults) else {
-            return;
-        };
+        let scene = Scene::new(3, four, faults);
         let world = &scene.world;
         let before = scene.traces(1);
         let late = || {
@@ -392,13 +381,11 @@ fn cut_between(world: &World, from: usize, to: usize) -> bool {
 }
 
 #[test]
-#[ignore = "long"]
+#[ignore = "needs root, nft, iptables, tc and ping"]
 fn regions_are_as_far_apart_as_they_should_be_and_packets_add_to_that() {
     let faults =
         "wan: { regions: [us-east, eu-west], jitter: 0 }\npackets: { at: [[n1]], duplicate: 50 }";
-    let Some(scene) = Scene::new(3, four, faults) else {
-        return;
-    };
+    let scene = Scene::new(3, four, faults);
     let world = &scene.world;
     let before = scene.traces(1);
     // A busy machine makes round trips longer, and never shorter. So measure three times and use the shortest average.
@@ -447,12 +434,11 @@ except OSError: print("silence")
 }
 
 #[test]
+#[ignore = "needs root, nft, iptables, tc, ping and python3"]
 fn a_rejecting_partition_refuses_and_a_port_partition_spares_other_ports() {
     for address in [four as fn(usize) -> String, six] {
         let faults = "partition: { at: [[n1]], how: reject }";
-        let Some(scene) = Scene::new(3, address, faults) else {
-            return;
-        };
+        let scene = Scene::new(3, address, faults);
         let world = &scene.world;
         let before = scene.traces(1);
         scene.inject(0);
@@ -467,7 +453,7 @@ fn a_rejecting_partition_refuses_and_a_port_partition_spares_other_ports() {
         assert_eq!(scene.traces(1), before);
 
         let faults = "partition: { at: [[n1]], ports: [7000, 7001] }";
-        let scene = Scene::new(3, address, faults).unwrap();
+        let scene = Scene::new(3, address, faults);
         let world = &scene.world;
         scene.inject(0);
         for port in [7000, 7001] {
@@ -482,11 +468,9 @@ fn a_rejecting_partition_refuses_and_a_port_partition_spares_other_ports() {
 }
 
 #[test]
-#[ignore = "long"]
+#[ignore = "needs root, nft, iptables, tc and ping"]
 fn links_that_flap_are_cut_and_whole_in_turn() {
-    let Some(scene) = Scene::new(3, four, "partition: { at: [[n1]], flap: 300ms }") else {
-        return;
-    };
+    let scene = Scene::new(3, four, "partition: { at: [[n1]], flap: 300ms }");
     let world = &scene.world;
     let before = scene.traces(1);
     scene.inject(0);

@@ -2,8 +2,7 @@
 //! during and after the partition, both on links that it cuts and on a link that it does not cut. They send the traffic with
 //! Python's sockets and `ping`, which are independent of schism.
 //!
-//! The tests need root, `unshare`, `nsenter`, `ip`, `nft`, `iptables`, `ping` and `python3`. Without these, they print a message
-//! and are skipped, or fail if `SCHISM_REQUIRE_ROOT=1`.
+//! The tests need root, `unshare`, `nsenter`, `ip`, `nft`, `iptables`, `ping` and `python3`.
 #![expect(
     clippy::unwrap_used,
     reason = "a panic is the right way to fail a test"
@@ -112,33 +111,31 @@ const CUTS: [(&str, &str, &str); 5] = [
 ];
 
 #[test]
-#[ignore = "long"]
+#[ignore = "needs root, nft, iptables, ping and python3"]
 fn nftables_cut_one_protocol_of_ipv4() {
     cuts_are_of_their_protocol(Filter::Nftables, four);
 }
 
 #[test]
-#[ignore = "long"]
+#[ignore = "needs root, nft, iptables, ping and python3"]
 fn nftables_cut_one_protocol_of_ipv6() {
     cuts_are_of_their_protocol(Filter::Nftables, six);
 }
 
 #[test]
-#[ignore = "long"]
+#[ignore = "needs root, nft, iptables, ping and python3"]
 fn iptables_cut_one_protocol_of_ipv4() {
     cuts_are_of_their_protocol(Filter::Iptables, four);
 }
 
 #[test]
-#[ignore = "long"]
+#[ignore = "needs root, nft, iptables, ping and python3"]
 fn iptables_cut_one_protocol_of_ipv6() {
     cuts_are_of_their_protocol(Filter::Iptables, six);
 }
 
 fn cuts_are_of_their_protocol(filter: Filter, address: fn(usize) -> String) {
-    let Some(world) = World::new(3, address) else {
-        return;
-    };
+    let world = World::new(3, address);
     let _echoes: Vec<Echo> = (1..=3)
         .map(|i| Echo(world.run(i, &Command::new(["python3", "-c", ECHO, &address(i)]))))
         .collect();

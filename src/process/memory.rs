@@ -83,10 +83,13 @@ mod tests {
     }
 
     #[test]
+    #[ignore = "needs a kernel with transparent huge pages"]
     fn large_blocks_ask_for_large_pages_and_small_ones_do_not() {
-        if !std::path::Path::new("/sys/kernel/mm/transparent_hugepage").exists() {
-            return;
-        }
+        let supported = std::path::Path::new("/sys/kernel/mm/transparent_hugepage").exists();
+        assert!(
+            supported,
+            "this test needs a kernel with transparent huge pages"
+        );
         let middle = |block: &Vec<u8>| block.as_ptr() as usize + block.len() / 2;
         let mut block = vec![1_u8; 16 << 20];
         assert!(asks_for_large_pages(middle(&block)));

@@ -10,7 +10,7 @@ use std::{
 
 use serde_json::Value;
 
-use super::{Ended, Shell, bad, have, support::ended, with, workloads::ALONE};
+use super::{Ended, Shell, bad, needs, support::ended, with, workloads::ALONE};
 
 const NEEDED: [&str; 2] = ["python3", "setpriv"];
 
@@ -57,12 +57,10 @@ impl Drop for Mock {
 }
 
 #[test]
-#[ignore = "long"]
+#[ignore = "needs python3"]
 fn the_adapter_passes_its_checks() {
     let _alone = ALONE.lock().unwrap_or_else(PoisonError::into_inner);
-    if !have(&NEEDED) {
-        return;
-    }
+    needs(&NEEDED);
     let shell = Shell::new();
     with(&shell, &[]);
     let test = [
@@ -117,12 +115,10 @@ const RUNS: [Run; 8] = [
 ];
 
 #[test]
-#[ignore = "long"]
+#[ignore = "needs python3"]
 fn runs_find_lost_changes_and_wrong_refusals_and_nothing_else() {
     let _alone = ALONE.lock().unwrap_or_else(PoisonError::into_inner);
-    if !have(&NEEDED) {
-        return;
-    }
+    needs(&NEEDED);
     for (workload, change, options, code) in RUNS {
         let shell = Shell::new();
         let changes: Vec<_> = change
@@ -149,10 +145,9 @@ fn runs_find_lost_changes_and_wrong_refusals_and_nothing_else() {
 }
 
 #[test]
+#[ignore = "needs python3"]
 fn calls_can_be_tried_by_hand() {
-    if !have(&NEEDED) {
-        return;
-    }
+    needs(&NEEDED);
     let shell = Shell::new();
     with(&shell, &[]);
     let mock = Mock::start(&[]);

@@ -6,7 +6,7 @@ use std::{
     process::{Child, Command, Stdio},
 };
 
-use super::{Ended, Shell, have};
+use super::{Ended, Shell, needs};
 
 const HTTP: &str = "
 adapter: mock
@@ -87,10 +87,9 @@ fn run(adapter: &str, planted: Option<&str>) -> (Ended, String) {
 }
 
 #[test]
+#[ignore = "needs python3"]
 fn garbage_in_a_stored_value_fails_the_run() {
-    if !have(&["python3"]) {
-        return;
-    }
+    needs(&["python3"]);
     for adapter in [HTTP, STDIO] {
         let (ended, _) = run(adapter, Some(r#"200 {"value":"4x2"}"#));
         ended.code(1).says("corrupt-value").says("4x2");
@@ -98,10 +97,9 @@ fn garbage_in_a_stored_value_fails_the_run() {
 }
 
 #[test]
+#[ignore = "needs python3"]
 fn the_error_page_of_a_proxy_fails_only_the_call() {
-    if !have(&["python3"]) {
-        return;
-    }
+    needs(&["python3"]);
     for adapter in [HTTP, STDIO] {
         let (ended, history) = run(adapter, Some("502 <html>Bad Gateway</html>"));
         ended.code(0);
@@ -110,10 +108,9 @@ fn the_error_page_of_a_proxy_fails_only_the_call() {
 }
 
 #[test]
+#[ignore = "needs python3"]
 fn the_author_of_an_adapter_can_name_an_error_that_means_corruption() {
-    if !have(&["python3"]) {
-        return;
-    }
+    needs(&["python3"]);
     for adapter in [&HTTP.replace("$.value", "$.value, corrupt: 422"), STDIO] {
         let (ended, _) = run(adapter, Some("422 wrong checksum"));
         ended.code(1).says("corrupt-value").says("wrong checksum");
@@ -121,10 +118,9 @@ fn the_author_of_an_adapter_can_name_an_error_that_means_corruption() {
 }
 
 #[test]
+#[ignore = "needs python3"]
 fn nodes_at_the_same_position_must_have_the_same_digest() {
-    if !have(&["python3"]) {
-        return;
-    }
+    needs(&["python3"]);
     run(&format!("{HTTP}digest: echo 7 same\n"), None).0.code(0);
     let (ended, _) = run(&format!("{HTTP}digest: echo 7 hash-of-{{node}}\n"), None);
     ended.code(1).says("diverged").says("hash-of-n2");

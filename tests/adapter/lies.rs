@@ -1,16 +1,14 @@
 //! Tests `schism adapter test`, which checks that an adapter reports a database's answers correctly. An adapter *lies* if it reports
 //! a wrong outcome, such as `fail` for a call that took effect. The check `lie drill` injects faults to expose such lies.
 
-use super::{Shell, bad, have, tested, with};
+use super::{Shell, bad, needs, tested, with};
 
 const REDIS: [&str; 2] = ["redis-server", "python3"];
 
 #[test]
-#[ignore = "long"]
+#[ignore = "needs etcd, redis-server and python3"]
 fn honest_adapters_pass_every_check() {
-    if !have(&["etcd", "redis-server", "python3"]) {
-        return;
-    }
+    needs(&["etcd", "redis-server", "python3"]);
     for file in ["etcd-v2.http.yaml", "redis.yaml"] {
         let shell = Shell::new();
         with(&shell, &[]);
@@ -148,11 +146,9 @@ const MISTAKES: [Mistake; 12] = [
 ];
 
 #[test]
-#[ignore = "long"]
+#[ignore = "needs redis-server and python3"]
 fn each_mistake_is_caught_by_the_intended_check() {
-    if !have(&REDIS) {
-        return;
-    }
+    needs(&REDIS);
     for some in MISTAKES.chunks(4) {
         side_by_side(some, is_caught);
     }
@@ -189,10 +185,9 @@ fn is_caught((what, changes, check): &Mistake) {
 }
 
 #[test]
+#[ignore = "needs etcd"]
 fn wrong_outcome_rules_are_caught() {
-    if !have(&["etcd"]) {
-        return;
-    }
+    needs(&["etcd"]);
     let outcomes = |rules: &str| format!("timeout: 1s\noutcomes: {{ {rules} }}\nlaunch:");
     let lies = [
         "fail: [refused, timeout]",
@@ -251,11 +246,9 @@ fn a_missing_server_exits_with_4_and_bad_arguments_exit_with_2() {
 /// Tests an adapter for a database that loses its data when its process is killed. Calls made during the fault `kill` prove nothing,
 /// because their data is lost even if the adapter is honest. So the calls made during other faults must expose a lying adapter.
 #[test]
-#[ignore = "long"]
+#[ignore = "needs redis-server and python3"]
 fn a_lie_about_time_limits_is_caught_where_the_node_forgets_its_data() {
-    if !have(&REDIS) {
-        return;
-    }
+    needs(&REDIS);
     let forgets = ("redis.yaml", "--appendonly yes --appendfsync always ", "");
     let (what, changes, _) = MISTAKES[0];
     let lies: Vec<_> = changes

@@ -1,7 +1,6 @@
-//! Tests adapters, the files and programs that tell schism how to call a database. The adapters call a real etcd, a real Redis,
-//! and a mock of Couchbase. Correct adapters must pass the checks of `schism adapter test`. Each wrong adapter has one deliberate
-//! defect (a *lie*), and must fail the check for that defect. The tests do not need root. If a database is not installed, its
-//! tests print a message and are skipped. But if `SCHISM_REQUIRE_ETCD` is set, as in CI, any missing database makes its tests fail.
+//! Tests adapters, the files and programs that tell schism how to call a database. The adapters call a real etcd, a real Redis, and
+//! a mock of Couchbase. Correct adapters must pass the checks of `schism adapter test`. Each wrong adapter has one deliberate
+//! defect (a *lie*), and must fail the check for that defect. The tests do not need root.
 
 mod couchbase;
 mod health;
@@ -13,7 +12,7 @@ mod workloads;
 use std::path::Path;
 
 use serde_json::Value;
-use support::{Ended, Shell, have};
+use support::{Ended, Shell, needs};
 
 /// Returns the folder with the example adapters.
 fn examples() -> std::path::PathBuf {

@@ -9,7 +9,7 @@ use std::{
 
 use serde_json::Value;
 
-use super::{Shell, have, support::eventually, tested, with};
+use super::{Shell, needs, support::eventually, tested, with};
 
 /// A Redis server that is started by the test, not by schism.
 pub(super) struct Redis {
@@ -151,11 +151,9 @@ fn a_project_from_schism_new_runs_unchanged() {
 }
 
 #[test]
-#[ignore = "long"]
+#[ignore = "needs redis-server and python3"]
 fn running_servers_get_calls_but_no_faults() {
-    if !have(&["redis-server", "python3", "setpriv"]) {
-        return;
-    }
+    needs(&["redis-server", "python3", "setpriv"]);
     let shell = Shell::new();
     with(&shell, &[]);
     let redis = Redis::start(&shell);
@@ -234,10 +232,9 @@ fn running_servers_get_calls_but_no_faults() {
 }
 
 #[test]
+#[ignore = "needs python3"]
 fn a_run_in_which_nothing_succeeds_ends_early_and_says_why() {
-    if !have(&["python3"]) {
-        return;
-    }
+    needs(&["python3"]);
     let shell = Shell::new();
     // The adapter refuses every call after the first one, like a database whose disk has become full.
     shell.write(

@@ -5,7 +5,7 @@ use std::sync::{Mutex, PoisonError};
 
 use serde_json::Value;
 
-use super::{Shell, bad, have, runs::Redis, tested, with};
+use super::{Shell, bad, needs, runs::Redis, tested, with};
 
 const REDIS: [&str; 3] = ["redis-server", "python3", "setpriv"];
 
@@ -20,12 +20,10 @@ fn of<'a>(checks: &'a [Value], workload: &str) -> Vec<&'a Value> {
 }
 
 #[test]
-#[ignore = "long"]
+#[ignore = "needs redis-server and python3"]
 fn honest_adapters_pass_the_checks_of_each_workload_that_they_serve() {
     let _alone = ALONE.lock().unwrap_or_else(PoisonError::into_inner);
-    if !have(&REDIS) {
-        return;
-    }
+    needs(&REDIS);
     for (file, workloads) in [
         ("redis-lua.yaml", &["bank", "list-append"][..]),
         (
@@ -104,12 +102,10 @@ const LIES: [Lie; 6] = [
 ];
 
 #[test]
-#[ignore = "long"]
+#[ignore = "needs python3"]
 fn a_lie_about_a_workload_is_caught_by_its_checks() {
     let _alone = ALONE.lock().unwrap_or_else(PoisonError::into_inner);
-    if !have(&["python3"]) {
-        return;
-    }
+    needs(&["python3"]);
     for (workload, changes, told) in LIES {
         let shell = Shell::new();
         let changes: Vec<_> = changes.iter().map(|(a, b)| ("sqlite.py", *a, *b)).collect();
@@ -142,12 +138,10 @@ const TORN: [(&str, &str, &str); 2] = [
 ];
 
 #[test]
-#[ignore = "long"]
+#[ignore = "needs redis-server and python3"]
 fn a_transfer_that_is_not_atomic_is_caught_by_a_run() {
     let _alone = ALONE.lock().unwrap_or_else(PoisonError::into_inner);
-    if !have(&REDIS) {
-        return;
-    }
+    needs(&REDIS);
     // A run that must find a violation stops as soon as it has one, so a long time limit makes the test no slower.
     let until_one = &["--time", "60s", "--fail-fast"][..];
     for (changes, code, time) in [(&[][..], 0, &["--time", "4s"][..]), (&TORN, 1, until_one)] {
@@ -170,10 +164,9 @@ fn a_transfer_that_is_not_atomic_is_caught_by_a_run() {
 }
 
 #[test]
+#[ignore = "needs redis-server and python3"]
 fn any_function_can_be_tried_by_hand() {
-    if !have(&REDIS) {
-        return;
-    }
+    needs(&REDIS);
     let shell = Shell::new();
     with(&shell, &[]);
     let redis = Redis::start(&shell);
@@ -255,10 +248,9 @@ launch: { command: "python3 bank.py {port}" }
 "#;
 
 #[test]
+#[ignore = "needs python3"]
 fn an_adapter_file_can_serve_the_bank_workload_over_http() {
-    if !have(&["python3"]) {
-        return;
-    }
+    needs(&["python3"]);
     let shell = Shell::new();
     shell.write("bank.py", BANK);
     shell.write("bank.yaml", BANK_FILE);
@@ -281,10 +273,9 @@ fn an_adapter_file_can_serve_the_bank_workload_over_http() {
 }
 
 #[test]
+#[ignore = "needs python3"]
 fn an_adapter_generated_for_a_workload_runs_unchanged() {
-    if !have(&["python3"]) {
-        return;
-    }
+    needs(&["python3"]);
     let shell = Shell::new();
     shell
         .schism(&["new", "mine", "--workload", "bank"])

@@ -65,7 +65,7 @@ fn wait_for(shell: &Shell, name: &str, what: &str) {
 
 /// Sends a signal to a process that the test started.
 fn signal(child: &Child, name: &str) {
-    let sent = std::process::Command::new("kill")
+    let sent = crate::support::kill()
         .args([name, &child.id().to_string()])
         .status();
     assert!(sent.expect("kill runs").success());

@@ -107,7 +107,7 @@ fn a_run_that_is_stopped_before_the_database_serves_ends_at_once_with_a_verdict_
     let state = latest.join("state.json");
     let waits = || std::fs::read_to_string(&state).is_ok_and(|text| text.contains("\"ready\""));
     let waited = eventually(Duration::from_secs(120), waits);
-    let kill = std::process::Command::new("kill")
+    let kill = crate::support::kill()
         .args(["-INT", &child.id().to_string()])
         .status();
     assert!(kill.expect("kill runs").success());

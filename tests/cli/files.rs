@@ -11,7 +11,7 @@ use std::{
 
 use crate::{
     cli::STALE,
-    support::{Shell, ended, have},
+    support::{Shell, ended, needs},
 };
 
 /// A test case: the name of a file, its content, the command that reads it, the expected exit code, and a part of the expected output.
@@ -248,6 +248,7 @@ fn names_that_are_not_utf8_break_nothing() {
 
 /// Tests a disk that fills up before the run ends. The test mounts the disk in a user namespace, so it does not need root.
 #[test]
+#[ignore = "needs user namespaces"]
 fn a_full_disk_does_not_hide_a_verdict() {
     let shell = Shell::new();
     fs::create_dir(shell.path().join("small")).expect("a folder");
@@ -279,18 +280,8 @@ fn a_full_disk_does_not_hide_a_verdict() {
         ])
         .current_dir(shell.path());
     let said = ended(command.output().expect("unshare runs"));
-    if said.err.contains("unshare") || said.err.contains("mount:") {
-        assert!(
-            !have(&[]) || std::env::var_os("SCHISM_REQUIRE_ROOT").is_none(),
-            "{said:?}"
-        );
-        writeln!(
-            std::io::stderr(),
-            "!!! NOT RUN: no disk can be mounted here"
-        )
-        .expect("stderr is writable");
-        return;
-    }
+    let refused = said.err.contains("unshare") || said.err.contains("mount:");
+    assert!(!refused, "this test needs user namespaces: {said:?}");
     let said = said.says("No space left on device");
     let word = match said.code {
         Some(0) => "✓ PASS",
@@ -302,11 +293,9 @@ fn a_full_disk_does_not_hide_a_verdict() {
 }
 
 #[test]
+#[ignore = "needs root"]
 fn runs_belong_to_the_user_who_called_sudo() {
-    if !rustix::process::geteuid().is_root() {
-        writeln!(std::io::stderr(), "!!! NOT RUN: this needs root").expect("writable");
-        return;
-    }
+    crate::support::root::needed();
     // Run the program as if the user `nobody` had called sudo, in a folder that belongs to `nobody`.
     const NOBODY: u32 = 65534;
     let shell = Shell::new();
@@ -345,10 +334,9 @@ for line in map(json.loads, sys.stdin):
 "#;
 
 #[test]
+#[ignore = "needs python3"]
 fn a_users_program_can_serve_as_the_model() {
-    if !have(&["python3"]) {
-        return;
-    }
+    needs(&["python3"]);
     let shell = Shell::new();
     shell.write("h.jsonl", STALE);
     shell

@@ -26,35 +26,16 @@ const COMPOSE: &str = concat!(
     "/examples/containers/docker-compose.yml"
 );
 
-/// Returns whether the programs that the Docker tests need are installed. Panics if a program is missing and
-/// `SCHISM_REQUIRE_DOCKER` is set, as it is in CI.
-#[expect(clippy::print_stderr, reason = "a test that did not run must say so")]
-fn have_docker() -> bool {
-    let looks = ["dockerd", "docker", "docker-compose", "nft", "etcd"].map(|program| {
-        let look = format!("PATH=$PATH:/usr/sbin:/sbin command -v {program}");
-        let said = Command::new("sh").args(["-c", &look]).output();
-        (program, said.is_ok_and(|said| said.status.success()))
-    });
-    let missing: Vec<&str> = looks
-        .iter()
-        .filter(|(_, there)| !there)
-        .map(|(program, _)| *program)
-        .collect();
-    if missing.is_empty() {
-        return true;
-    }
-    assert!(
-        std::env::var_os("SCHISM_REQUIRE_DOCKER").is_none(),
-        "SCHISM_REQUIRE_DOCKER is set, but {missing:?} are missing"
-    );
-    eprintln!("\n!!! NOT RUN: {missing:?} are missing.\n");
-    false
-}
-
 /// Runs all Docker tests in the private engine. They run one after the other, because their containers use the same ports.
 #[test]
 #[ignore = "runs beside the private engine"]
 fn inside_the_private_engine() {
+    // `apart.sh` sets this variable. Anywhere else, the tests would use the machine's own engine.
+    let private = std::env::var("GROUP").is_ok_and(|group| group.starts_with("schism-test-"));
+    assert!(
+        private,
+        "only containers_are_nodes_and_nothing_is_left_of_them can run this test"
+    );
     let members = Members::new();
     timed("strikes", || {
         strikes::every_fault_hits_its_container_alone_and_heals(&members)
@@ -79,14 +60,9 @@ fn inside_the_private_engine() {
 
 /// Starts the private engine, and runs the test above in it.
 #[test]
-#[ignore = "long"]
+#[ignore = "needs root, sshd, nft, Docker, docker-compose and etcd"]
 fn containers_are_nodes_and_nothing_is_left_of_them() {
-    let Some(_alone) = root::or_skip() else {
-        return;
-    };
-    if !have_docker() {
-        return;
-    }
+    let _alone = root::alone(&["dockerd", "docker", "docker-compose", "etcd"]);
     let shell = Shell::new();
     let script = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/containers/engine.sh");
     let tests = std::env::current_exe().expect("this program");

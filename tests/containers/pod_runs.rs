@@ -3,20 +3,20 @@
 
 use std::{
     fs,
+    hash::{BuildHasher, RandomState},
     net::TcpStream,
     path::{Path, PathBuf},
     process::{Child, Command, Stdio},
-    sync::PoisonError,
     time::Duration,
 };
 
 use crate::{
     containers::{
         crash,
-        pods::{ADDRESSES, Pods},
+        pods::{Pods, lock_addresses},
         root,
     },
-    support::{eventually, have},
+    support::{eventually, needs},
 };
 
 /// Three members of etcd at the addresses of the pods. Dropping this value kills them.
@@ -74,12 +74,10 @@ schedule:
 ";
 
 #[test]
-#[ignore = "long"]
+#[ignore = "needs etcd"]
 fn faults_on_pods_are_seen_to_take_effect_and_to_heal() {
-    if !have(&["etcd"]) {
-        return;
-    }
-    let _alone = ADDRESSES.lock().unwrap_or_else(PoisonError::into_inner);
+    needs(&["etcd"]);
+    let _alone = lock_addresses();
     let pods = Pods::new();
     let _members = Members::start(pods.shell.path());
     pods.shell.write("faults.yaml", FAULTS);
@@ -117,12 +115,10 @@ fn faults_on_pods_are_seen_to_take_effect_and_to_heal() {
 }
 
 #[test]
-#[ignore = "long"]
+#[ignore = "needs etcd"]
 fn a_container_that_aborts_in_a_pod_fails_the_run() {
-    if !have(&["etcd"]) {
-        return;
-    }
-    let _alone = ADDRESSES.lock().unwrap_or_else(PoisonError::into_inner);
+    needs(&["etcd"]);
+    let _alone = lock_addresses();
     let pods = Pods::new().with("aborted", "etcd-1");
     let _members = Members::start(pods.shell.path());
     let run =
@@ -141,12 +137,10 @@ schedule: { script: [{ at: 1s, inject: partition@etcd-0, for: 90s }] }
 ";
 
 #[test]
-#[ignore = "long"]
+#[ignore = "needs etcd"]
 fn cuts_in_pods_are_healed_when_schism_is_killed() {
-    if !have(&["etcd"]) {
-        return;
-    }
-    let _alone = ADDRESSES.lock().unwrap_or_else(PoisonError::into_inner);
+    needs(&["etcd"]);
+    let _alone = lock_addresses();
     // These pods do not run as root, so the cuts need a container that does.
     let pods = Pods::new().with("user", "1000");
     let _members = Members::start(pods.shell.path());
@@ -172,15 +166,14 @@ fn cuts_in_pods_are_healed_when_schism_is_killed() {
 /// Tests the script with which schism pauses processes from inside a pod. The test runs the script on this machine. A control
 /// group with a container ID in its name stands in for the container.
 #[test]
+#[ignore = "needs root and control groups"]
 fn all_processes_of_one_container_are_stopped_and_continue() {
-    let Some(_alone) = root::or_skip() else {
-        return;
-    };
+    root::needed();
     let folders = ["/sys/fs/cgroup/pids", "/sys/fs/cgroup"].map(Path::new);
     let folder = folders
         .into_iter()
         .find(|folder| folder.join("cgroup.procs").exists());
-    let id = format!("{:032x}{:032x}", std::process::id(), 7);
+    let id = format!("{:064x}", RandomState::new().hash_one(()));
     let group = folder
         .expect("control groups")
         .join(format!("schism-test-{id}"));

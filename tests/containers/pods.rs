@@ -1,11 +1,7 @@
 //! Tests that schism refuses unusable Kubernetes pods, and refuses faults that are impossible on pods. The tests need no cluster: a
 //! fake `kubectl` replays recorded answers, and rejects any call for which it has no answer (`kubectl/README.md`).
 
-use std::{
-    fs,
-    process::Command,
-    sync::{Mutex, PoisonError},
-};
+use std::{fs, process::Command};
 
 use serde_json::Value;
 
@@ -13,8 +9,12 @@ use crate::support::{Ended, Shell, ended};
 
 const ANSWERS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/containers/kubectl");
 
-/// A lock for tests that connect to the addresses of the pods.
-pub(crate) static ADDRESSES: Mutex<()> = Mutex::new(());
+/// Locks the addresses of the pods, for a test that connects to them. This is a file lock, because tests may be separate processes.
+pub(crate) fn lock_addresses() -> fs::File {
+    let folder = fs::File::open(ANSWERS).expect("the folder exists");
+    folder.lock().expect("the folder can be locked");
+    folder
+}
 
 /// A simulated cluster that gives recorded answers, and a directory for runs.
 pub(crate) struct Pods {
@@ -141,7 +141,7 @@ fn missing_or_unreachable_pods_are_reported() {
     pods.schism(&["run", "etcd", "--pods", "app=etcd"])
         .code(2)
         .says("expected NAMESPACE/SELECTOR, such as default/app=etcd");
-    let _alone = ADDRESSES.lock().unwrap_or_else(PoisonError::into_inner);
+    let _alone = lock_addresses();
     // While this test holds the lock, nothing listens at the addresses of the pods.
     pods.run(&["--faults", "kill"])
         .code(4)

@@ -1,10 +1,5 @@
 //! Tests that histories from other projects get the same verdicts as in those projects. The variable `SCHISM_CORPORA` names the
-//! directory with the histories and with `corpora.tsv`, the table of their expected verdicts. If the variable is not set, the test
-//! only prints a message.
-#![expect(
-    clippy::print_stderr,
-    reason = "the test prints a warning if the corpora are missing"
-)]
+//! directory with the histories and with `corpora.tsv`, the table of their expected verdicts.
 
 use std::{env, fs, path::PathBuf};
 
@@ -104,11 +99,11 @@ fn a_row_is_checked_with_the_options_of_its_source() {
 }
 
 #[test]
-fn every_history_from_another_project_gets_that_projects_verdict() {
-    let Some(root) = env::var_os("SCHISM_CORPORA").map(PathBuf::from) else {
-        eprintln!("\n*** NOT TESTED: SCHISM_CORPORA does not say where the corpora are ***\n");
-        return;
-    };
+#[ignore = "needs SCHISM_CORPORA"]
+fn every_history_of_the_corpora_gets_the_verdict_of_its_project() {
+    let root = env::var_os("SCHISM_CORPORA");
+    let root =
+        PathBuf::from(root.expect("this test needs SCHISM_CORPORA, the folder with corpora.tsv"));
     let table = fs::read_to_string(root.join("corpora.tsv")).expect("the corpora's table");
     let shell = Shell::new();
     let mut wrong = Vec::new();

@@ -203,7 +203,7 @@ fn an_interrupt_stops_the_run_heals_the_faults_and_judges_the_history_so_far() {
     let injected = eventually(Duration::from_secs(120), || {
         std::fs::read_to_string(&faults).is_ok_and(|text| text.contains("\"verify\""))
     });
-    let kill = std::process::Command::new("kill")
+    let kill = crate::support::kill()
         .args(["-INT", &pid])
         .status()
         .expect("kill runs");
@@ -293,7 +293,7 @@ fn a_crashed_node_is_reported_and_restarted_for_the_final_reads() {
                 .is_ok_and(|c| is_n2(&String::from_utf8_lossy(&c).replace('\0', " ")))
         });
     let number = found.expect("the store of n2 runs").file_name();
-    let kill = std::process::Command::new("kill")
+    let kill = crate::support::kill()
         .arg("-KILL")
         .arg(&number)
         .status()

@@ -5,7 +5,7 @@ use std::{fs, os::unix::fs::PermissionsExt as _, process::Command as Process};
 
 use control::{Command, Daemon};
 
-use crate::support::{Ended, Shell, ended, have};
+use crate::support::{Ended, Shell, ended, needs};
 
 /// The tools that Debian's BusyBox lacks, each with a script that stands in for it. The scripts take only the options that
 /// BusyBox takes.
@@ -41,10 +41,9 @@ fn run(tools: &Shell, script: &Command) -> Ended {
 }
 
 #[test]
+#[ignore = "needs busybox"]
 fn a_daemon_can_be_started_paused_and_stopped_under_busybox() {
-    if !have(&["busybox"]) {
-        return;
-    }
+    needs(&["busybox"]);
     let (tools, home) = (tools(), Shell::new());
     let path = |name: &str| home.path().join(name).display().to_string();
     let daemon = Daemon {

@@ -94,10 +94,9 @@ impl<'a> Database<'a> {
 /// keeps either none of the unsynced writes or a prefix of them.
 const GENTLE: [&str; 4] = ["none", "prefix", "none", "prefix"];
 
-/// Adds elements to Redis between power losses. Returns the verdict and the number of lost bytes; `None` if the test cannot run
-/// here.
-fn redis(appendfsync: &str, losses: [&str; 4]) -> Option<(Verdict, u64)> {
-    let space = Space::mounted(&["redis-server", "redis-cli", "pkill"])?;
+/// Adds elements to Redis between power losses. Returns the verdict and the number of lost bytes.
+fn redis(appendfsync: &str, losses: [&str; 4]) -> (Verdict, u64) {
+    let space = Space::mounted(&["redis-server", "redis-cli", "pkill"]);
     let dir = space.dir();
     let words = [
         "redis-server",
@@ -137,15 +136,13 @@ fn redis(appendfsync: &str, losses: [&str; 4]) -> Option<(Verdict, u64)> {
         let members = space.run(&["redis-cli", "smembers", "s"]).out;
         record.read(members.lines().filter_map(|l| l.parse().ok()).collect());
     }
-    Some((record.verdict(), lost))
+    (record.verdict(), lost)
 }
 
 #[test]
-#[ignore = "long"]
+#[ignore = "needs root, /dev/fuse and redis-server"]
 fn redis_that_syncs_always_keeps_every_acknowledged_write() {
-    let Some((verdict, _)) = redis("always", LOSSES) else {
-        return;
-    };
+    let (verdict, _) = redis("always", LOSSES);
     let Verdict::Pass(evidence) = &verdict else {
         panic!("{verdict:#?}");
     };
@@ -158,11 +155,9 @@ fn redis_that_syncs_always_keeps_every_acknowledged_write() {
 }
 
 #[test]
-#[ignore = "long"]
+#[ignore = "needs root, /dev/fuse and redis-server"]
 fn redis_that_never_syncs_loses_acknowledged_writes_and_the_finding_says_so() {
-    let Some((verdict, lost)) = redis("no", GENTLE) else {
-        return;
-    };
+    let (verdict, lost) = redis("no", GENTLE);
     assert!(lost > 1000, "{lost}");
     let Verdict::Fail(findings) = &verdict else {
         panic!("{verdict:#?}");
@@ -177,11 +172,9 @@ fn redis_that_never_syncs_loses_acknowledged_writes_and_the_finding_says_so() {
 }
 
 #[test]
-#[ignore = "long"]
+#[ignore = "needs root, /dev/fuse, etcd and etcdctl"]
 fn etcd_keeps_every_acknowledged_write() {
-    let Some(space) = Space::mounted(&["etcd", "etcdctl", "pkill"]) else {
-        return;
-    };
+    let space = Space::mounted(&["etcd", "etcdctl", "pkill"]);
     let data = format!("{}/etcd", space.dir());
     // Let etcd write a snapshot every few writes, so that snapshots are tested as well.
     let words = [

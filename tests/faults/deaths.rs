@@ -107,29 +107,24 @@ fn possible(shell: &Shell, lab: &Lab<'_>) -> Vec<String> {
 }
 
 #[test]
-#[ignore = "long"]
+#[ignore = "needs root, sshd, nft and etcd"]
 fn under_each_fault_the_nodes_heal_within_the_lease() {
-    let Some(_alone) = root::or_skip() else {
-        return;
-    };
+    let _alone = root::alone(&["etcd"]);
     let shell = Shell::new();
     let lab = Lab::up(&shell, "deaths", "3");
     let before = state(&lab);
     let faults = possible(&shell, &lab);
     assert!(faults.len() >= 3, "{faults:?}");
     // The test of each fault takes a while. So by default, the test covers just the most common faults. It covers all faults if
-    // `SCHISM_REQUIRE_ROOT` is set, as in CI.
-    let few = std::env::var_os("SCHISM_REQUIRE_ROOT").is_none();
-    let only = std::env::var("SCHISM_PROPERTY_FAULT")
-        .ok()
-        .or_else(|| few.then(|| "partition,kill,pause".to_owned()));
-    for fault in faults {
-        if only
-            .as_ref()
-            .is_some_and(|only| !only.split(',').any(|o| o == fault))
-        {
-            continue;
-        }
+    // `SCHISM_PROPERTY_FAULT` is `all`. The variable may also list faults, separated by commas.
+    let only = std::env::var("SCHISM_PROPERTY_FAULT");
+    let only = only.as_deref().unwrap_or("partition,kill,pause");
+    let chosen: Vec<String> = match only {
+        "all" => faults.clone(),
+        listed => listed.split(',').map(str::to_owned).collect(),
+    };
+    for fault in chosen {
+        assert!(faults.contains(&fault), "{fault} is none of {faults:?}");
         let run = start(&shell, &lab, &fault, "25s");
         let record = shell.path().join("runs/latest/faults.jsonl");
         let bites = || {
@@ -153,11 +148,9 @@ fn under_each_fault_the_nodes_heal_within_the_lease() {
 }
 
 #[test]
-#[ignore = "long"]
+#[ignore = "needs root, sshd, nft and etcd"]
 fn killed_at_any_moment_nothing_is_left_behind() {
-    let Some(_alone) = root::or_skip() else {
-        return;
-    };
+    let _alone = root::alone(&["etcd"]);
     let kills: u64 = std::env::var("SCHISM_PROPERTY_KILLS")
         .map(|n| n.parse().expect("SCHISM_PROPERTY_KILLS is a number"))
         .unwrap_or(4);
@@ -221,11 +214,9 @@ chmod 755 /usr/lib/schism/schism
 "#;
 
 #[test]
-#[ignore = "long"]
+#[ignore = "needs root, sshd, nft and etcd"]
 fn a_program_that_was_sent_to_the_nodes_is_gone_whenever_schism_dies() {
-    let Some(_alone) = root::or_skip() else {
-        return;
-    };
+    let _alone = root::alone(&["etcd"]);
     let shell = Shell::new();
     let lab = Lab::up(&shell, "sent", "3");
     for node in ["n1", "n2", "n3"] {
@@ -293,11 +284,9 @@ fn a_program_that_was_sent_to_the_nodes_is_gone_whenever_schism_dies() {
 /// Each node has a timer that heals its faults when the lease expires. With disk faults, these timers start before the database
 /// does. The lease is too long to expire during this test, so only schism can end the timers.
 #[test]
-#[ignore = "long"]
+#[ignore = "needs root, sshd, nft and etcd"]
 fn a_run_that_fails_before_its_first_call_ends_its_timers() {
-    let Some(_alone) = root::or_skip() else {
-        return;
-    };
+    let _alone = root::alone(&["etcd"]);
     let shell = Shell::new();
     let lab = Lab::up(&shell, "early", "3");
     lab.ssh("n2", &["mount", "--bind", "/bin/false", "/usr/bin/etcd"]);

@@ -8,10 +8,9 @@ use crate::{
 };
 
 #[test]
+#[ignore = "needs root"]
 fn a_fresh_machine_gets_one_list_of_all_that_is_missing() {
-    let Some(_alone) = root::or_skip() else {
-        return;
-    };
+    root::needed();
     let shell = Shell::new();
     // Hide sshd and the packet filters from this command only.
     let fresh = r#"mount -t tmpfs none /usr/sbin && exec "$@" etcd --lab 5"#;
@@ -32,11 +31,9 @@ fn a_fresh_machine_gets_one_list_of_all_that_is_missing() {
 }
 
 #[test]
-#[ignore = "long"]
+#[ignore = "needs root, sshd, nft and etcd"]
 fn the_doctor_tries_the_faults_in_a_lab_and_removes_it() {
-    let Some(_alone) = root::or_skip() else {
-        return;
-    };
+    let _alone = root::alone(&["etcd"]);
     let shell = Shell::new();
     let doctor = |faults| shell.schism(&["doctor", "etcd", "--lab", "2", "--faults", faults]);
     doctor("partition").code(0).says("partition: possible");

@@ -54,11 +54,9 @@ fn findings(shell: &Shell) -> Vec<String> {
 }
 
 #[test]
-#[ignore = "long"]
+#[ignore = "needs root, sshd, nft and python3"]
 fn a_kill_that_finds_its_process_dead_is_not_verified_and_does_not_hide_the_crash() {
-    let Some(_alone) = root::or_skip() else {
-        return;
-    };
+    let _alone = root::alone(&["/usr/bin/python3"]);
     let shell = Shell::new();
     run(&shell, "aborts", KILL, &[])
         .code(1)
@@ -86,11 +84,9 @@ fn a_kill_that_finds_its_process_dead_is_not_verified_and_does_not_hide_the_cras
 }
 
 #[test]
-#[ignore = "long"]
+#[ignore = "needs root, sshd, nft and python3"]
 fn a_node_that_does_not_restart_is_found_repeated_and_accepted() {
-    let Some(_alone) = root::or_skip() else {
-        return;
-    };
+    let _alone = root::alone(&["/usr/bin/python3"]);
     let shell = Shell::new();
     run(&shell, "refuses", KILL, &[])
         .code(1)
@@ -107,11 +103,9 @@ fn a_node_that_does_not_restart_is_found_repeated_and_accepted() {
 }
 
 #[test]
-#[ignore = "long"]
+#[ignore = "needs root, sshd, nft and python3"]
 fn a_node_that_does_not_serve_fails_the_run_unless_the_user_or_the_load_excuses_it() {
-    let Some(_alone) = root::or_skip() else {
-        return;
-    };
+    let _alone = root::alone(&["/usr/bin/python3"]);
     let shell = Shell::new();
     run(&shell, "hangs-at-load-0", KILL, &[])
         .code(1)
@@ -131,11 +125,9 @@ fn a_node_that_does_not_serve_fails_the_run_unless_the_user_or_the_load_excuses_
 }
 
 #[test]
-#[ignore = "long"]
+#[ignore = "needs root, sshd, nft and python3"]
 fn stopping_on_a_full_disk_is_excused_and_a_lead_fails_only_on_request() {
-    let Some(_alone) = root::or_skip() else {
-        return;
-    };
+    let _alone = root::alone(&["/usr/bin/python3"]);
     let shell = Shell::new();
     let full = "{ at: 2s, inject: disk, for: 1s }";
     run(&shell, "none", full, &[])
@@ -157,11 +149,9 @@ fn stopping_on_a_full_disk_is_excused_and_a_lead_fails_only_on_request() {
 }
 
 #[test]
-#[ignore = "long"]
+#[ignore = "needs root, sshd, nft and python3"]
 fn a_finding_without_calls_is_shrunk() {
-    let Some(_alone) = root::or_skip() else {
-        return;
-    };
+    let _alone = root::alone(&["/usr/bin/python3"]);
     let shell = Shell::new();
     let script = format!("{{ at: 1s, inject: pause, for: 500ms }}, {KILL}");
     run(&shell, "refuses", &script, &[]).code(1);

@@ -131,11 +131,9 @@ fn with_library(world: &World<Postgres>, node: &str) -> usize {
 }
 
 #[test]
-#[ignore = "long"]
+#[ignore = "needs root, sshd, nft, etcd, PostgreSQL and libfaketime"]
 fn a_database_started_with_libfaketime_shows_the_wrong_time() {
-    let Some(_alone) = root::or_skip() else {
-        return;
-    };
+    let _alone = root::alone(&["psql", "etcd"]);
     apart(a_database_that_was_started_with_libfaketime_goes_by_a_wrong_clock_in_a_lab);
 }
 

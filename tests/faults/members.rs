@@ -11,11 +11,9 @@ use crate::faults::{
 };
 
 #[test]
-#[ignore = "long"]
+#[ignore = "needs root, sshd, nft and etcd"]
 fn a_minority_of_five_members_leaves_and_comes_back() {
-    let Some(_alone) = root::or_skip() else {
-        return;
-    };
+    let _alone = root::alone(&["etcd"]);
     apart(a_minority_of_five_members_leaves_and_comes_back_in_a_lab);
 }
 

@@ -117,11 +117,9 @@ fn kill_during_a_fault(shell: &Shell, lab: &str, faults: &str) {
 }
 
 #[test]
-#[ignore = "long"]
+#[ignore = "needs root, sshd, nft and etcd"]
 fn a_killed_run_heals_by_itself_within_the_lease_and_heal_finishes_the_rest() {
-    let Some(_alone) = root::or_skip() else {
-        return;
-    };
+    let _alone = root::alone(&["etcd"]);
     let shell = Shell::new();
     let lab = Lab::up(&shell, "lease", "3");
     kill_during_a_fault(&shell, &lab.name, "partition");
@@ -147,11 +145,9 @@ fn a_killed_run_heals_by_itself_within_the_lease_and_heal_finishes_the_rest() {
 }
 
 #[test]
-#[ignore = "long"]
+#[ignore = "needs root, sshd, nft and etcd"]
 fn heal_does_not_wait_for_the_lease() {
-    let Some(_alone) = root::or_skip() else {
-        return;
-    };
+    let _alone = root::alone(&["etcd"]);
     let shell = Shell::new();
     let lab = Lab::up(&shell, "heal", "3");
     kill_during_a_fault(&shell, &lab.name, "partition");
@@ -160,11 +156,9 @@ fn heal_does_not_wait_for_the_lease() {
 }
 
 #[test]
-#[ignore = "long"]
+#[ignore = "needs root, sshd, nft and etcd"]
 fn killing_a_run_removes_the_lab_that_it_created() {
-    let Some(_alone) = root::or_skip() else {
-        return;
-    };
+    let _alone = root::alone(&["etcd"]);
     let shell = Shell::new();
     kill_during_a_fault(&shell, "3", "partition,pause");
     root::assert_nothing_left(shell.path());

@@ -274,11 +274,9 @@ pub(crate) fn soon(what: &str, holds: impl FnMut() -> bool) {
 }
 
 #[test]
-#[ignore = "long"]
+#[ignore = "needs root, sshd, nft and etcd"]
 fn terminate_crash_loop_and_restart_affect_only_their_targets() {
-    let Some(_alone) = root::or_skip() else {
-        return;
-    };
+    let _alone = root::alone(&["etcd"]);
     apart(process_faults_hit_only_the_chosen_nodes_in_a_lab);
 }
 
@@ -342,11 +340,9 @@ fn process_faults_hit_only_the_chosen_nodes_in_a_lab() {
 }
 
 #[test]
-#[ignore = "long"]
+#[ignore = "needs root, sshd, nft and etcd"]
 fn cpu_memory_and_descriptor_faults_take_effect_and_heal() {
-    let Some(_alone) = root::or_skip() else {
-        return;
-    };
+    let _alone = root::alone(&["etcd"]);
     apart(cpu_memory_and_descriptor_faults_take_effect_and_heal_in_a_lab);
 }
 
@@ -427,11 +423,9 @@ fn cpu_memory_and_descriptor_faults_take_effect_and_heal_in_a_lab() {
 }
 
 #[test]
-#[ignore = "long"]
+#[ignore = "needs root, sshd, nft and etcd"]
 fn data_is_damaged_on_one_node_and_restored() {
-    let Some(_alone) = root::or_skip() else {
-        return;
-    };
+    let _alone = root::alone(&["etcd"]);
     apart(data_is_damaged_on_one_node_and_restored_in_a_lab);
 }
 
@@ -470,11 +464,9 @@ fn data_is_damaged_on_one_node_and_restored_in_a_lab() {
 }
 
 #[test]
-#[ignore = "long"]
+#[ignore = "needs root, sshd, nft and etcd"]
 fn a_node_that_loses_its_power_comes_back_with_its_disk_and_nothing_else() {
-    let Some(_alone) = root::or_skip() else {
-        return;
-    };
+    let _alone = root::alone(&["etcd"]);
     apart(a_node_that_loses_its_power_comes_back_with_its_disk_and_nothing_else_in_a_lab);
 }
 
@@ -510,11 +502,9 @@ fn a_node_that_loses_its_power_comes_back_with_its_disk_and_nothing_else_in_a_la
 }
 
 #[test]
-#[ignore = "long"]
+#[ignore = "needs root, sshd, nft and etcd"]
 fn leader_transfer_compaction_and_member_replacement_take_effect() {
-    let Some(_alone) = root::or_skip() else {
-        return;
-    };
+    let _alone = root::alone(&["etcd"]);
     apart(leader_moves_maintenance_and_member_replacement_work_in_a_lab);
 }
 
@@ -586,11 +576,9 @@ fn leader_moves_maintenance_and_member_replacement_work_in_a_lab() {
 }
 
 #[test]
-#[ignore = "long"]
+#[ignore = "needs root, sshd, nft and etcd"]
 fn only_a_small_dedicated_file_system_is_filled() {
-    let Some(_alone) = root::or_skip() else {
-        return;
-    };
+    let _alone = root::alone(&["etcd"]);
     apart(a_small_separate_disk_is_filled_in_a_lab);
 }
 

@@ -88,11 +88,9 @@ impl World {
 }
 
 #[test]
-#[ignore = "long"]
+#[ignore = "needs root, sshd, nft and etcd"]
 fn different_faults_on_one_node_heal_independently_in_either_order() {
-    let Some(_alone) = root::or_skip() else {
-        return;
-    };
+    let _alone = root::alone(&["etcd"]);
     apart(faults_of_different_sorts_on_one_node_heal_alone_in_a_lab);
 }
 
@@ -133,11 +131,9 @@ fn faults_of_different_sorts_on_one_node_heal_alone_in_a_lab() {
 /// The only node is killed while its disk is slow. Then the disk becomes slow, and recovers, while the node is down. No read
 /// succeeds during the kills, and the run passes all the same.
 #[test]
-#[ignore = "long"]
+#[ignore = "needs root, sshd, nft and etcd"]
 fn a_slow_disk_and_a_kill_meet_on_a_single_node() {
-    let Some(_alone) = root::or_skip() else {
-        return;
-    };
+    let _alone = root::alone(&["etcd"]);
     let shell = Shell::new();
     let config = "
 target: { adapter: etcd }

@@ -45,11 +45,9 @@ fn known_hosts(shell: &Shell, lab: &Lab<'_>) -> String {
 }
 
 #[test]
-#[ignore = "long"]
+#[ignore = "needs root, sshd, nft and etcd"]
 fn untrusted_inaccessible_or_unusable_hosts_are_refused_and_named() {
-    let Some(_alone) = root::or_skip() else {
-        return;
-    };
+    let _alone = root::alone(&["etcd"]);
     let shell = Shell::new();
     let lab = Lab::up(&shell, "refuse", "3");
     // The address 10.77.0.1 exists only in the lab's network, and the next command runs outside that network. Its packets would go

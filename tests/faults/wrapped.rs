@@ -120,11 +120,9 @@ impl Daemons for Wrapped {
 }
 
 #[test]
-#[ignore = "long"]
+#[ignore = "needs root, sshd, nft and redis-server"]
 fn faults_strike_the_server_however_it_was_started() {
-    let Some(_alone) = root::or_skip() else {
-        return;
-    };
+    let _alone = root::alone(&["redis-server"]);
     apart(faults_strike_the_server_however_it_was_started_in_a_lab);
 }
 

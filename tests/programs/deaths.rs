@@ -14,6 +14,7 @@ fn processes(text: &str) -> usize {
 }
 
 #[test]
+#[ignore = "needs python3"]
 fn no_node_outlives_a_run_that_is_killed() {
     let shell = shell();
     // Start each node through a wrapper script, as many users do. The script runs the real program as a child process.

@@ -29,8 +29,9 @@ fn run(shell: &Shell, line: &str, code: i32) -> Ended {
 }
 
 #[test]
-#[ignore = "long"]
+#[ignore = "needs python3"]
 fn the_listings_of_the_page_do_what_it_says() {
+    crate::support::needs(&["python3"]);
     let shell = Shell::new();
     let mut seen = Vec::new();
     for (language, text) in blocks() {

@@ -16,6 +16,7 @@ fn with(mistake: &str, faults: &str) -> Ended {
 }
 
 #[test]
+#[ignore = "needs python3"]
 fn a_program_that_ends_by_itself_has_crashed() {
     let mistake = "
 @node.on('write')
@@ -34,6 +35,7 @@ def once(body):
 }
 
 #[test]
+#[ignore = "needs python3"]
 fn a_program_that_cannot_start_on_its_own_data_fails_the_run() {
     let mistake = "
 if os.path.exists(mark):
@@ -47,6 +49,7 @@ open(mark, 'w').close()
 }
 
 #[test]
+#[ignore = "needs python3"]
 fn garbage_for_a_stored_value_is_corrupt() {
     let mistake = "
 @node.on('read')

@@ -4,7 +4,7 @@ use std::process::Command;
 
 use crate::{
     programs::{arguments, copied},
-    support::{Shell, ended},
+    support::{Shell, ended, needs},
 };
 
 const WORKLOADS: [&str; 10] = [
@@ -19,17 +19,6 @@ const WORKLOADS: [&str; 10] = [
     "txn-rw-register",
     "lin-kv",
 ];
-
-/// Returns whether `program`, the interpreter or compiler of a language, is installed. If it is missing, prints a message. The
-/// caller then skips its test instead of failing, even in CI.
-#[expect(clippy::print_stderr, reason = "a test that did not run must say so")]
-fn installed(program: &str) -> bool {
-    let there = Command::new(program).arg("--help").output().is_ok();
-    if !there {
-        eprintln!("\n!!! NOT RUN: {program} is missing.\n");
-    }
-    there
-}
 
 /// Builds the Go program for a workload. All files that Go writes stay in the folder of the test.
 fn build(shell: &Shell, workload: &str) {
@@ -50,11 +39,9 @@ fn passes(shell: &Shell, command: &str, workload: &str) {
 }
 
 #[test]
-#[ignore = "long"]
+#[ignore = "needs Node.js"]
 fn programs_in_javascript_pass() {
-    if !installed("node") {
-        return;
-    }
+    needs(&["node"]);
     let shell = copied("tests/programs/nodes/js", "js");
     for workload in WORKLOADS {
         passes(&shell, &format!("node {workload}.js"), workload);
@@ -62,11 +49,9 @@ fn programs_in_javascript_pass() {
 }
 
 #[test]
-#[ignore = "long"]
+#[ignore = "needs Go"]
 fn programs_in_go_pass() {
-    if !installed("go") {
-        return;
-    }
+    needs(&["go"]);
     let shell = copied("tests/programs/nodes/go", "go");
     for workload in WORKLOADS {
         build(&shell, workload);

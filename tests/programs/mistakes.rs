@@ -41,6 +41,7 @@ fn a_program_that_cannot_be_started_is_refused_before_anything_runs() {
 }
 
 #[test]
+#[ignore = "needs python3"]
 fn a_crash_at_startup_is_reported_with_the_last_output() {
     let ended = written("raise SystemExit('no such table: users')", "echo");
     ended
@@ -50,6 +51,7 @@ fn a_crash_at_startup_is_reported_with_the_last_output() {
 }
 
 #[test]
+#[ignore = "needs python3"]
 fn a_line_that_is_not_json_is_reported_and_does_not_stop_the_run() {
     let text = format!(
         "{HEAD}
@@ -68,6 +70,7 @@ for line in sys.stdin:
 }
 
 #[test]
+#[ignore = "needs python3"]
 fn an_unknown_recipient_and_a_missing_value_are_reported() {
     let text = format!(
         "{HEAD}
@@ -89,6 +92,7 @@ for line in sys.stdin:
 }
 
 #[test]
+#[ignore = "needs python3"]
 fn a_wrong_answer_to_init_is_quoted_in_the_error() {
     let text = format!(
         "{HEAD}

@@ -19,6 +19,7 @@ use support::{Ended, Shell};
 
 /// Returns a shell whose working directory has copies of all the Python programs.
 fn shell() -> Shell {
+    crate::support::needs(&["python3"]);
     copied("tests/programs/nodes", "py")
 }
 

@@ -8,7 +8,7 @@ use crate::programs::{run, shell};
 macro_rules! passes {
     ($($test:ident: $program:literal, $workload:literal, $fault:literal;)*) => {$(
         #[test]
-        #[ignore = "long"]
+        #[ignore = "needs python3"]
         fn $test() {
             run(&shell(), $program, $workload, &["--faults", $fault]).code(0).says("PASS");
         }
@@ -30,7 +30,7 @@ passes! {
 }
 
 #[test]
-#[ignore = "long"]
+#[ignore = "needs python3"]
 fn messages_may_be_lost_and_doubled_and_nodes_paused() {
     let more = [
         "--faults",
@@ -47,7 +47,7 @@ fn messages_may_be_lost_and_doubled_and_nodes_paused() {
 }
 
 #[test]
-#[ignore = "long"]
+#[ignore = "needs python3"]
 fn a_node_that_forgets_after_a_cut_is_explained() {
     // This program forgets its messages after it has received nothing for a while, as during a partition.
     let ended = run(
@@ -66,6 +66,7 @@ fn a_node_that_forgets_after_a_cut_is_explained() {
 }
 
 #[test]
+#[ignore = "needs python3"]
 fn ids_that_repeat_are_explained() {
     let ended = run(&shell(), "repeats.py", "unique-ids", &["--faults", "none"]);
     ended
@@ -75,7 +76,7 @@ fn ids_that_repeat_are_explained() {
 }
 
 #[test]
-#[ignore = "long"]
+#[ignore = "needs python3"]
 fn a_store_that_answers_with_old_values_is_explained() {
     // Three seconds are not always enough for a stale read, so the run goes on until it sees one.
     let run = "run --workload lin-kv --nodes 3 --faults none --rate 60/s --time 60s --fail-fast --program";
@@ -91,6 +92,7 @@ fn a_store_that_answers_with_old_values_is_explained() {
 /// Tests the node that `schism new --node rust` writes. Cargo has built the same source as an example of this package, so the
 /// test can run it.
 #[test]
+#[ignore = "needs python3"]
 fn the_generated_rust_node_passes_the_echo_workload() {
     let shell = shell();
     shell
@@ -102,6 +104,7 @@ fn the_generated_rust_node_passes_the_echo_workload() {
     assert!(written.expect("written").contains("target/release/first"));
     shell.schism(&["new", "--node", "rust", "first"]).code(2);
     let built = Path::new(env!("CARGO_BIN_EXE_schism")).with_file_name("examples/echo");
+    assert!(built.exists(), "run `cargo build --example echo` first");
     let program = built.to_str().expect("UTF-8");
     let args = ["run", "--program", program, "--workload", "echo"];
     let short = ["--faults", "none", "--time", "2s"];
@@ -114,7 +117,7 @@ fn the_generated_rust_node_passes_the_echo_workload() {
 /// Tests a counter whose replicas exchange their values only every 12 seconds, so reads often return old values. This is allowed.
 /// The check that schism makes during the run must not report such a read as a violation.
 #[test]
-#[ignore = "long"]
+#[ignore = "needs python3"]
 fn a_counter_that_is_merged_late_raises_no_alarm() {
     let shell = shell();
     let counter = std::fs::read_to_string(shell.path().join("counter.py")).expect("copied");
@@ -125,7 +128,7 @@ fn a_counter_that_is_merged_late_raises_no_alarm() {
 }
 
 #[test]
-#[ignore = "long"]
+#[ignore = "needs python3"]
 fn a_counter_fails_if_one_node_never_gets_the_sum() {
     let shell = shell();
     let counter = std::fs::read_to_string(shell.path().join("counter.py")).expect("copied");

@@ -3,6 +3,7 @@
 //! unchanged.
 
 mod items;
+mod options;
 use std::{fs, path::Path};
 
 use support::Shell;
@@ -135,10 +136,9 @@ fn flags_mean_what_they_meant() {
 /// Tests version 1 of the protocol between schism and adapters, with a program that supports only reads, writes and
 /// compare-and-sets.
 #[test]
+#[ignore = "needs redis-server and python3"]
 fn an_adapter_of_the_first_release_still_works() {
-    if !support::have(&["redis-server", "python3"]) {
-        return;
-    }
+    support::needs(&["redis-server", "python3"]);
     let shell = Shell::new();
     for file in ["redis.yaml", "redis.py"] {
         fs::copy(files().join(file), shell.path().join(file)).expect("writable");

@@ -240,7 +240,7 @@ fn an_interrupted_run_says_what_was_looked_at_and_what_was_not() {
     let injected = eventually(Duration::from_secs(120), || {
         std::fs::read_to_string(&faults).is_ok_and(|text| text.contains("\"verify\""))
     });
-    let kill = std::process::Command::new("kill")
+    let kill = crate::support::kill()
         .args(["-INT", &pid])
         .status()
         .expect("kill runs");

@@ -1,7 +1,5 @@
 //! Tests `schism serve`, the web server for browsing runs: what it serves, who has access, and what it must never serve.
 
-#![expect(clippy::print_stderr, reason = "a test that did not run must say so")]
-
 #[path = "../../reports/tests/browser/chromium.rs"]
 mod chromium;
 mod large;

@@ -51,8 +51,9 @@ fn keep(browser: &mut Browser, name: &str) {
 }
 
 #[test]
+#[ignore = "needs Chromium"]
 fn all_pages_work_and_contact_no_other_server() {
-    let Some(mut browser) = browser() else { return };
+    let mut browser = browser();
     let shell = Shell::new();
     std::fs::create_dir(shell.path().join("runs")).expect("writable");
     let server = Server::start(&shell);
@@ -107,8 +108,9 @@ fn all_pages_work_and_contact_no_other_server() {
 }
 
 #[test]
+#[ignore = "needs Chromium"]
 fn hostile_input_is_shown_as_plain_text() {
-    let Some(mut browser) = browser() else { return };
+    let mut browser = browser();
     let shell = Shell::new();
     a_run(&shell, PLACE, true);
     let dir = shell.path().join("runs").join(PLACE);

@@ -6,7 +6,6 @@ pub mod root;
 pub mod schemas;
 
 use std::{
-    fs::File,
     io::Write as _,
     path::Path,
     process::{Command, Output, Stdio},
@@ -101,7 +100,7 @@ impl Shell {
                 break;
             };
             log(
-                "retries",
+                "retried",
                 &format!("exit {code}: schism {}", args.join(" ")),
             );
             last = self.schism(args);
@@ -110,18 +109,11 @@ impl Shell {
     }
 }
 
-/// Writes a line about the current test to standard error, where the test runner cannot hide it. Also appends the line to the file
-/// `list` in the folder `SCHISM_ARTEFACTS`, which `.ci/run` reads.
-fn log(list: &str, what: &str) {
+/// Writes a line about the current test to standard error, where the test runner cannot hide it. `.ci/apart` reads `mark`.
+fn log(mark: &str, what: &str) {
     let thread = std::thread::current();
-    let line = format!("{} {what}\n", thread.name().unwrap_or("?"));
-    write!(std::io::stderr(), "{list}: {line}").expect("stderr is writable");
-    if let Some(folder) = std::env::var_os("SCHISM_ARTEFACTS") {
-        let path = Path::new(&folder).join(list);
-        let file = File::options().create(true).append(true).open(path);
-        file.and_then(|mut file| file.write_all(line.as_bytes()))
-            .expect("the artefacts folder is writable");
-    }
+    let test = thread.name().unwrap_or_default();
+    writeln!(std::io::stderr(), "\n{mark}: {what} ({test})").expect("stderr is writable");
 }
 
 pub fn ended(output: Output) -> Ended {
@@ -134,12 +126,14 @@ pub fn ended(output: Output) -> Ended {
 }
 
 impl Ended {
-    /// Checks the exit code. A test that fails here because schism reached no verdict is listed as `inconclusive`. Those are the
-    /// only tests that `.ci/run` runs again.
+    /// Checks the exit code. If a verdict was expected and schism reached none, the test is marked `inconclusive`. Those are the
+    /// only tests that `.ci/apart` runs again.
     #[track_caller]
     pub fn code(self, code: i32) -> Self {
-        if let (0 | 1, Some(got @ (3 | 4))) = (code, self.code) {
-            log("inconclusive", &format!("exit {got} in place of {code}"));
+        match (code, self.code) {
+            (_, got) if got == Some(code) => {}
+            (0 | 1, Some(got @ (3 | 4))) => log("inconclusive", &format!("exit {got}")),
+            (_, got) => log("wrong", &format!("exit {got:?} in place of {code}")),
         }
         assert_eq!(
             self.code,
@@ -175,9 +169,17 @@ pub fn eventually(within: Duration, mut condition: impl FnMut() -> bool) -> bool
     true
 }
 
-/// Returns whether these programs are installed. Panics if one is missing and `SCHISM_REQUIRE_ETCD` is set, as in CI.
-#[expect(clippy::print_stderr, reason = "a test that did not run must say so")]
-pub fn have(programs: &[&str]) -> bool {
+/// Returns a command for `kill`, to which the caller adds the signal and the process. It uses the shell's built-in command, because
+/// not every machine has the program.
+pub fn kill() -> Command {
+    let mut command = Command::new("sh");
+    command.args(["-c", "kill \"$@\"", "kill"]);
+    command
+}
+
+/// Panics unless these programs are installed. A test that calls this function has the attribute `#[ignore = "needs …"]`.
+#[track_caller]
+pub fn needs(programs: &[&str]) {
     let there = |program: &&&str| {
         let look = Command::new("sh")
             .args(["-c", "command -v \"$1\"", "sh", program])
@@ -185,13 +187,5 @@ pub fn have(programs: &[&str]) -> bool {
         look.is_ok_and(|out| out.status.success())
     };
     let missing: Vec<_> = programs.iter().filter(|p| !there(p)).collect();
-    if missing.is_empty() {
-        return true;
-    }
-    assert!(
-        std::env::var_os("SCHISM_REQUIRE_ETCD").is_none(),
-        "SCHISM_REQUIRE_ETCD forbids skipping this test, but {missing:?} are missing"
-    );
-    eprintln!("\n!!! NOT RUN: {missing:?} are missing.\n");
-    false
+    assert!(missing.is_empty(), "this test needs {missing:?}");
 }

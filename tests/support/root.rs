@@ -1,7 +1,4 @@
-//! Support for tests that need root. Without root, such a test prints a clear message and is skipped. If
-//! `SCHISM_REQUIRE_ROOT` is set, as in CI, the test fails instead.
-#![allow(dead_code, unreachable_pub, reason = "shared by several test binaries")]
-#![expect(clippy::print_stderr, reason = "a test that did not run must say so")]
+//! Support for tests that need root.
 
 use std::{
     path::Path,
@@ -10,33 +7,25 @@ use std::{
     time::Duration,
 };
 
-use super::eventually;
+use super::{eventually, needs};
 
 static ALONE: Mutex<()> = Mutex::new(());
 
-/// Takes the mutex that the tests that need root share. These tests must run one at a time, because each one checks that nothing
-/// is left on the machine. Returns `None` if such tests cannot run here, or if `SCHISM_PROPERTY_ROOT=elsewhere` says that another
-/// step of CI runs them.
-pub fn or_skip() -> Option<MutexGuard<'static, ()>> {
-    if std::env::var("SCHISM_PROPERTY_ROOT").is_ok_and(|how| how == "elsewhere") {
-        eprintln!("\n!!! NOT RUN: SCHISM_PROPERTY_ROOT says that another step runs it.\n");
-        return None;
-    }
+/// Panics unless the tests run as root.
+#[track_caller]
+pub fn needed() {
     let root = rustix::process::geteuid().is_root();
-    let sshd = Path::new("/usr/sbin/sshd").exists();
-    if root && sshd {
-        // Ignore a poisoned lock: the test that panicked while holding it has already reported its own failure.
-        return Some(ALONE.lock().unwrap_or_else(PoisonError::into_inner));
-    }
-    let why = format!("root: {root}, /usr/sbin/sshd: {sshd}");
-    assert!(
-        std::env::var_os("SCHISM_REQUIRE_ROOT").is_none(),
-        "SCHISM_REQUIRE_ROOT is set, but this test cannot run here: {why}"
-    );
-    eprintln!(
-        "\n!!! NOT RUN: {why}. Run it as root with openssh-server, nftables, iproute2 and etcd-server.\n"
-    );
-    None
+    assert!(root, "this test needs root");
+}
+
+/// Takes the mutex that the tests with labs share. Within one process, these tests must run one at a time, because each one checks
+/// that nothing is left on the machine. Panics without root, sshd, `ip`, `nft`, or one of the other `programs`.
+#[track_caller]
+pub fn alone(programs: &[&str]) -> MutexGuard<'static, ()> {
+    needed();
+    needs(&[&["/usr/sbin/sshd", "ip", "nft"], programs].concat());
+    // Ignore a poisoned lock: the test that panicked while holding it has already reported its own failure.
+    ALONE.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 /// Checks that a lab has left nothing behind: no process, no mount, no network link, and no firewall rule. A lab is a cluster

@@ -4,11 +4,9 @@
 use crate::{support::Shell, targets::root};
 
 #[test]
-#[ignore = "long"]
+#[ignore = "needs root, sshd, nft, java and Cassandra's jars"]
 fn registers_of_a_cluster_are_linearizable_by_lightweight_transactions() {
-    let Some(_alone) = root::or_skip() else {
-        return;
-    };
+    let _alone = root::alone(&["java"]);
     let shell = Shell::new();
     let args = [
         "run",

@@ -15,11 +15,9 @@ schedule:
 ";
 
 #[test]
-#[ignore = "long"]
+#[ignore = "needs root, sshd, nft, java and HDFS's jars"]
 fn closed_but_unsynced_files_are_lost_when_all_datanodes_lose_power() {
-    let Some(_alone) = root::or_skip() else {
-        return;
-    };
+    let _alone = root::alone(&["java"]);
     let shell = Shell::new();
     shell.write("power.yaml", POWER);
     shell

@@ -4,6 +4,7 @@
 use crate::{support::Shell, targets::root};
 
 #[test]
+#[cfg(all(feature = "mapreduce", feature = "storm"))]
 fn a_system_for_jobs_has_its_own_defaults() {
     for system in ["spark", "mapreduce", "storm"] {
         let shown = Shell::new().schism(&["config", "show", system]);
@@ -15,11 +16,9 @@ fn a_system_for_jobs_has_its_own_defaults() {
 }
 
 #[test]
-#[ignore = "long"]
+#[ignore = "needs root, sshd, nft, java and Spark's jars"]
 fn killed_workers_double_side_effects_but_not_committed_output() {
-    let Some(_alone) = root::or_skip() else {
-        return;
-    };
+    let _alone = root::alone(&["java"]);
     let shell = Shell::new();
     shell.write(
         "spark.yaml",

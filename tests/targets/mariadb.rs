@@ -5,12 +5,11 @@
 use std::{
     net::TcpListener,
     process::{Child, Command, Stdio},
-    sync::MutexGuard,
     time::Duration,
 };
 
 use crate::{
-    support::{Ended, Shell, eventually, have},
+    support::{Ended, Shell, eventually, needs},
     targets::root,
 };
 
@@ -18,27 +17,7 @@ fn run(shell: &Shell, args: &[&str]) -> Ended {
     shell.judged(&[&["run", "mariadb"], args].concat())
 }
 
-/// Returns whether MariaDB is installed. Panics if it is missing and `SCHISM_REQUIRE_MARIADB` is set, as in CI.
-#[expect(clippy::print_stderr, reason = "a test that did not run must say so")]
-fn is_here() -> bool {
-    let here = have(&["mariadbd", "mariadb-install-db"]);
-    if !here {
-        assert!(
-            std::env::var_os("SCHISM_REQUIRE_MARIADB").is_none(),
-            "SCHISM_REQUIRE_MARIADB is set, but MariaDB is missing"
-        );
-        eprintln!(
-            "\n!!! NOT RUN: MariaDB is missing. Install Debian's mariadb-server and galera-4.\n"
-        );
-    }
-    here
-}
-
-/// Waits until no other test uses a lab, and returns a guard that keeps the other tests waiting. Returns `None` if MariaDB is
-/// missing or no lab can be created here.
-fn lab() -> Option<MutexGuard<'static, ()>> {
-    is_here().then(root::or_skip).flatten()
-}
+const PROGRAMS: [&str; 3] = ["mariadbd", "mariadb-install-db", "mariadb"];
 
 /// The arguments of a run in which many clients use the same few lists at the same time. Each list is soon replaced by a new
 /// one.
@@ -58,11 +37,9 @@ const CONTENDED: [&str; 12] = [
 ];
 
 #[test]
-#[ignore = "long"]
+#[ignore = "needs root, sshd, nft and MariaDB"]
 fn repeatable_read_loses_updates_and_stricter_settings_do_not() {
-    let Some(_alone) = lab() else {
-        return;
-    };
+    let _alone = root::alone(&PROGRAMS);
     let shell = Shell::new();
     let contended = |more: &[&str]| run(&shell, &[&CONTENDED[..], more].concat());
     let repeatable = ["--set", "target.isolation=repeatable-read"];
@@ -78,11 +55,9 @@ fn repeatable_read_loses_updates_and_stricter_settings_do_not() {
 }
 
 #[test]
-#[ignore = "long"]
+#[ignore = "needs root, sshd, nft, MariaDB and Galera"]
 fn a_galera_cluster_serves_stale_reads_unless_sync_wait_is_set() {
-    let Some(_alone) = lab() else {
-        return;
-    };
+    let _alone = root::alone(&PROGRAMS);
     let shell = Shell::new();
     let registers = ["--lab", "3", "--workload", "register", "--faults", "none"];
     let asked = ["--expect", "linearizable", "--time", "60s", "--fail-fast"];
@@ -183,11 +158,9 @@ impl Drop for Server {
 }
 
 #[test]
-#[ignore = "long"]
+#[ignore = "needs MariaDB"]
 fn an_external_server_is_tested_with_a_password_and_left_unchanged() {
-    if !is_here() {
-        return;
-    }
+    needs(&PROGRAMS);
     let server = Server::start();
     let shell = Shell::new();
     let at = format!("127.0.0.1:{}", server.port);
@@ -211,11 +184,9 @@ fn an_external_server_is_tested_with_a_password_and_left_unchanged() {
 }
 
 #[test]
-#[ignore = "long"]
+#[ignore = "needs MariaDB"]
 fn an_external_server_keeps_its_own_settings_unless_the_user_sets_them() {
-    if !is_here() {
-        return;
-    }
+    needs(&PROGRAMS);
     let server = Server::start();
     let safer =
         "SET GLOBAL innodb_snapshot_isolation = ON; SELECT @@global.innodb_snapshot_isolation";

@@ -1,25 +1,33 @@
 //! Tests real databases in a lab, which is a set of nodes that schism creates on this machine. Schism reaches the nodes over SSH,
 //! and injects real faults. The tests need root, sshd, nftables or iptables, and etcd.
 
+#[cfg(feature = "cassandra")]
 mod cassandra;
+#[cfg(feature = "hdfs")]
 mod hdfs;
+#[cfg(feature = "spark")]
 mod jobs;
+#[cfg(feature = "kafka")]
 mod kafka;
+#[cfg(feature = "mariadb")]
 mod mariadb;
+#[cfg(feature = "mongodb")]
 mod mongodb;
+#[cfg(feature = "nats")]
 mod nats;
 mod out_of_tree;
-use crate::support::page;
 mod postgres;
+#[cfg(feature = "rabbitmq")]
 mod rabbitmq;
+#[cfg(feature = "redis")]
 mod redis;
-use crate::{support, support::root};
 mod workloads;
+#[cfg(feature = "zookeeper")]
 mod zookeeper;
 
-use page::Page;
 use serde_json::Value;
-use support::Shell;
+
+use crate::support::{Shell, page::Page, root};
 
 fn read(shell: &Shell, name: &str) -> String {
     std::fs::read_to_string(shell.path().join("runs/latest").join(name))
@@ -34,11 +42,9 @@ fn json_lines(text: &str) -> Vec<Value> {
 
 /// Tests a database that is not built into schism. The database is described only by an adapter file.
 #[test]
-#[ignore = "long"]
+#[ignore = "needs root, sshd, nft and etcd"]
 fn a_database_described_by_an_adapter_passes_under_faults_and_leaves_nothing_behind() {
-    let Some(_alone) = root::or_skip() else {
-        return;
-    };
+    let _alone = root::alone(&["etcd"]);
     let shell = Shell::new();
     let file = concat!(
         env!("CARGO_MANIFEST_DIR"),
@@ -84,11 +90,9 @@ fn a_database_described_by_an_adapter_passes_under_faults_and_leaves_nothing_beh
 }
 
 #[test]
-#[ignore = "long"]
+#[ignore = "needs root, sshd, nft and etcd"]
 fn etcd_passes_under_partitions_kills_and_pauses_with_every_fault_verified() {
-    let Some(_alone) = root::or_skip() else {
-        return;
-    };
+    let _alone = root::alone(&["etcd"]);
     let shell = Shell::new();
     let args = [
         "run",
@@ -170,11 +174,9 @@ fn etcd_passes_under_partitions_kills_and_pauses_with_every_fault_verified() {
 }
 
 #[test]
-#[ignore = "long"]
+#[ignore = "needs root, sshd, nft and etcd"]
 fn etcds_serializable_reads_are_caught_as_stale_and_explained() {
-    let Some(_alone) = root::or_skip() else {
-        return;
-    };
+    let _alone = root::alone(&["etcd"]);
     let shell = Shell::new();
     let args = [
         "run",

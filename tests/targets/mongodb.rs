@@ -5,19 +5,12 @@ use std::process::Command;
 
 use crate::{support::Shell, targets::root};
 
-/// Downloads the server if it is missing, and returns whether it is available. If `SCHISM_REQUIRE_MONGODB` is set, as in CI,
-/// panics instead of returning false.
-#[expect(clippy::print_stderr, reason = "a test that did not run must say so")]
-fn have_server() -> bool {
+/// Downloads the server if it is missing. Panics if this fails.
+fn needs_server() {
     let script = concat!(env!("CARGO_MANIFEST_DIR"), "/targets/mongodb/src/server.sh");
     let got = Command::new("sh").arg(script).output().expect("sh starts");
     let why = String::from_utf8_lossy(&got.stderr);
-    let promised = std::env::var_os("SCHISM_REQUIRE_MONGODB").is_some();
-    assert!(got.status.success() || !promised, "{why}");
-    if !got.status.success() {
-        eprintln!("\n!!! NOT RUN: {why}\n");
-    }
-    got.status.success()
+    assert!(got.status.success(), "this test needs MongoDB: {why}");
 }
 
 /// A configuration that cuts the primary off from all other nodes, but not from its clients. The partition lasts long enough for
@@ -33,14 +26,10 @@ schedule:
 ";
 
 #[test]
-#[ignore = "long"]
+#[ignore = "needs root, sshd, nft and MongoDB"]
 fn writes_acknowledged_only_by_an_isolated_primary_are_lost() {
-    let Some(_alone) = root::or_skip() else {
-        return;
-    };
-    if !have_server() {
-        return;
-    }
+    let _alone = root::alone(&[]);
+    needs_server();
     let shell = Shell::new();
     shell.write("cut.yaml", CUT);
     shell

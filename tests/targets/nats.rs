@@ -27,11 +27,9 @@ schedule:
 ";
 
 #[test]
-#[ignore = "long"]
+#[ignore = "needs root, sshd, nft and nats-server"]
 fn logs_of_a_cluster_keep_every_message_while_servers_are_cut_off_killed_and_paused() {
-    let Some(_alone) = root::or_skip() else {
-        return;
-    };
+    let _alone = root::alone(&["nats-server"]);
     let shell = Shell::new();
     shell.write("nats.yaml", ONE_AFTER_THE_OTHER);
     shell.judged(&["run", "nats.yaml"]).code(0).says("PASS");
@@ -39,11 +37,9 @@ fn logs_of_a_cluster_keep_every_message_while_servers_are_cut_off_killed_and_pau
 }
 
 #[test]
-#[ignore = "long"]
+#[ignore = "needs root, sshd, nft and nats-server"]
 fn a_server_that_syncs_late_loses_acknowledged_messages_on_power_loss() {
-    let Some(_alone) = root::or_skip() else {
-        return;
-    };
+    let _alone = root::alone(&["nats-server"]);
     let shell = Shell::new();
     // Debian's version acknowledges messages before they are on the disk. So do newer versions, unless `sync_interval` is set.
     let args = [
@@ -107,11 +103,9 @@ impl Drop for Server {
 }
 
 #[test]
-#[ignore = "long"]
+#[ignore = "needs nats-server"]
 fn a_run_logs_in_to_an_existing_server_and_removes_its_streams() {
-    if !crate::support::have(&["nats-server"]) {
-        return;
-    }
+    crate::support::needs(&["nats-server"]);
     let shell = Shell::new();
     let server = Server::start(&shell);
     let at = format!("127.0.0.1:{}", server.port);

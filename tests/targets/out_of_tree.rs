@@ -9,45 +9,46 @@ use crate::{
     targets::root,
 };
 
-/// Checks that cargo can resolve the dependencies of `examples/target` with this workspace's `Cargo.lock`.
-fn resolve(shell: &Shell) {
-    let workspace = Path::new(env!("CARGO_MANIFEST_DIR"));
-    let (example, copy) = (
-        workspace.join("examples/target"),
-        shell.path().join("tickets"),
-    );
-    fs::create_dir_all(copy.join("src")).expect("writable");
-    fs::copy(example.join("src/main.rs"), copy.join("src/main.rs")).expect("writable");
-    let manifest = fs::read_to_string(example.join("Cargo.toml")).expect("part of the example");
-    let here = workspace.display().to_string();
-    fs::write(copy.join("Cargo.toml"), manifest.replace("../..", &here)).expect("writable");
-    fs::copy(workspace.join("Cargo.lock"), copy.join("Cargo.lock")).expect("writable");
-    let output = Command::new(env!("CARGO"))
-        // Unlike `cargo metadata`, `cargo tree` needs only the packages for this platform. Those for other platforms were never
-        // downloaded.
-        .args(["tree", "--offline"])
-        .current_dir(&copy)
-        .output();
-    ended(output.expect("cargo starts"))
-        .code(0)
-        .says("schism-checkers");
+#[test]
+fn the_manifest_of_the_external_crate_names_crates_that_exist() {
+    let example = Path::new(env!("CARGO_MANIFEST_DIR")).join("examples/target");
+    let read = |folder: &Path| fs::read_to_string(folder.join("Cargo.toml")).unwrap_or_default();
+    let manifest = read(&example);
+    let ours: Vec<_> = manifest
+        .lines()
+        .filter(|line| line.contains("path = \"../.."))
+        .collect();
+    assert!(!ours.is_empty(), "{manifest}");
+    for line in ours {
+        let value = |key: &str| line.split_once(&format!("{key} = \""))?.1.split('"').next();
+        let package = value("package")
+            .or_else(|| line.split(' ').next())
+            .expect("a name");
+        let theirs = read(&example.join(value("path").expect("a path")));
+        assert!(
+            theirs.contains(&format!("\nname = \"{package}\"\n")),
+            "{line}"
+        );
+    }
 }
 
 #[test]
-#[ignore = "long"]
+#[ignore = "needs root, sshd, nft and redis-server"]
 fn an_external_crate_adds_a_database_and_a_workload() {
-    let Some(_alone) = root::or_skip() else {
-        return;
-    };
+    let _alone = root::alone(&["redis-server"]);
     let shell = Shell::new();
-    resolve(&shell);
     let schism = Path::new(env!("CARGO_BIN_EXE_schism"));
     let program = schism.with_file_name("examples").join("tickets");
+    assert!(
+        program.exists(),
+        "this test needs {}: run `cargo build --example tickets`",
+        program.display()
+    );
     let run = |args: &[&str]| {
         let mut command = Command::new(&program);
         command.args(args).current_dir(shell.path());
         command.env_remove("SCHISM_RUNS").env("NO_COLOR", "1");
-        ended(command.output().expect("cargo test built `tickets`"))
+        ended(command.output().expect("the program starts"))
     };
     run(&["list", "workloads"])
         .code(0)

@@ -11,7 +11,7 @@ use std::{
 };
 
 use crate::{
-    support::{Ended, Shell, eventually, have},
+    support::{Ended, Shell, eventually, needs},
     targets::root,
 };
 
@@ -38,11 +38,9 @@ const CONTENDED: [&str; 12] = [
 ];
 
 #[test]
-#[ignore = "long"]
+#[ignore = "needs root, sshd, nft and PostgreSQL"]
 fn each_isolation_level_shows_what_it_allows_and_nothing_else() {
-    let Some(_alone) = lab() else {
-        return;
-    };
+    let _alone = lab();
     let shell = Shell::new();
     let contended = |more: &[&str]| run(&shell, &[&CONTENDED[..], more].concat());
     let committed = ["--time", "8s", "--set", "target.isolation=read-committed"];
@@ -59,11 +57,9 @@ fn each_isolation_level_shows_what_it_allows_and_nothing_else() {
 }
 
 #[test]
-#[ignore = "long"]
+#[ignore = "needs root, sshd, nft and PostgreSQL"]
 fn a_primary_with_standbys_passes_under_faults_and_standbys_are_behind() {
-    let Some(_alone) = lab() else {
-        return;
-    };
+    let _alone = lab();
     let shell = Shell::new();
     let faults = ["--lab", "3", "--workload", "list-append", "--time", "15s"];
     run(&shell, &faults).code(0).says("PASS");
@@ -85,11 +81,9 @@ fn a_primary_with_standbys_passes_under_faults_and_standbys_are_behind() {
 }
 
 #[test]
-#[ignore = "long"]
+#[ignore = "needs root, sshd, nft and PostgreSQL"]
 fn an_upgraded_node_runs_the_new_binaries() {
-    let (Some(bin), Some(_alone)) = (binaries(), lab()) else {
-        return;
-    };
+    let (bin, _alone) = (binaries(), lab());
     let shell = Shell::new();
     // Simulate a new version by a copy of the same version in another directory. The copy is in `/opt`, because nodes cannot see
     // `/tmp`.
@@ -123,11 +117,9 @@ schedule:
 ";
 
 #[test]
-#[ignore = "long"]
+#[ignore = "needs root, sshd, nft and PostgreSQL"]
 fn a_failover_loses_what_only_the_primary_had_unless_commits_wait_for_a_quorum() {
-    let Some(_alone) = lab() else {
-        return;
-    };
+    let _alone = lab();
     let shell = Shell::new();
     shell.write("failover.yaml", FAILOVER);
     // Try up to three times, because on a busy machine schism may not find the leader in time to kill it.
@@ -156,9 +148,9 @@ struct Server {
 const PASSWORD: &str = "open sesame";
 
 impl Server {
-    /// Starts a server. Returns `None` if PostgreSQL is not installed.
-    fn start() -> Option<Self> {
-        let bin = binaries()?;
+    /// Starts a server.
+    fn start() -> Self {
+        let bin = binaries();
         let home = tempfile::tempdir().expect("a directory");
         let path = |name: &str| home.path().join(name).display().to_string();
         std::fs::set_permissions(home.path(), std::fs::Permissions::from_mode(0o755))
@@ -220,7 +212,7 @@ impl Server {
             eventually(Duration::from_secs(120), serves),
             "the server never answered a query"
         );
-        Some(server)
+        server
     }
 
     /// Runs a statement as the administrator, and returns its output.
@@ -282,17 +274,9 @@ struct Pooler {
 }
 
 impl Pooler {
-    /// Starts a pooler. Returns `None` if PgBouncer is not installed, but panics if `SCHISM_REQUIRE_POSTGRES` is set.
-    #[expect(clippy::print_stderr, reason = "a test that did not run must say so")]
-    fn start(server: &Server) -> Option<Self> {
-        if !have(&["pgbouncer"]) {
-            assert!(
-                std::env::var_os("SCHISM_REQUIRE_POSTGRES").is_none(),
-                "this test must run here, and cannot: PgBouncer is missing"
-            );
-            eprintln!("\n!!! NOT RUN: PgBouncer is missing. Install Debian's pgbouncer.\n");
-            return None;
-        }
+    /// Starts a pooler.
+    fn start(server: &Server) -> Self {
+        needs(&["pgbouncer"]);
         let port = free_port();
         let settings = format!(
             "[databases]\npostgres = host=127.0.0.1 port={}\n\
@@ -317,7 +301,7 @@ impl Pooler {
             eventually(Duration::from_secs(60), serves),
             "the pooler never answered a query"
         );
-        Some(pooler)
+        pooler
     }
 }
 
@@ -337,26 +321,18 @@ impl Drop for Server {
     }
 }
 
-/// Returns the directory of PostgreSQL's programs. Panics if they are missing and `SCHISM_REQUIRE_POSTGRES` is set, as in CI.
-#[expect(clippy::print_stderr, reason = "a test that did not run must say so")]
-fn binaries() -> Option<PathBuf> {
+/// Returns the directory of PostgreSQL's programs. Panics if they are missing.
+fn binaries() -> PathBuf {
     let versions = std::fs::read_dir("/usr/lib/postgresql");
     let versions = versions.into_iter().flatten().flatten();
     let newest = versions.map(|v| v.path().join("bin")).max();
-    if newest.is_none() {
-        assert!(
-            std::env::var_os("SCHISM_REQUIRE_POSTGRES").is_none(),
-            "this test must run here, and cannot: PostgreSQL is missing"
-        );
-        eprintln!("\n!!! NOT RUN: PostgreSQL is missing. Install Debian's postgresql.\n");
-    }
-    newest
+    newest.expect("this test needs PostgreSQL: apt-get install postgresql")
 }
 
-/// Waits until no other test uses a lab, and returns a guard that keeps other such tests waiting. Returns `None` if tests with a
-/// lab cannot run here.
-fn lab() -> Option<MutexGuard<'static, ()>> {
-    binaries().and_then(|_| root::or_skip())
+/// Waits until no other test uses a lab, and returns a guard that keeps other such tests waiting.
+fn lab() -> MutexGuard<'static, ()> {
+    binaries();
+    root::alone(&[])
 }
 
 fn done(command: &mut Command) {
@@ -381,11 +357,9 @@ fn certify(home: &Path) {
 }
 
 #[test]
-#[ignore = "long"]
+#[ignore = "needs PostgreSQL and openssl"]
 fn an_external_server_is_tested_over_tls_and_left_unchanged() {
-    let Some(server) = Server::start() else {
-        return;
-    };
+    let server = Server::start();
     let shell = Shell::new();
     let asked = |more: &[&str]| {
         let output = server.command(&shell, more).output();
@@ -434,14 +408,10 @@ fn an_external_server_is_tested_over_tls_and_left_unchanged() {
 }
 
 #[test]
-#[ignore = "long"]
+#[ignore = "needs PostgreSQL, openssl and pgbouncer"]
 fn a_run_through_a_pooler_leaves_the_sessions_of_other_applications_unchanged() {
-    let Some(server) = Server::start() else {
-        return;
-    };
-    let Some(pooler) = Pooler::start(&server) else {
-        return;
-    };
+    let server = Server::start();
+    let pooler = Pooler::start(&server);
     let session = || {
         let settings = "SELECT current_setting('default_transaction_isolation'), \
                         current_setting('idle_in_transaction_session_timeout')";

@@ -15,11 +15,9 @@ schedule:
 ";
 
 #[test]
-#[ignore = "long"]
+#[ignore = "needs root, sshd, nft and rabbitmq-server"]
 fn quorum_queues_keep_every_message_over_a_partition_and_a_kill() {
-    let Some(_alone) = root::or_skip() else {
-        return;
-    };
+    let _alone = root::alone(&["rabbitmq-server"]);
     let shell = Shell::new();
     shell.write(
         "cut.yaml",
@@ -30,11 +28,9 @@ fn quorum_queues_keep_every_message_over_a_partition_and_a_kill() {
 }
 
 #[test]
-#[ignore = "long"]
+#[ignore = "needs root, sshd, nft and rabbitmq-server"]
 fn mirrored_queues_lose_what_one_side_of_a_partition_acknowledged() {
-    let Some(_alone) = root::or_skip() else {
-        return;
-    };
+    let _alone = root::alone(&["rabbitmq-server"]);
     let shell = Shell::new();
     shell.write("cut.yaml", CUT);
     let options = [

@@ -14,11 +14,9 @@ use crate::{
 };
 
 #[test]
-#[ignore = "long"]
+#[ignore = "needs root, sshd, nft and Redis"]
 fn a_killed_server_keeps_flushed_writes_and_loses_unflushed_ones() {
-    let Some(_alone) = root::or_skip() else {
-        return;
-    };
+    let _alone = root::alone(&["redis-server", "redis-cli"]);
     let shell = Shell::new();
     let run = |more: &[&str]| {
         let fixed = [
@@ -50,11 +48,9 @@ schedule:
 ";
 
 #[test]
-#[ignore = "long"]
+#[ignore = "needs root, sshd, nft and Redis"]
 fn a_primary_that_was_replaced_while_it_was_cut_off_loses_what_it_acknowledged() {
-    let Some(_alone) = root::or_skip() else {
-        return;
-    };
+    let _alone = root::alone(&["redis-server", "redis-cli"]);
     let shell = Shell::new();
     shell.write("cut.yaml", CUT);
     shell
@@ -68,11 +64,9 @@ fn a_primary_that_was_replaced_while_it_was_cut_off_loses_what_it_acknowledged()
 /// Tests a cluster of three primaries with a replica each. One primary is replaced while it is cut off, and the writes that it
 /// acknowledged in the meantime are lost.
 #[test]
-#[ignore = "long"]
+#[ignore = "needs root, sshd, nft and Redis"]
 fn a_redis_cluster_loses_writes_when_a_primary_is_cut_off_and_passes_without_faults() {
-    let Some(_alone) = root::or_skip() else {
-        return;
-    };
+    let _alone = root::alone(&["redis-server", "redis-cli"]);
     let shell = Shell::new();
     let cut = CUT.replace("redis }", "redis, topology: cluster }");
     shell.write("cut.yaml", &cut.replace("lab: 3", "lab: 6"));
@@ -88,11 +82,9 @@ fn a_redis_cluster_loses_writes_when_a_primary_is_cut_off_and_passes_without_fau
 }
 
 #[test]
-#[ignore = "long"]
+#[ignore = "needs root, sshd, nft and Redis"]
 fn redlock_lets_two_clients_write_unless_fencing_tokens_are_checked() {
-    let Some(_alone) = root::or_skip() else {
-        return;
-    };
+    let _alone = root::alone(&["redis-server", "redis-cli"]);
     let shell = Shell::new();
     let run = |more: &str| {
         let fixed = "run redis --lab 3 --workload lock --faults none --set target.topology=redlock";
@@ -108,27 +100,28 @@ fn redlock_lets_two_clients_write_unless_fencing_tokens_are_checked() {
 
 /// Tests a run on a node where another Redis server already uses the port.
 #[test]
-#[ignore = "long"]
+#[ignore = "needs root, sshd, nft and Redis"]
 fn a_port_conflict_shows_the_servers_error_and_leaves_nothing_on_the_node() {
-    let Some(_alone) = root::or_skip() else {
-        return;
-    };
+    const LAB: &str = "test-port-conflict";
+    let _alone = root::alone(&["redis-server", "redis-cli"]);
     let shell = Shell::new();
     let node = |words: &str| {
         let words: Vec<&str> = words.split(' ').collect();
-        shell.judged(&[&["lab", "ssh", "n1"], &words[..]].concat())
+        shell.judged(&[&["lab", "ssh", "--name", LAB, "n1"], &words[..]].concat())
     };
-    shell.judged(&["lab", "up", "--nodes", "1"]).code(0);
+    shell
+        .judged(&["lab", "up", "--name", LAB, "--nodes", "1"])
+        .code(0);
     node("redis-server --port 6379 --daemonize yes").code(0);
     let serves = || node("redis-cli ping").out.contains("PONG");
     assert!(eventually(Duration::from_secs(120), serves));
     shell
-        .judged(&["run", "redis", "--lab", "default", "--faults", "none"])
+        .judged(&["run", "redis", "--lab", LAB, "--faults", "none"])
         .code(4)
         .says("Address already in use");
     node("ls /var/lib/schism-redis").says("No such file or directory");
     node("redis-cli ping").says("PONG");
-    shell.judged(&["lab", "down"]).code(0);
+    shell.judged(&["lab", "down", "--name", LAB]).code(0);
     root::assert_nothing_left(shell.path());
 }
 
@@ -181,11 +174,9 @@ impl Drop for Server {
 }
 
 #[test]
-#[ignore = "long"]
+#[ignore = "needs redis-server and redis-cli"]
 fn an_external_server_is_called_with_a_password_and_left_unchanged() {
-    if !crate::support::have(&["redis-server", "redis-cli"]) {
-        return;
-    }
+    crate::support::needs(&["redis-server", "redis-cli"]);
     let server = Server::start();
     server.ask(&["SET", "theirs", "1"]);
     let shell = Shell::new();

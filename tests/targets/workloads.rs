@@ -8,11 +8,9 @@ fn run(shell: &Shell, workload: &str, more: &[&str]) -> crate::support::Ended {
 }
 
 #[test]
-#[ignore = "long"]
+#[ignore = "needs root, sshd, nft and etcd"]
 fn etcd_passes_every_workload_under_faults() {
-    let Some(_alone) = root::or_skip() else {
-        return;
-    };
+    let _alone = root::alone(&["etcd"]);
     let shell = Shell::new();
     for workload in [
         "list-append",
@@ -32,11 +30,9 @@ fn etcd_passes_every_workload_under_faults() {
 }
 
 #[test]
-#[ignore = "long"]
+#[ignore = "needs root, sshd, nft and etcd"]
 fn two_clients_write_under_one_etcd_lock_unless_writes_are_fenced() {
-    let Some(_alone) = root::or_skip() else {
-        return;
-    };
+    let _alone = root::alone(&["etcd"]);
     let shell = Shell::new();
     let pauses = ["--faults", "pause", "--time"];
     let fenced = ["20s", "--set", "workloads.lock.fenced=true"];
@@ -51,24 +47,19 @@ fn two_clients_write_under_one_etcd_lock_unless_writes_are_fenced() {
     root::assert_nothing_left(shell.path());
 }
 
-/// Returns whether the installed etcd is Debian 12's version, whose bugs the tests know.
-#[expect(clippy::print_stderr, reason = "a test that did not run must say so")]
-fn has_known_bugs() -> bool {
+/// Panics unless the installed etcd is Debian 12's version, whose bugs the tests know.
+fn needs_known_bugs() {
     let said = std::process::Command::new("etcd").arg("--version").output();
     let known = said.is_ok_and(|said| said.stdout.starts_with(b"etcd Version: 3.4.23\n"));
-    if !known {
-        eprintln!("\n!!! NOT RUN: this test needs etcd 3.4.23.\n");
-    }
-    known
+    assert!(known, "this test needs etcd 3.4.23");
 }
 
 /// Finds etcd's issue 15271. A member loads a snapshot if it lags by more than 5,000 entries, and its watches then go back.
 #[test]
-#[ignore = "long"]
+#[ignore = "needs root, sshd, nft and etcd 3.4.23"]
 fn an_etcd_watch_goes_back_when_its_member_loads_a_snapshot() {
-    let Some(_alone) = root::or_skip().filter(|_| has_known_bugs()) else {
-        return;
-    };
+    let _alone = root::alone(&["etcd"]);
+    needs_known_bugs();
     let shell = Shell::new();
     let config = "
 target: { adapter: etcd, snapshot_count: 100 }
@@ -86,11 +77,10 @@ schedule:
 
 /// Finds etcd's issue 15220.
 #[test]
-#[ignore = "long"]
+#[ignore = "needs root, sshd, nft and etcd 3.4.23"]
 fn an_old_etcd_announces_progress_before_it_has_sent_the_changes() {
-    let Some(_alone) = root::or_skip().filter(|_| has_known_bugs()) else {
-        return;
-    };
+    let _alone = root::alone(&["etcd"]);
+    needs_known_bugs();
     let shell = Shell::new();
     let run =
         "run etcd --lab 1 --workload watch --faults none --time 10s --set target.progress=true";
@@ -123,20 +113,21 @@ exit 1
 "#;
 
 #[test]
-#[ignore = "long"]
+#[ignore = "needs root, sshd, nft, etcd and etcdctl"]
 fn an_etcd_member_with_other_data_has_diverged_although_no_client_notices() {
-    let Some(_alone) = root::or_skip() else {
-        return;
-    };
+    const LAB: &str = "test-diverged";
+    let _alone = root::alone(&["etcd", "etcdctl"]);
     let shell = Shell::new();
-    shell.judged(&["lab", "up", "--nodes", "3"]).code(0);
-    let run = "run etcd --lab default --faults none --time 10s --rate 100/s";
+    shell
+        .judged(&["lab", "up", "--name", LAB, "--nodes", "3"])
+        .code(0);
+    let run = format!("run etcd --lab {LAB} --faults none --time 10s --rate 100/s");
     let (altered, ran) = std::thread::scope(|scope| {
-        let altering = scope.spawn(|| shell.schism(&["lab", "ssh", "n3", ALTER]));
+        let altering = scope.spawn(|| shell.schism(&["lab", "ssh", "--name", LAB, "n3", ALTER]));
         let ran = shell.schism(&run.split(' ').collect::<Vec<_>>());
         (altering.join().expect("the thread ends"), ran)
     });
-    shell.judged(&["lab", "down"]).code(0);
+    shell.judged(&["lab", "down", "--name", LAB]).code(0);
     altered.code(0);
     ran.code(1).says("diverged").says("raft index").says("n3");
     root::assert_nothing_left(shell.path());

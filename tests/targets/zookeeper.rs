@@ -14,11 +14,10 @@ use crate::{
 };
 
 #[test]
-#[ignore = "long"]
+#[ignore = "needs root, sshd, nft and ZooKeeper"]
 fn an_ensemble_passes_under_faults_if_its_servers_catch_up_and_is_caught_if_they_do_not() {
-    let Some(_alone) = root::or_skip() else {
-        return;
-    };
+    let _alone = root::alone(&[]);
+    needs_zookeeper();
     let shell = Shell::new();
     let run = |more: &[&str]| shell.judged(&[&["run", "zookeeper", "--lab", "3"], more].concat());
     // Debian's version can lose changes after a follower has lost its leader (ZOOKEEPER-4712). To avoid this bug, kill only
@@ -39,6 +38,15 @@ fn an_ensemble_passes_under_faults_if_its_servers_catch_up_and_is_caught_if_they
 }
 
 const CLASSES: &str = "/usr/share/java/zookeeper.jar";
+
+fn needs_zookeeper() {
+    crate::support::needs(&["java"]);
+    let installed = std::path::Path::new(CLASSES).exists();
+    assert!(
+        installed,
+        "this test needs ZooKeeper: apt-get install zookeeper"
+    );
+}
 
 /// A single server. It is killed when the thread that started it exits.
 struct Server {
@@ -110,11 +118,9 @@ impl Drop for Server {
 }
 
 #[test]
-#[ignore = "long"]
+#[ignore = "needs ZooKeeper"]
 fn an_external_server_is_tested_with_a_login_and_left_unchanged() {
-    if !std::path::Path::new(CLASSES).exists() || !crate::support::have(&["java"]) {
-        return;
-    }
+    needs_zookeeper();
     let shell = Shell::new();
     let server = Server::start(&shell);
     server.ask("addauth digest me:sesame\ncreate /theirs 1\nsetAcl / auth:me:cdrwa\n");

@@ -257,8 +257,8 @@ fn neither_a_limited_process_nor_its_successor_can_open_files() {
     // Kill the daemon that keeps the limit on open files low. `stop` must restore the limits even if this daemon is dead.
     let keeper = place.pid("f1");
     assert!(
-        Command::new("kill")
-            .args(["-9", &keeper.to_string()])
+        Command::new("sh")
+            .args(["-c", &format!("kill -9 {keeper}")])
             .status()
             .unwrap()
             .success()

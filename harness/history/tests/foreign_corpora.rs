@@ -1,10 +1,6 @@
 //! Tests the parsers with real histories that other programs recorded. Each history must be readable. A damaged copy must either
 //! still be readable, or be refused with the position of the error.
-#![expect(
-    clippy::print_stderr,
-    clippy::unwrap_used,
-    reason = "all of this file is a test, and the test prints a warning if the corpora are missing"
-)]
+#![expect(clippy::unwrap_used, reason = "all of this file is a test")]
 
 use std::{
     fs,
@@ -16,15 +12,11 @@ use schism_history::foreign::{self, Caller, Foreign, ForeignError, Format};
 
 /// Returns the path, the format and the contents of each history.
 fn corpora() -> Vec<(String, String, Vec<u8>)> {
-    let root = std::env::var_os("SCHISM_CORPORA")
-        .map_or_else(|| PathBuf::from("../../shared/corpora"), PathBuf::from);
-    let Ok(table) = fs::read_to_string(root.join("corpora.tsv")) else {
-        eprintln!(
-            "\n*** NOT TESTED: there are no corpora at {}; name them with SCHISM_CORPORA ***\n",
-            root.display()
-        );
-        return Vec::new();
-    };
+    let root = std::env::var_os("SCHISM_CORPORA");
+    let root =
+        PathBuf::from(root.expect("this test needs SCHISM_CORPORA, the folder with corpora.tsv"));
+    let table =
+        fs::read_to_string(root.join("corpora.tsv")).expect("SCHISM_CORPORA has corpora.tsv");
     let rows = table.lines().skip(1).map(|row| {
         let mut cells = row.split('\t');
         let (path, format) = (cells.next().unwrap(), cells.next().unwrap());
@@ -40,6 +32,7 @@ fn read(text: &[u8]) -> Result<(Format, Vec<Foreign>), ForeignError> {
 }
 
 #[test]
+#[ignore = "needs SCHISM_CORPORA"]
 fn every_recorded_history_is_recognized_and_read_to_its_end() {
     for (path, format, text) in corpora() {
         let (found, ops) = read(&text).unwrap_or_else(|error| panic!("{path}: {error}"));
@@ -70,6 +63,7 @@ fn every_recorded_history_is_recognized_and_read_to_its_end() {
 }
 
 #[test]
+#[ignore = "needs SCHISM_CORPORA"]
 fn the_same_history_in_edn_and_json_has_the_same_ops() {
     let corpora = corpora();
     for (path, _, json) in corpora.iter().filter(|(path, ..)| path.ends_with(".json")) {
@@ -182,12 +176,9 @@ fn survives(text: &[u8]) -> Result<(), TestCaseError> {
 }
 
 #[test]
+#[ignore = "needs SCHISM_CORPORA"]
 fn damaged_recordings_are_read_or_refused_with_a_place() {
-    let corpora = corpora();
-    if corpora.is_empty() {
-        return;
-    }
-    let small: Vec<Vec<u8>> = corpora
+    let small: Vec<Vec<u8>> = corpora()
         .into_iter()
         .map(|(_, _, mut text)| {
             text.truncate(4000);

@@ -3,7 +3,6 @@
 
 use std::{
     collections::BTreeMap,
-    io::Write,
     process::{Child, Stdio},
     sync::Arc,
 };
@@ -78,10 +77,8 @@ pub fn six(i: usize) -> String {
 }
 
 impl World {
-    pub fn new(nodes: usize, address: fn(usize) -> String) -> Option<Self> {
-        if !possible() {
-            return None;
-        }
+    pub fn new(nodes: usize, address: fn(usize) -> String) -> Self {
+        needs_tools();
         let outer = Space::new(None);
         outer.run("ip link add br0 type bridge");
         outer.run("ip addr add 10.99.0.100/24 dev br0");
@@ -102,11 +99,11 @@ impl World {
             space.run(&format!("ip addr add fd00:99::{i}/64 dev eth0 nodad"));
             spaces.push(space);
         }
-        Some(Self {
+        Self {
             outer,
             spaces,
             address,
-        })
+        }
     }
 
     pub fn node(&self, i: usize) -> Node {
@@ -165,8 +162,8 @@ impl World {
     }
 }
 
-/// Returns whether this machine has the privileges and the tools to create the nodes of a `World`.
-pub fn possible() -> bool {
+/// Panics unless this machine has the privileges and the tools to create the nodes of a `World`.
+fn needs_tools() {
     let ran = |words: &[&str]| {
         std::process::Command::new(words[0])
             .args(&words[1..])
@@ -182,18 +179,10 @@ pub fn possible() -> bool {
     ]
     .into_iter()
     .find(|words| !ran(words));
-    let Some(missing) = missing else {
-        return true;
-    };
-    let why = format!("`{}` does not work here", missing.join(" "));
-    assert!(
-        std::env::var_os("SCHISM_REQUIRE_ROOT").is_none_or(|v| v != "1"),
-        "{why}, and SCHISM_REQUIRE_ROOT=1"
-    );
-    // A skipped test must not look like a passed one. Write directly to stderr, because the test runner would hide `eprintln!`.
-    let _ = writeln!(
-        std::io::stderr(),
-        "SKIPPED: real packet filters were not tested: {why}"
-    );
-    false
+    if let Some(missing) = missing {
+        panic!(
+            "this test needs root, ip, nft and iptables, but `{}` does not work here",
+            missing.join(" ")
+        );
+    }
 }

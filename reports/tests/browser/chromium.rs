@@ -28,9 +28,8 @@ pub(crate) struct Browser {
     _profile: TempDir,
 }
 
-/// Starts a browser that can reach only this machine. If Chromium is not installed, prints a message and returns `None`.
-/// With `SCHISM_REQUIRE_BROWSER=1`, a missing Chromium causes a panic instead.
-pub(crate) fn browser() -> Option<Browser> {
+/// Starts a browser that can reach only this machine. Panics if Chromium is not installed.
+pub(crate) fn browser() -> Browser {
     let name = ["chromium", "chromium-browser", "google-chrome"]
         .into_iter()
         .find(|name| {
@@ -39,19 +38,7 @@ pub(crate) fn browser() -> Option<Browser> {
                 .output();
             found.is_ok_and(|out| out.status.success())
         });
-    let Some(name) = name else {
-        assert!(
-            !required(),
-            "SCHISM_REQUIRE_BROWSER is set and there is no Chromium: apt-get install chromium"
-        );
-        eprintln!("skipped: no Chromium; apt-get install chromium");
-        return None;
-    };
-    Some(Browser::start(name))
-}
-
-pub(crate) fn required() -> bool {
-    std::env::var_os("SCHISM_REQUIRE_BROWSER").is_some_and(|v| v == "1")
+    Browser::start(name.expect("this test needs Chromium: apt-get install chromium"))
 }
 
 impl Browser {

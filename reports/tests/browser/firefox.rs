@@ -13,8 +13,6 @@ use std::{
 use serde_json::{Value, json};
 use tempfile::TempDir;
 
-use super::chromium::required;
-
 /// The longest time to wait for an answer. It is long enough for a machine that is busy with other work.
 const PATIENCE: Duration = Duration::from_secs(120);
 
@@ -40,24 +38,15 @@ pub(crate) struct Firefox {
     _profile: TempDir,
 }
 
-/// Starts Firefox. If Firefox is not installed, prints a message and returns `None`. With `SCHISM_REQUIRE_BROWSER=1`, a missing
-/// Firefox causes a panic instead.
-pub(crate) fn firefox() -> Option<Firefox> {
+/// Starts Firefox. Panics if Firefox is not installed.
+pub(crate) fn firefox() -> Firefox {
     let name = ["firefox-esr", "firefox"].into_iter().find(|name| {
         let found = Command::new("sh")
             .args(["-c", &format!("command -v {name}")])
             .output();
         found.is_ok_and(|out| out.status.success())
     });
-    let Some(name) = name else {
-        assert!(
-            !required(),
-            "SCHISM_REQUIRE_BROWSER is set and there is no Firefox: apt-get install firefox-esr"
-        );
-        eprintln!("skipped: no Firefox; apt-get install firefox-esr");
-        return None;
-    };
-    Some(Firefox::start(name))
+    Firefox::start(name.expect("this test needs Firefox: apt-get install firefox-esr"))
 }
 
 impl Firefox {

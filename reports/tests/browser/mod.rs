@@ -1,7 +1,6 @@
 //! Tests the HTML reports of runs in a real browser. Headless Chromium opens the pages from files, without a network. Firefox
 //! opens the same pages.
 //!
-//! A test whose browser is not installed is skipped with a message. With `SCHISM_REQUIRE_BROWSER=1`, the test fails instead.
 //! Screenshots and PDFs are kept in the directory that `SCHISM_ARTEFACTS` names. The accessibility checker axe-core comes from
 //! npm's registry, and is cached in `CARGO_TARGET_TMPDIR`.
 
@@ -9,22 +8,18 @@
     clippy::disallowed_methods,
     reason = "a test writes the pages that it opens"
 )]
-#![expect(
-    clippy::print_stderr,
-    reason = "what is skipped, and what was measured"
-)]
+#![expect(clippy::print_stderr, reason = "the tests print what they measured")]
 
 mod chromium;
 mod firefox;
 use std::{
     path::{Path, PathBuf},
     process::Command,
-    sync::LazyLock,
 };
 
 use base64::{Engine, engine::general_purpose::STANDARD};
 use checkers::{Finding, Verdict};
-use chromium::{Browser, browser, required};
+use chromium::{Browser, browser};
 use firefox::firefox;
 use history::{Key, Outcome, Reason, RegisterOp};
 use schism_reports::{Report, broken, html};
@@ -89,9 +84,9 @@ fn quiet(browser: &Browser, name: &str) {
 }
 
 #[test]
-#[ignore = "long"]
+#[ignore = "needs Chromium"]
 fn every_kind_of_page_opens_from_a_file_without_requests_or_errors() {
-    let Some(mut browser) = browser() else { return };
+    let mut browser = browser();
     let pages = Pages::new();
     for (name, report) in kinds() {
         let page = pages.write(name, &report);
@@ -178,8 +173,9 @@ fn drawings(browser: &mut Browser) -> Vec<String> {
 }
 
 #[test]
+#[ignore = "needs Chromium, npm and the network"]
 fn the_page_of_a_run_that_broke_opens_everywhere() {
-    let Some(mut browser) = browser() else { return };
+    let mut browser = browser();
     let pages = Pages::new();
     let page = pages.0.path().join("broken.html");
     let broken = broken::Aftermath {
@@ -209,9 +205,7 @@ fn the_page_of_a_run_that_broke_opens_everywhere() {
         browser.open(&page);
         let palette = if dark { "dark" } else { "light" };
         keep(&format!("broken-{palette}.png"), &browser.picture());
-        if let Some(axe) = AXE.as_deref() {
-            assert_eq!(violations(&mut browser, axe), json!([]), "dark: {dark}");
-        }
+        assert_eq!(violations(&mut browser, &axe()), json!([]), "dark: {dark}");
     }
     browser.size(390, 844);
     browser.eval("new Promise(requestAnimationFrame)");
@@ -221,8 +215,9 @@ fn the_page_of_a_run_that_broke_opens_everywhere() {
 }
 
 #[test]
+#[ignore = "needs Chromium"]
 fn without_scripts_the_page_has_verdict_findings_matrix_and_faults() {
-    let Some(mut browser) = browser() else { return };
+    let mut browser = browser();
     let pages = Pages::new();
     browser.scripts(false);
     for (name, report) in [
@@ -264,8 +259,9 @@ fn without_scripts_the_page_has_verdict_findings_matrix_and_faults() {
 }
 
 #[test]
+#[ignore = "needs Chromium"]
 fn hostile_text_does_nothing() {
-    let Some(mut browser) = browser() else { return };
+    let mut browser = browser();
     let pages = Pages::new();
     let shape = "[document.scripts.length, document.images.length, document.querySelectorAll('[onload],[onerror]').length]";
     for attack in hostile::attacks() {
@@ -295,8 +291,9 @@ fn hostile_text_does_nothing() {
 }
 
 #[test]
+#[ignore = "needs Chromium"]
 fn the_keyboard_reaches_a_finding_and_walks_its_calls() {
-    let Some(mut browser) = browser() else { return };
+    let mut browser = browser();
     let pages = Pages::new();
     let report = fixture::failing(2_000);
     browser.open(&pages.write("keys", &report));
@@ -359,8 +356,9 @@ fn index(browser: &mut Browser) -> u32 {
 }
 
 #[test]
+#[ignore = "needs Chromium"]
 fn search_filters_select_the_matching_calls() {
-    let Some(mut browser) = browser() else { return };
+    let mut browser = browser();
     let pages = Pages::new();
     let report = fixture::failing(3_000);
     browser.open(&pages.write("filters", &report));
@@ -403,9 +401,9 @@ fn search_filters_select_the_matching_calls() {
 }
 
 #[test]
-#[ignore = "long"]
+#[ignore = "needs Chromium and pdftotext"]
 fn it_prints_without_its_controls() {
-    let Some(mut browser) = browser() else { return };
+    let mut browser = browser();
     let pages = Pages::new();
     for (name, report) in [
         ("fail", fixture::failing(2_000)),
@@ -421,21 +419,20 @@ fn it_prints_without_its_controls() {
         let data = printed["data"].as_str().expect("a document");
         keep(&format!("{name}.pdf"), data);
         let bytes = STANDARD.decode(data).expect("base64");
-        if let Some(text) = printed_text(&bytes) {
-            let words: Vec<&str> = text.split_whitespace().collect();
-            let text = words.join(" ").to_lowercase();
-            for part in [
-                &report.story[..60],
-                &report.findings[0].finding.title,
-                "Could the test be wrong?",
-                "Next steps",
-                "How to run this again",
-            ] {
-                assert!(
-                    text.contains(&part.to_lowercase()),
-                    "{name}: {part:?} is not in the PDF:\n{text}"
-                );
-            }
+        let text = printed_text(&bytes);
+        let words: Vec<&str> = text.split_whitespace().collect();
+        let text = words.join(" ").to_lowercase();
+        for part in [
+            &report.story[..60],
+            &report.findings[0].finding.title,
+            "Could the test be wrong?",
+            "Next steps",
+            "How to run this again",
+        ] {
+            assert!(
+                text.contains(&part.to_lowercase()),
+                "{name}: {part:?} is not in the PDF:\n{text}"
+            );
         }
         assert!(bytes.starts_with(b"%PDF"));
         let pages = bytes
@@ -455,51 +452,49 @@ fn it_prints_without_its_controls() {
     }
 }
 
-/// Returns the text of a PDF, or `None` if `pdftotext` (Debian: poppler-utils) is not installed.
-fn printed_text(pdf: &[u8]) -> Option<String> {
+/// Returns the text of a PDF.
+fn printed_text(pdf: &[u8]) -> String {
     let place = tempfile::tempdir().expect("a temporary directory");
     let file = place.path().join("page.pdf");
     std::fs::write(&file, pdf).expect("the PDF is written");
-    let Ok(out) = Command::new("pdftotext").arg(&file).arg("-").output() else {
-        assert!(!required(), "no pdftotext: apt-get install poppler-utils");
-        eprintln!("the text of the PDF was not checked: apt-get install poppler-utils");
-        return None;
-    };
+    let out = Command::new("pdftotext").arg(&file).arg("-").output();
+    let out = out.expect("this test needs pdftotext: apt-get install poppler-utils");
     assert!(
         out.status.success(),
         "pdftotext: {}",
         String::from_utf8_lossy(&out.stderr)
     );
-    Some(String::from_utf8_lossy(&out.stdout).into_owned())
+    String::from_utf8_lossy(&out.stdout).into_owned()
 }
 
-/// The script of axe-core, from npm; `None` if it cannot be fetched.
-static AXE: LazyLock<Option<String>> = LazyLock::new(|| {
-    let place = Path::new(env!("CARGO_TARGET_TMPDIR")).join("axe-core-4.14.1");
-    let script = place.join("package/axe.min.js");
+/// Returns the script of axe-core. Fetches it from npm's registry unless it is in the cache.
+fn axe() -> String {
+    let cache = Path::new(env!("CARGO_TARGET_TMPDIR"));
+    let script = cache.join("axe-core-4.14.1.min.js");
     if !script.exists() {
-        std::fs::create_dir_all(&place).ok()?;
+        let place = tempfile::tempdir_in(cache).expect("a temporary directory");
         let fetch = "npm pack --silent axe-core@4.14.1 && tar -xzf axe-core-4.14.1.tgz";
         let fetched = Command::new("sh")
             .args(["-c", fetch])
             .current_dir(&place)
-            .output();
-        if !fetched.is_ok_and(|out| out.status.success()) {
-            return None;
-        }
+            .output()
+            .expect("sh starts");
+        assert!(
+            fetched.status.success(),
+            "this test needs npm and its registry: {fetched:?}"
+        );
+        // Rename the file into place, so that the cache never holds a part of it.
+        std::fs::rename(place.path().join("package/axe.min.js"), &script)
+            .expect("the package has the script");
     }
-    std::fs::read_to_string(script).ok()
-});
+    std::fs::read_to_string(script).expect("the script is readable")
+}
 
 #[test]
-#[ignore = "long"]
+#[ignore = "needs Chromium, npm and the network"]
 fn axe_finds_nothing() {
-    let Some(mut browser) = browser() else { return };
-    let Some(axe) = AXE.as_deref() else {
-        assert!(!required(), "axe-core cannot be fetched: npm pack axe-core");
-        eprintln!("skipped: axe-core cannot be fetched");
-        return;
-    };
+    let mut browser = browser();
+    let axe = axe();
     let pages = Pages::new();
     for (name, report) in kinds() {
         let page = pages.write(name, &report);
@@ -507,7 +502,7 @@ fn axe_finds_nothing() {
             browser.dark(dark);
             browser.open(&page);
             is_ready(&mut browser);
-            let found = violations(&mut browser, axe);
+            let found = violations(&mut browser, &axe);
             assert_eq!(found, json!([]), "{name}, dark: {dark}");
         }
     }
@@ -524,9 +519,9 @@ fn violations(browser: &mut Browser, axe: &str) -> Value {
 }
 
 #[test]
-#[ignore = "long"]
+#[ignore = "needs Chromium"]
 fn colours_have_the_expected_contrast_with_the_background() {
-    let Some(mut browser) = browser() else { return };
+    let mut browser = browser();
     let pages = Pages::new();
     browser.open(&pages.write("colours", &fixture::failing(300)));
     is_ready(&mut browser);
@@ -561,9 +556,9 @@ fn colours_have_the_expected_contrast_with_the_background() {
 }
 
 #[test]
-#[ignore = "long"]
+#[ignore = "needs Firefox"]
 fn firefox_shows_the_same() {
-    let Some(mut firefox) = firefox() else { return };
+    let mut firefox = firefox();
     let pages = Pages::new();
     for (name, report) in kinds() {
         firefox.open(&pages.write(name, &report));
@@ -649,7 +644,7 @@ fn crowd(n: u64) -> Report {
 /// Opens the page of a run with `n` calls. Checks that the page unpacks the calls and makes no network request. Prints how long
 /// a redraw takes.
 fn large(n: u64, name: &str) {
-    let Some(mut browser) = browser() else { return };
+    let mut browser = browser();
     let pages = Pages::new();
     let report = crowd(n);
     assert_eq!(report.calls.of, n);
@@ -693,13 +688,13 @@ fn large(n: u64, name: &str) {
 }
 
 #[test]
-#[ignore = "long"]
+#[ignore = "needs Chromium"]
 fn a_hundred_thousand_calls_are_unpacked_and_drawn() {
     large(100_000, "100k");
 }
 
 #[test]
-#[ignore = "long"]
+#[ignore = "needs Chromium"]
 fn a_million_calls_are_unpacked_and_drawn() {
     large(1_000_000, "1M");
 }

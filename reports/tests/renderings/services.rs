@@ -23,22 +23,6 @@ use super::{
 
 const SCHEMAS: [&str; 2] = ["ant.xsd", "jenkins.xsd"];
 
-/// Returns whether `xmllint` is installed. If `SCHISM_REQUIRE_XMLLINT` is set, a missing `xmllint` causes a panic.
-#[expect(clippy::print_stderr, reason = "a skipped test says so")]
-fn can_validate() -> bool {
-    let there = Command::new("xmllint")
-        .arg("--version")
-        .stderr(Stdio::null())
-        .status();
-    let there = there.is_ok_and(|status| status.success());
-    let demanded = std::env::var_os("SCHISM_REQUIRE_XMLLINT").is_some();
-    assert!(there || !demanded, "xmllint is required but missing");
-    if !there {
-        eprintln!("skipped: there is no xmllint here (Debian: libxml2-utils)");
-    }
-    there
-}
-
 /// Returns the errors that `xmllint` finds in a document, or `None` if the document is valid.
 fn objection(schema: &str, document: &str) -> Option<String> {
     let schema = Path::new(env!("CARGO_MANIFEST_DIR"))
@@ -52,7 +36,7 @@ fn objection(schema: &str, document: &str) -> Option<String> {
         .stdout(Stdio::null())
         .stderr(Stdio::piped())
         .spawn()
-        .expect("xmllint starts");
+        .expect("this test needs xmllint: apt-get install libxml2-utils");
     let mut input = lint.stdin.take().expect("stdin is piped");
     input.write_all(document.as_bytes()).expect("xmllint reads");
     drop(input);
@@ -97,10 +81,8 @@ fn broken() -> Broken {
 }
 
 #[test]
+#[ignore = "needs xmllint"]
 fn junit_is_valid_by_both_schemas_however_a_run_ends() {
-    if !can_validate() {
-        return;
-    }
     let runs = [
         ("pass", fixture::passing()),
         ("fail", fixture::failing(0)),
@@ -132,10 +114,8 @@ fn junit_is_valid_by_both_schemas_however_a_run_ends() {
 }
 
 #[test]
+#[ignore = "needs xmllint"]
 fn junit_is_valid_whatever_the_system_under_test_says() {
-    if !can_validate() {
-        return;
-    }
     for attack in attacks() {
         let document = junit::document(&hostile::report(&attack), OnUnknown::Error, &[&attack]);
         valid(&format!("{attack:?}"), &document);
@@ -159,10 +139,8 @@ fn junit_is_valid_whatever_the_system_under_test_says() {
     }
 }
 
-/// Checks documents with reruns. Ant's schema has no element for reruns, so it rejects these documents. Without the reruns, the
-/// same documents must be valid.
-#[test]
-fn reruns_are_reported_as_reruns_and_never_as_flaky() {
+/// Returns the document of each kind of run with and without reruns, and the number of errors that the run counts as.
+fn with_and_without_reruns() -> [(String, String, usize); 3] {
     let (passing, failing, broken) = (fixture::passing(), fixture::failing(0), broken());
     let reruns = [
         Rerun {
@@ -183,8 +161,13 @@ fn reruns_are_reported_as_reruns_and_never_as_flaky() {
         junit::documents(&[suite], OnUnknown::Error)
     };
     let (judged, failed) = (Told::Judged(&passing), Told::Judged(&failing));
-    for (run, errors) in [(judged, 0), (failed, 0), (Told::Broken(&broken), 1)] {
-        let (with, without) = (of(run, &reruns), of(run, &[]));
+    [(judged, 0), (failed, 0), (Told::Broken(&broken), 1)]
+        .map(|(run, errors)| (of(run, &reruns), of(run, &[]), errors))
+}
+
+#[test]
+fn reruns_are_reported_as_reruns_and_never_as_flaky() {
+    for (with, without, errors) in with_and_without_reruns() {
         let told = elements(&with);
         assert_eq!(told["rerunError"], 2, "{with}");
         assert!(!told.keys().any(|name| name.starts_with("flaky")), "{with}");
@@ -193,21 +176,25 @@ fn reruns_are_reported_as_reruns_and_never_as_flaky() {
         assert!(with.contains(&format!(" errors=\"{errors}\"")), "{with}");
         assert!(!elements(&without).contains_key("rerunError"), "{without}");
         assert_eq!(told.get("failure"), elements(&without).get("failure"));
-        if can_validate() {
-            assert_eq!(objection("jenkins.xsd", &with), None, "{with}");
-            let why = objection("ant.xsd", &with).expect("Ant's schema rejects reruns");
-            assert!(why.contains("rerunError"), "{why}");
-            valid("without reruns", &without);
-        }
+    }
+}
+
+/// Ant's schema has no element for reruns, so it rejects documents with reruns. Without the reruns, the same documents must be valid.
+#[test]
+#[ignore = "needs xmllint"]
+fn only_the_schema_of_jenkins_allows_reruns() {
+    for (with, without, _) in with_and_without_reruns() {
+        assert_eq!(objection("jenkins.xsd", &with), None, "{with}");
+        let why = objection("ant.xsd", &with).expect("Ant's schema rejects reruns");
+        assert!(why.contains("rerunError"), "{why}");
+        valid("without reruns", &without);
     }
 }
 
 /// Checks that the schemas reject wrong documents. A validator that accepts everything would prove nothing.
 #[test]
+#[ignore = "needs xmllint"]
 fn the_schemas_refuse_what_each_forbids() {
-    if !can_validate() {
-        return;
-    }
     let good = junit::document(&fixture::failing(0), OnUnknown::Error, &[]);
     let wrong = [
         // Neither schema allows this attribute on the root element.

@@ -2,7 +2,7 @@
 //! process is from the true time.
 
 use std::{
-    env, fs,
+    fs,
     io::{BufRead, BufReader, Write},
     path::Path,
     process::{Child, ChildStdin, ChildStdout, Command, Stdio},
@@ -13,17 +13,10 @@ use serde_json::Value;
 
 pub(crate) const MILLISECOND: i64 = 1_000_000;
 
-/// Returns whether these tests can run.
-pub(crate) fn possible() -> bool {
+/// Panics unless the tests run as root.
+pub(crate) fn needs_root() {
     let root = rustix::process::geteuid().is_root();
-    assert!(
-        root || env::var_os("SCHISM_REQUIRE_ROOT").is_none(),
-        "SCHISM_REQUIRE_ROOT is set, but the tests are not running as root"
-    );
-    if !root {
-        println!("skipped: clocks of processes need root");
-    }
-    root
+    assert!(root, "this test needs root, because it traces processes");
 }
 
 /// Runs `schism node clock` with these arguments. Returns its output or its error message.

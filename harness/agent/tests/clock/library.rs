@@ -4,7 +4,7 @@
 use std::{fs, path::PathBuf, process::Command};
 
 use crate::clock::{
-    agent::{Reader, clock, possible},
+    agent::{Reader, clock, needs_root},
     java::clock_class,
 };
 
@@ -38,17 +38,10 @@ impl Drop for Environment {
 }
 
 #[test]
-#[ignore = "long"]
+#[ignore = "needs root, libfaketime and java"]
 fn a_jvm_started_with_libfaketime_follows_the_fake_clock() {
-    if !possible() {
-        return;
-    }
-    if let Err(why) = clock(&["library", "check"]) {
-        let required = std::env::var_os("SCHISM_REQUIRE_ROOT").is_some();
-        assert!(!required, "SCHISM_REQUIRE_ROOT is set, and {why}");
-        println!("skipped: {why}");
-        return;
-    }
+    needs_root();
+    clock(&["library", "check"]).expect("this test needs libfaketime");
     let environment = Environment::new();
     let dir = tempfile::tempdir().unwrap();
     fs::write(dir.path().join("Clock.class"), clock_class()).unwrap();

@@ -3,7 +3,7 @@
 
 use std::{fs, process::Command};
 
-use crate::clock::agent::{Fault, Reader, clock, eventually, possible, vdso};
+use crate::clock::agent::{Fault, Reader, clock, eventually, needs_root, vdso};
 
 fn state(pid: &str) -> char {
     let stat = fs::read_to_string(format!("/proc/{pid}/stat")).unwrap();
@@ -21,17 +21,16 @@ fn signal(name: &str, pid: &str) {
 }
 
 #[test]
+#[ignore = "needs root"]
 fn check_reports_that_this_machine_supports_clock_faults() {
-    if possible() {
-        assert_eq!(clock(&["check"]), Ok("ok".into()));
-    }
+    needs_root();
+    assert_eq!(clock(&["check"]), Ok("ok".into()));
 }
 
 #[test]
+#[ignore = "needs root"]
 fn an_offset_is_applied_and_undo_restores_the_vdso_exactly() {
-    if !possible() {
-        return;
-    }
+    needs_root();
     let (mut reader, mut stranger) = (Reader::new(&[]), Reader::new(&[]));
     let fault = Fault::new("offset");
     let before = vdso(&reader.pid());
@@ -57,11 +56,9 @@ fn an_offset_is_applied_and_undo_restores_the_vdso_exactly() {
 }
 
 #[test]
-#[ignore = "long"]
+#[ignore = "needs root"]
 fn a_drifting_clock_drifts() {
-    if !possible() {
-        return;
-    }
+    needs_root();
     let mut reader = Reader::new(&[]);
     let fault = Fault::new("drift");
     fault
@@ -85,10 +82,9 @@ fn a_drifting_clock_drifts() {
 }
 
 #[test]
+#[ignore = "needs root"]
 fn the_probe_of_a_strobing_clock_reports_the_nonzero_offset() {
-    if !possible() {
-        return;
-    }
+    needs_root();
     let mut reader = Reader::new(&[]);
     let fault = Fault::new("strobe");
     let strobe = ["--offset", "-9000", "--strobe-to", "0", "--period", "150"];
@@ -104,10 +100,9 @@ fn the_probe_of_a_strobing_clock_reports_the_nonzero_offset() {
 }
 
 #[test]
+#[ignore = "needs root"]
 fn the_keeper_follows_a_pid_file_to_new_processes_and_their_children() {
-    if !possible() {
-        return;
-    }
+    needs_root();
     let dir = tempfile::tempdir().unwrap();
     let file = dir.path().join("d.pid");
     let path = file.to_str().unwrap();
@@ -136,10 +131,9 @@ fn the_keeper_follows_a_pid_file_to_new_processes_and_their_children() {
 }
 
 #[test]
+#[ignore = "needs root"]
 fn undo_needs_only_the_fault_name_after_the_keeper_was_killed() {
-    if !possible() {
-        return;
-    }
+    needs_root();
     let mut reader = Reader::new(&[]);
     let before = vdso(&reader.pid());
     let fault = Fault::new("orphan");
@@ -155,10 +149,9 @@ fn undo_needs_only_the_fault_name_after_the_keeper_was_killed() {
 }
 
 #[test]
+#[ignore = "needs root"]
 fn a_paused_process_gets_its_wrong_clock_and_stays_paused() {
-    if !possible() {
-        return;
-    }
+    needs_root();
     let mut reader = Reader::new(&[]);
     let fault = Fault::new("paused");
     signal("-STOP", &reader.pid());
@@ -177,10 +170,9 @@ fn a_paused_process_gets_its_wrong_clock_and_stays_paused() {
 }
 
 #[test]
+#[ignore = "needs root"]
 fn one_clock_is_held_by_one_fault_at_a_time() {
-    if !possible() {
-        return;
-    }
+    needs_root();
     let mut reader = Reader::new(&[]);
     let (one, other) = (Fault::new("one"), Fault::new("other"));
     one.apply(&["--pid", &reader.pid(), "--offset", "1000"])
@@ -192,10 +184,9 @@ fn one_clock_is_held_by_one_fault_at_a_time() {
 }
 
 #[test]
+#[ignore = "needs root"]
 fn a_keeper_given_pids_ends_when_those_processes_end() {
-    if !possible() {
-        return;
-    }
+    needs_root();
     let reader = Reader::new(&[]);
     let fault = Fault::new("last");
     fault

@@ -2,8 +2,7 @@
 //! writes it to its log, and a Java virtual machine prints it.
 //!
 //! The tests need root, because they trace processes. The tests in `systems.rs` also need `redis-server`, `etcd-server`,
-//! `postgresql-15` and a Java runtime. Each of these systems runs in its own namespaces. A test that lacks root or a program
-//! prints a message and is skipped. With `SCHISM_REQUIRE_ROOT=1`, such a test fails instead.
+//! `postgresql-15` and a Java runtime. Each of these systems runs in its own namespaces.
 #![expect(
     clippy::unwrap_used,
     clippy::print_stdout,

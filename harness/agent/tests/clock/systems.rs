@@ -15,7 +15,7 @@ use std::{
 };
 
 use crate::clock::{
-    agent::{Fault, MILLISECOND, Reader, Wrong, eventually, possible, vdso},
+    agent::{Fault, MILLISECOND, Reader, Wrong, eventually, needs_root, vdso},
     java,
     space::{Beside, Space, exchange, inner, unshared},
 };
@@ -403,9 +403,8 @@ fn report(name: &str, pauses: &mut [u64]) -> String {
     )
 }
 
-/// Returns the first required program that is not installed, if any. If `SCHISM_REQUIRE_ROOT` is set, a missing program causes a
-/// panic instead.
-fn missing() -> Option<&'static str> {
+/// Panics unless all four systems are installed.
+fn needs_systems() {
     let programs = [
         "redis-server",
         "etcd",
@@ -418,26 +417,17 @@ fn missing() -> Option<&'static str> {
             .output();
         found.unwrap().status.success()
     };
-    let missing = programs.into_iter().find(|program| !here(program))?;
-    assert!(
-        std::env::var_os("SCHISM_REQUIRE_ROOT").is_none(),
-        "SCHISM_REQUIRE_ROOT is set, and there is no {missing}"
-    );
-    Some(missing)
+    let missing: Vec<_> = programs.into_iter().filter(|p| !here(p)).collect();
+    assert!(missing.is_empty(), "this test needs {missing:?}");
 }
 
 type Start = fn(&Path) -> Box<dyn System>;
 
 #[test]
-#[ignore = "long"]
+#[ignore = "needs root, redis-server, etcd, java and PostgreSQL 15"]
 fn live_systems_under_load_see_the_clock_asked_for_and_none_crashes() {
-    if !possible() {
-        return;
-    }
-    if let Some(missing) = missing() {
-        println!("skipped: {missing} is missing");
-        return;
-    }
+    needs_root();
+    needs_systems();
     let dir = tempfile::tempdir().unwrap();
     let all_may = std::os::unix::fs::PermissionsExt::from_mode(0o755);
     fs::set_permissions(dir.path(), all_may).unwrap();

@@ -21,8 +21,9 @@ fn append(path: &Path, text: &str) -> File {
 }
 
 #[test]
+#[ignore = "needs root and /dev/fuse"]
 fn what_was_synced_survives_and_what_was_not_is_lost() {
-    let Some(space) = Space::new(&[]) else { return };
+    let space = Space::new(&[]);
     std::fs::write(space.path("before"), "before").unwrap();
     space.fuse("mount", &[]);
     space.write("synced", "synced", true);
@@ -62,10 +63,9 @@ fn what_was_synced_survives_and_what_was_not_is_lost() {
 }
 
 #[test]
+#[ignore = "needs root and /dev/fuse"]
 fn a_power_failure_keeps_a_prefix_a_subset_or_torn_parts_of_unsynced_writes() {
-    let Some(space) = Space::mounted(&[]) else {
-        return;
-    };
+    let space = Space::mounted(&[]);
     let page = |byte: u8| vec![byte; 4096];
     let left = |survive: &str, seed: u64| {
         let file = File::create(space.path("f")).unwrap();
@@ -101,10 +101,9 @@ fn a_power_failure_keeps_a_prefix_a_subset_or_torn_parts_of_unsynced_writes() {
 }
 
 #[test]
+#[ignore = "needs root and /dev/fuse"]
 fn after_a_failed_sync_data_stays_visible_but_reaches_the_disk_only_with_keep() {
-    let Some(space) = Space::mounted(&[]) else {
-        return;
-    };
+    let space = Space::mounted(&[]);
     for (failed_sync, left) in [("forget", ""), ("keep", "data")] {
         let mut file = File::create(space.path("f")).unwrap();
         space.fuse(
@@ -135,10 +134,9 @@ fn after_a_failed_sync_data_stays_visible_but_reaches_the_disk_only_with_keep() 
 }
 
 #[test]
+#[ignore = "needs root and /dev/fuse"]
 fn faults_select_by_call_path_and_probability_and_are_cleared_separately() {
-    let Some(space) = Space::mounted(&[]) else {
-        return;
-    };
+    let space = Space::mounted(&[]);
     space.write("data.db", "12345", true);
     space.write("data.log", "12345", true);
     let probe = |on: &str| space.fuse("probe", &["--file", ".probe", "--on", on]);
@@ -249,10 +247,9 @@ fn step(rng: &mut Pcg64, files: [&Path; 2]) {
 }
 
 #[test]
+#[ignore = "needs root and /dev/fuse"]
 fn without_faults_files_behave_as_on_a_plain_filesystem() {
-    let Some(space) = Space::mounted(&[]) else {
-        return;
-    };
+    let space = Space::mounted(&[]);
     let plain = tempfile::tempdir_in("/var/tmp").unwrap();
     let mut rng = Pcg64::seed_from_u64(1);
     for _ in 0..400 {

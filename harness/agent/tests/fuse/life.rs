@@ -25,8 +25,9 @@ fn assert_nothing_left(space: &Space) {
 }
 
 #[test]
+#[ignore = "needs root and /dev/fuse"]
 fn unmounting_loses_nothing_and_leaves_nothing_and_may_be_repeated() {
-    let Some(space) = Space::new(&[]) else { return };
+    let space = Space::new(&[]);
     space.fuse("unmount", &[]);
     space.fuse("mount", &["--owner", "r1"]);
     space.fuse("mount", &["--owner", "r1"]);
@@ -51,10 +52,9 @@ fn unmounting_loses_nothing_and_leaves_nothing_and_may_be_repeated() {
 }
 
 #[test]
+#[ignore = "needs root and /dev/fuse"]
 fn an_open_file_stays_writable_after_unmounting_and_all_writes_reach_the_disk() {
-    let Some(space) = Space::mounted(&[]) else {
-        return;
-    };
+    let space = Space::mounted(&[]);
     let mut file = File::create(space.path("f")).unwrap();
     file.write_all(b"before").unwrap();
     space.fuse("unmount", &[]);
@@ -68,10 +68,9 @@ fn an_open_file_stays_writable_after_unmounting_and_all_writes_reach_the_disk() 
 }
 
 #[test]
+#[ignore = "needs root and /dev/fuse"]
 fn written_data_reaches_the_disk_only_when_it_is_synced() {
-    let Some(space) = Space::mounted(&[]) else {
-        return;
-    };
+    let space = Space::mounted(&[]);
     space.write("kept", "kept", true);
     space.write("lost", "lost", false);
     // The filesystem is mounted only inside the namespaces. Seen from outside, the directory shows what is on the disk. If
@@ -84,10 +83,9 @@ fn written_data_reaches_the_disk_only_when_it_is_synced() {
 }
 
 #[test]
+#[ignore = "needs root and /dev/fuse"]
 fn killing_the_daemon_loses_unsynced_data_and_blocks_no_caller() {
-    let Some(space) = Space::mounted(&[]) else {
-        return;
-    };
+    let space = Space::mounted(&[]);
     space.write("synced", "synced", true);
     space.write("unsynced", "unsynced", false);
     let pid = daemons(&space);

@@ -3,8 +3,7 @@
 //!
 //! `tests/faults/databases.rs` tests databases on this filesystem, with the whole program and its checkers.
 //!
-//! The tests need root, `unshare`, `nsenter`, `setpriv`, `ip` and /dev/fuse. If one of these is missing, the tests print a message
-//! and are skipped. With `SCHISM_REQUIRE_ROOT=1`, they fail instead.
+//! The tests need root, `unshare`, `nsenter`, `setpriv`, `ip` and /dev/fuse.
 #![expect(
     clippy::unwrap_used,
     reason = "a panic is the right way to fail a test"

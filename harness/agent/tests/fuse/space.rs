@@ -1,6 +1,5 @@
 //! Gives each test of the FUSE filesystem its own mount, PID and network namespaces. The namespaces are destroyed when the test
 //! ends, even if it crashes.
-#![expect(clippy::print_stdout, reason = "a test that did not run must say so")]
 
 use std::{
     path::{Path, PathBuf},
@@ -29,15 +28,15 @@ pub(crate) struct Ended {
 
 impl Space {
     /// Works like `new`, and also mounts the FUSE filesystem over the data directory.
-    pub(crate) fn mounted(programs: &[&str]) -> Option<Self> {
-        let space = Self::new(programs)?;
+    pub(crate) fn mounted(programs: &[&str]) -> Self {
+        let space = Self::new(programs);
         space.fuse("mount", &[]);
-        Some(space)
+        space
     }
 
-    /// Creates namespaces and an empty data directory. `programs` lists the additional programs that the test needs. Returns `None`
-    /// if the test cannot run here: it needs root, `/dev/fuse`, and its programs.
-    pub(crate) fn new(programs: &[&str]) -> Option<Self> {
+    /// Creates namespaces and an empty data directory. `programs` lists the additional programs that the test needs. Panics without
+    /// root, `/dev/fuse`, or one of the programs.
+    pub(crate) fn new(programs: &[&str]) -> Self {
         let has = |p: &&str| {
             let which = ["/usr/sbin", "/usr/bin", "/sbin", "/bin"];
             which.iter().any(|d| Path::new(d).join(p).exists())
@@ -47,17 +46,9 @@ impl Space {
             .iter()
             .chain(&["unshare", "nsenter", "setpriv", "ip"]);
         let missing: Vec<_> = all.filter(|p| !has(p)).collect();
-        if !root || !missing.is_empty() || !Path::new("/dev/fuse").exists() {
-            let why = format!(
-                "it needs root, /dev/fuse and some programs (root: {root}, missing programs: {missing:?})"
-            );
-            assert!(
-                std::env::var_os("SCHISM_REQUIRE_ROOT").is_none(),
-                "SCHISM_REQUIRE_ROOT is set, but this test cannot run here: {why}"
-            );
-            println!("\n!!! NOT RUN: {why}\n");
-            return None;
-        }
+        assert!(root, "this test needs root");
+        assert!(Path::new("/dev/fuse").exists(), "this test needs /dev/fuse");
+        assert!(missing.is_empty(), "this test needs {missing:?}");
         // Use a real disk, like databases do.
         let dir = tempfile::tempdir_in("/var/tmp").unwrap();
         std::fs::create_dir(dir.path().join("data")).unwrap();
@@ -76,7 +67,7 @@ impl Space {
             root = PathBuf::from(format!("/proc/{}/root", inner.trim()));
             !inner.trim().is_empty() && root.join("run/up").exists()
         });
-        Some(Self { outer, root, dir })
+        Self { outer, root, dir }
     }
 
     /// Returns the path of the test's data directory, as seen from inside the namespaces.

@@ -7,8 +7,9 @@ use schism_control::{Command, Error, Remote as _, RemoteExt as _};
 use crate::ssh::sshd::{Sshd, exists, sh, soon};
 
 #[test]
+#[ignore = "needs sshd"]
 fn output_input_and_status_are_those_of_the_command() {
-    let Some(sshd) = Sshd::start() else { return };
+    let sshd = Sshd::start();
     let ssh = sshd.connect();
     let out = ssh
         .exec(&sh("cat; echo \"$1\"; echo oops >&2; exit 3", ["it's $HOME"]).stdin("hello "))
@@ -30,8 +31,9 @@ fn output_input_and_status_are_those_of_the_command() {
 }
 
 #[test]
+#[ignore = "needs sshd"]
 fn a_command_may_be_longer_than_a_server_accepts_and_keeps_its_input() {
-    let Some(sshd) = Sshd::start() else { return };
+    let sshd = Sshd::start();
     // OpenSSH gives the command to a shell as one argument, which Linux limits to 128 KiB.
     let long = " it's \\ $HOME, in a line of some length\n".repeat(2000);
     let command = sh("printf %s \"$@\"; cat; exit 3", [long.as_str(); 2]);
@@ -41,8 +43,9 @@ fn a_command_may_be_longer_than_a_server_accepts_and_keeps_its_input() {
 }
 
 #[test]
+#[ignore = "needs sshd"]
 fn a_command_ended_by_a_signal_says_so() {
-    let Some(sshd) = Sshd::start() else { return };
+    let sshd = Sshd::start();
     let ssh = sshd.connect();
     for (signal, status) in [("KILL", 137), ("TERM", 143), ("USR1", 138), ("SEGV", 139)] {
         let out = ssh
@@ -53,8 +56,9 @@ fn a_command_ended_by_a_signal_says_so() {
 }
 
 #[test]
+#[ignore = "needs sshd"]
 fn the_exit_status_is_returned_even_if_the_output_closes_early() {
-    let Some(sshd) = Sshd::start() else { return };
+    let sshd = Sshd::start();
     let out = sshd
         .connect()
         .exec(&sh("exec >&- 2>&-; sleep 0.5; exit 3", [""; 0]))
@@ -63,8 +67,9 @@ fn the_exit_status_is_returned_even_if_the_output_closes_early() {
 }
 
 #[test]
+#[ignore = "needs sshd"]
 fn large_output_on_both_streams_does_not_block() {
-    let Some(sshd) = Sshd::start() else { return };
+    let sshd = Sshd::start();
     let script = "head -c 3000000 /dev/zero; head -c 3000000 /dev/zero >&2; echo end";
     let out = sshd.connect().exec(&sh(script, [""; 0])).unwrap();
     assert_eq!((out.stdout.len(), out.stderr.len()), (3_000_004, 3_000_000));
@@ -72,8 +77,9 @@ fn large_output_on_both_streams_does_not_block() {
 }
 
 #[test]
+#[ignore = "needs sshd"]
 fn large_input_that_comes_back_while_it_is_sent_does_not_block() {
-    let Some(sshd) = Sshd::start() else { return };
+    let sshd = Sshd::start();
     let text: String = (0..1_200_000).map(|n| format!("{n:06}\n")).collect();
     let out = sshd
         .connect()
@@ -83,8 +89,9 @@ fn large_input_that_comes_back_while_it_is_sent_does_not_block() {
 }
 
 #[test]
+#[ignore = "needs sshd"]
 fn input_that_nobody_reads_is_no_error() {
-    let Some(sshd) = Sshd::start() else { return };
+    let sshd = Sshd::start();
     let ssh = sshd.connect();
     let out = ssh
         .exec(&sh("exit 4", [""; 0]).stdin("x".repeat(8_000_000)))
@@ -94,8 +101,9 @@ fn input_that_nobody_reads_is_no_error() {
 }
 
 #[test]
+#[ignore = "needs sshd"]
 fn more_output_than_the_limit_is_an_error_and_is_not_tried_again() {
-    let Some(sshd) = Sshd::start() else { return };
+    let sshd = Sshd::start();
     let ssh = sshd.connect();
     let script = sh(
         "echo run >>\"$1\"; cat /dev/zero",
@@ -108,8 +116,9 @@ fn more_output_than_the_limit_is_an_error_and_is_not_tried_again() {
 }
 
 #[test]
+#[ignore = "needs sshd"]
 fn a_slow_command_does_not_delay_a_fast_one() {
-    let Some(sshd) = Sshd::start() else { return };
+    let sshd = Sshd::start();
     let ssh = sshd.connect();
     let name = |n: &str| sshd.path(n).display().to_string();
     let slow = "echo >\"$1\"; while [ ! -e \"$2\" ]; do sleep 0.05; done; echo ended";
@@ -128,8 +137,9 @@ fn a_slow_command_does_not_delay_a_fast_one() {
 }
 
 #[test]
+#[ignore = "needs sshd"]
 fn the_deadline_ends_the_command_on_the_node() {
-    let Some(sshd) = Sshd::start() else { return };
+    let sshd = Sshd::start();
     let ssh = sshd.connect();
     let script = sh(
         "echo $$ >\"$1\"; sleep 600",
@@ -144,8 +154,9 @@ fn the_deadline_ends_the_command_on_the_node() {
 }
 
 #[test]
+#[ignore = "needs sshd"]
 fn a_nul_byte_is_refused_before_anything_is_sent() {
-    let Some(sshd) = Sshd::start() else { return };
+    let sshd = Sshd::start();
     let error = sshd
         .connect()
         .exec(&Command::new(["echo", "a\0b"]))

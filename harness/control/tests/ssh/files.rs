@@ -4,16 +4,12 @@ use std::{fs, os::unix::fs::PermissionsExt as _, path::Path};
 
 use schism_control::{Remote as _, Ssh};
 
-use crate::ssh::{
-    relay::relay,
-    sshd::{Sshd, is_root_or_not_run},
-};
+use crate::ssh::{relay::relay, sshd::Sshd};
 
 #[test]
+#[ignore = "needs root and sshd"]
 fn a_file_arrives_whole_with_its_mode_and_whatever_its_name() {
-    let Some(sshd) = Sshd::start().filter(is_root_or_not_run) else {
-        return;
-    };
+    let sshd = Sshd::as_root();
     let ssh = sshd.connect();
     let bytes: Vec<u8> = (0..3_000_000_u32).map(|n| (n % 251) as u8).collect();
     for name in ["plain", "a b", "it's", "-rf", "$(id)", "new\nline", "ü"] {
@@ -31,10 +27,9 @@ fn a_file_arrives_whole_with_its_mode_and_whatever_its_name() {
 }
 
 #[test]
+#[ignore = "needs root and sshd"]
 fn a_file_cannot_take_the_place_of_a_directory() {
-    let Some(sshd) = Sshd::start().filter(is_root_or_not_run) else {
-        return;
-    };
+    let sshd = Sshd::as_root();
     fs::create_dir(sshd.path("dir")).unwrap();
     let ssh = sshd.connect();
     assert!(
@@ -50,10 +45,9 @@ fn a_file_cannot_take_the_place_of_a_directory() {
 }
 
 #[test]
+#[ignore = "needs root and sshd"]
 fn a_connection_that_breaks_on_the_way_leaves_the_file_as_it_was() {
-    let Some(sshd) = Sshd::start().filter(is_root_or_not_run) else {
-        return;
-    };
+    let sshd = Sshd::as_root();
     let path = sshd.path("file");
     fs::write(&path, "old").unwrap();
     for budget in [200_000, 400_000, 700_001, 1_000_002] {
@@ -66,10 +60,9 @@ fn a_connection_that_breaks_on_the_way_leaves_the_file_as_it_was() {
 }
 
 #[test]
+#[ignore = "needs root and sshd"]
 fn a_download_with_a_size_limit_fetches_only_the_end_of_the_file() {
-    let Some(sshd) = Sshd::start().filter(is_root_or_not_run) else {
-        return;
-    };
+    let sshd = Sshd::as_root();
     let ssh = sshd.connect();
     let (from, to) = (sshd.path("it's -a\nlog"), sshd.path("fetched"));
     let log: Vec<u8> = (0..20_000_000_u32).map(|n| (n % 251) as u8).collect();

@@ -27,8 +27,9 @@ fn complaint(result: Result<Ssh, Error>) -> String {
 }
 
 #[test]
+#[ignore = "needs sshd"]
 fn a_known_host_is_accepted_whether_its_name_is_plain_or_hashed() {
-    let Some(sshd) = Sshd::start() else { return };
+    let sshd = Sshd::start();
     with(&sshd, &line(&sshd, "ed25519")).unwrap();
     let hash = Process::new("ssh-keygen")
         .args(["-q", "-H", "-f"])
@@ -42,8 +43,9 @@ fn a_known_host_is_accepted_whether_its_name_is_plain_or_hashed() {
 }
 
 #[test]
+#[ignore = "needs sshd"]
 fn an_unknown_host_is_refused_with_instructions() {
-    let Some(sshd) = Sshd::start() else { return };
+    let sshd = Sshd::start();
     let other = line(&sshd, "ed25519").replace("127.0.0.1", "127.0.0.9");
     for known in ["", "# nothing\n\n", &other] {
         let why = complaint(with(&sshd, known));
@@ -62,8 +64,9 @@ fn an_unknown_host_is_refused_with_instructions() {
 }
 
 #[test]
+#[ignore = "needs sshd"]
 fn a_changed_host_is_refused() {
-    let Some(sshd) = Sshd::start() else { return };
+    let sshd = Sshd::start();
     let known = format!("[127.0.0.1]:{} {}", sshd.port(), sshd.text("stranger.pub"));
     let why = complaint(with(&sshd, &known));
     assert!(why.contains("HAS CHANGED"), "{why}");
@@ -74,11 +77,10 @@ fn a_changed_host_is_refused() {
 }
 
 #[test]
+#[ignore = "needs sshd"]
 fn a_host_known_by_any_one_of_its_keys_is_accepted() {
     let kinds = ["rsa", "ecdsa", "ed25519"];
-    let Some(sshd) = Sshd::with(&kinds, "") else {
-        return;
-    };
+    let sshd = Sshd::with(&kinds, "");
     for kind in kinds {
         with(&sshd, &line(&sshd, kind)).unwrap();
     }
@@ -92,8 +94,9 @@ fn a_host_known_by_any_one_of_its_keys_is_accepted() {
 }
 
 #[test]
+#[ignore = "needs sshd"]
 fn on_a_nonstandard_port_a_mismatch_with_a_portless_entry_means_unknown_host() {
-    let Some(sshd) = Sshd::start() else { return };
+    let sshd = Sshd::start();
     let plain = |key: &str| format!("127.0.0.1 {}", sshd.text(key));
     with(&sshd, &plain("host_ed25519.pub")).unwrap();
     let why = complaint(with(&sshd, &plain("stranger.pub")));
@@ -101,8 +104,9 @@ fn on_a_nonstandard_port_a_mismatch_with_a_portless_entry_means_unknown_host() {
 }
 
 #[test]
+#[ignore = "needs sshd"]
 fn a_revoked_key_is_refused_even_where_it_is_known() {
-    let Some(sshd) = Sshd::start() else { return };
+    let sshd = Sshd::start();
     let known = line(&sshd, "ed25519");
     let why = complaint(with(
         &sshd,
@@ -112,10 +116,9 @@ fn a_revoked_key_is_refused_even_where_it_is_known() {
 }
 
 #[test]
+#[ignore = "needs sshd"]
 fn a_pinned_host_is_accepted_by_its_key_alone() {
-    let Some(sshd) = Sshd::with(&["ecdsa", "ed25519"], "") else {
-        return;
-    };
+    let sshd = Sshd::with(&["ecdsa", "ed25519"], "");
     for kind in ["ecdsa", "ed25519"] {
         let pinned = HostKeys::Pinned(sshd.text(&format!("host_{kind}.pub")));
         Ssh::connect(sshd.endpoint_of(&whoami(), pinned)).unwrap();

@@ -12,8 +12,9 @@ fn refused(sshd: &Sshd, auth: Vec<Auth>) -> String {
 }
 
 #[test]
+#[ignore = "needs sshd"]
 fn the_error_for_a_refused_key_names_the_key_file() {
-    let Some(sshd) = Sshd::start() else { return };
+    let sshd = Sshd::start();
     let why = refused(&sshd, vec![sshd.key("stranger")]);
     assert!(
         why.contains("n1: login as ") && why.contains("/stranger: "),
@@ -29,8 +30,9 @@ fn the_error_for_a_refused_key_names_the_key_file() {
 }
 
 #[test]
+#[ignore = "needs sshd"]
 fn login_methods_are_tried_in_order_until_one_is_accepted() {
-    let Some(sshd) = Sshd::start() else { return };
+    let sshd = Sshd::start();
     let ways = vec![
         sshd.key("stranger"),
         sshd.key("no such key"),
@@ -40,8 +42,9 @@ fn login_methods_are_tried_in_order_until_one_is_accepted() {
 }
 
 #[test]
+#[ignore = "needs sshd"]
 fn secrets_are_hidden_in_errors_and_debug_output() {
-    let Some(sshd) = Sshd::start() else { return };
+    let sshd = Sshd::start();
     let auth = vec![
         Auth::Password(Password::new("hunter2")),
         Auth::Key {
@@ -74,11 +77,10 @@ fn secrets_are_hidden_in_errors_and_debug_output() {
 }
 
 #[test]
+#[ignore = "needs root, sshd and sudo"]
 fn a_password_is_accepted() {
     // As in the sudo tests, log in as a test user who exists only in the mount namespace of the sshd.
-    let Some(sshd) = Sshd::with_sudo("") else {
-        return;
-    };
+    let sshd = Sshd::with_sudo("");
     let pinned = HostKeys::Pinned(sshd.text("host_ed25519.pub"));
     let endpoint = sshd.endpoint_of(USER, pinned);
     Ssh::connect(endpoint.auth(vec![Auth::Password(Password::new(PASSWORD))])).unwrap();

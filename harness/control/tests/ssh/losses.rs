@@ -15,15 +15,17 @@ fn deadly(sshd: &Sshd) -> Command {
 }
 
 #[test]
+#[ignore = "needs sshd"]
 fn an_idempotent_command_is_run_again_on_a_new_connection() {
-    let Some(sshd) = Sshd::start() else { return };
+    let sshd = Sshd::start();
     let out = sshd.connect().exec(&deadly(&sshd).idempotent()).unwrap();
     assert_eq!((out.status, sshd.text("runs").as_str()), (0, "run\nrun\n"));
 }
 
 #[test]
+#[ignore = "needs sshd"]
 fn a_non_idempotent_command_is_not_retried_and_may_have_run() {
-    let Some(sshd) = Sshd::start() else { return };
+    let sshd = Sshd::start();
     let ssh = sshd.connect();
     let error = ssh.exec(&deadly(&sshd)).unwrap_err();
     assert!(
@@ -36,8 +38,9 @@ fn a_non_idempotent_command_is_not_retried_and_may_have_run() {
 }
 
 #[test]
+#[ignore = "needs sshd"]
 fn a_command_that_was_not_sent_is_sent_on_a_new_connection() {
-    let Some(sshd) = Sshd::start() else { return };
+    let sshd = Sshd::start();
     let ssh = sshd.connect();
     let (other, pid) = (sshd.connect(), serving(&ssh));
     signal(&other, pid, "KILL");
@@ -51,8 +54,9 @@ fn a_command_that_was_not_sent_is_sent_on_a_new_connection() {
 }
 
 #[test]
+#[ignore = "needs sshd"]
 fn an_unresponsive_sshd_process_is_replaced_by_a_new_connection() {
-    let Some(sshd) = Sshd::start() else { return };
+    let sshd = Sshd::start();
     let ssh = Ssh::connect(sshd.endpoint().patience(Duration::from_secs(3))).unwrap();
     let pid = serving(&ssh);
     signal(&sshd.connect(), pid, "STOP");
@@ -61,8 +65,9 @@ fn an_unresponsive_sshd_process_is_replaced_by_a_new_connection() {
 }
 
 #[test]
+#[ignore = "needs sshd"]
 fn a_command_times_out_and_is_not_retried_if_sshd_stops_during_it() {
-    let Some(sshd) = Sshd::start() else { return };
+    let sshd = Sshd::start();
     let ssh = sshd.connect();
     let script = format!("echo run >>\"$1\"\n{FIND_SSHD}\necho $p >\"$2\"; kill -STOP $p; exit 0");
     let name = |n: &str| sshd.path(n).display().to_string();
@@ -82,8 +87,9 @@ fn refused(endpoint: Endpoint) -> String {
 }
 
 #[test]
+#[ignore = "needs sshd"]
 fn a_port_where_nobody_listens_is_unreachable() {
-    let Some(sshd) = Sshd::start() else { return };
+    let sshd = Sshd::start();
     let nobody = TcpListener::bind("127.0.0.1:0")
         .unwrap()
         .local_addr()
@@ -94,8 +100,9 @@ fn a_port_where_nobody_listens_is_unreachable() {
 }
 
 #[test]
+#[ignore = "needs sshd"]
 fn a_non_ssh_server_is_reported_with_its_banner_escaped() {
-    let Some(sshd) = Sshd::start() else { return };
+    let sshd = Sshd::start();
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
     let port = listener.local_addr().unwrap().port();
     let server = thread::spawn(move || {
@@ -127,8 +134,9 @@ fn silent(words: &'static [u8]) -> (u16, mpsc::Sender<()>) {
 }
 
 #[test]
+#[ignore = "needs sshd"]
 fn connecting_to_a_silent_server_times_out() {
-    let Some(sshd) = Sshd::start() else { return };
+    let sshd = Sshd::start();
     for (words, complaint) in [
         (&b""[..], "sent no SSH banner in time"),
         (b"SS", "sent no SSH banner in time"),

@@ -1,5 +1,4 @@
-//! Tests of how schism controls nodes over SSH. They use a real sshd on a port of this machine. If `/usr/sbin/sshd` is missing,
-//! the tests print a warning and pass. Set `SCHISM_REQUIRE_SSHD=1` to make them fail instead.
+//! Tests of how schism controls nodes over SSH. They use a real sshd on a port of this machine.
 
 #![expect(clippy::unwrap_used, reason = "a test should panic if its setup fails")]
 

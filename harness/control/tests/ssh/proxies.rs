@@ -10,8 +10,9 @@ fn words(line: &str) -> Option<Vec<String>> {
 }
 
 #[test]
+#[ignore = "needs sshd"]
 fn a_node_is_reached_through_a_jump_host() {
-    let Some(sshd) = Sshd::start() else { return };
+    let sshd = Sshd::start();
     let (key, port, user) = (sshd.path("user"), sshd.port(), whoami());
     // The jump host is the node itself, at its real port. schism is told that the node's port is 1, where no server listens.
     // So a direct connection would fail, and success proves that the jump host was used.
@@ -26,8 +27,9 @@ fn a_node_is_reached_through_a_jump_host() {
 }
 
 #[test]
+#[ignore = "needs sshd"]
 fn the_error_text_of_a_failed_proxy_command_is_reported() {
-    let Some(sshd) = Sshd::start() else { return };
+    let sshd = Sshd::start();
     let nowhere = words("echo 'no route to the bastion' >&2; exit 1");
     match Ssh::connect(sshd.endpoint().proxy(nowhere)) {
         Err(Error::Unreachable { reason, .. }) => {

@@ -8,7 +8,7 @@
 
 use std::{
     fs,
-    io::{Read as _, Write as _},
+    io::Read as _,
     net::{TcpListener, TcpStream},
     os::unix::fs::PermissionsExt as _,
     path::{Path, PathBuf},
@@ -42,38 +42,20 @@ impl Drop for Sshd {
     }
 }
 
-/// Warns if a prerequisite of the test is missing. With `SCHISM_REQUIRE_SSHD=1`, panics instead of warning. The argument `what`
-/// names the prerequisite, and the argument `is` says whether the prerequisite is available. Returns `is`.
-fn possible(what: &str, is: bool) -> bool {
-    if !is {
-        let required = std::env::var_os("SCHISM_REQUIRE_SSHD").is_some_and(|v| v == "1");
-        assert!(!required, "SCHISM_REQUIRE_SSHD=1, but there is no {what}");
-        let said = writeln!(std::io::stderr(), "NOT RUN: there is no {what}");
-        said.unwrap();
-    }
-    is
-}
-
-/// Returns whether the tests run as root. If not, warns or panics like `possible`. A test calls this function if it needs
-/// root rights on the node.
-pub(crate) fn is_root_or_not_run(_: &Sshd) -> bool {
-    possible("root", is_root())
-}
-
 fn is_root() -> bool {
     rustix::process::geteuid().is_root()
 }
 
 impl Sshd {
     /// Starts an sshd with one host key, of the type ed25519.
-    pub(crate) fn start() -> Option<Self> {
+    pub(crate) fn start() -> Self {
         Self::with(&["ed25519"], "")
     }
 
-    /// Starts an sshd with host keys of these types, and with these rules for sudo. Returns `None` if sshd is not installed.
-    pub(crate) fn with(host_keys: &[&str], sudoers: &str) -> Option<Self> {
-        let dir =
-            possible("sshd", Path::new(SSHD).exists()).then(|| tempfile::tempdir().unwrap())?;
+    /// Starts an sshd with host keys of these types, and with these rules for sudo. Panics if sshd is not installed.
+    pub(crate) fn with(host_keys: &[&str], sudoers: &str) -> Self {
+        assert!(Path::new(SSHD).exists(), "this test needs {SSHD}");
+        let dir = tempfile::tempdir().unwrap();
         // Users that the test creates must also be able to read their authorized_keys.
         fs::set_permissions(dir.path(), fs::Permissions::from_mode(0o755)).unwrap();
         let path = |name: &str| dir.path().join(name);
@@ -89,13 +71,20 @@ impl Sshd {
         let (child, port) = (0..5)
             .find_map(|_| serve(dir.path(), host_keys))
             .expect("sshd starts within five attempts");
-        Some(Self { dir, child, port })
+        Self { dir, child, port }
     }
 
-    /// Starts an sshd like [`Self::with`], on a node that has sudo. Returns `None` if root rights, sudo or sshd are missing.
-    pub(crate) fn with_sudo(sudoers: &str) -> Option<Self> {
+    /// Starts an sshd like [`Self::start`], for a test that needs root rights on the node.
+    pub(crate) fn as_root() -> Self {
+        assert!(is_root(), "this test needs root");
+        Self::start()
+    }
+
+    /// Starts an sshd like [`Self::with`], on a node that has sudo. Panics if root rights, sudo or sshd are missing.
+    pub(crate) fn with_sudo(sudoers: &str) -> Self {
         let there = is_root() && Path::new("/usr/bin/sudo").exists();
-        possible("root with sudo", there).then(|| Self::with(&["ed25519"], sudoers))?
+        assert!(there, "this test needs root and sudo");
+        Self::with(&["ed25519"], sudoers)
     }
 
     pub(crate) fn port(&self) -> u16 {

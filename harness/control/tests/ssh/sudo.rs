@@ -23,6 +23,7 @@ fn who() -> Command {
 }
 
 #[test]
+#[ignore = "needs root, sshd and sudo"]
 fn a_command_runs_as_root_only_on_request_and_gets_only_its_own_input() {
     for (rules, secret) in [
         (NOT_ASKED, None),
@@ -30,9 +31,7 @@ fn a_command_runs_as_root_only_on_request_and_gets_only_its_own_input() {
         (NOT_ASKED, Some("unneeded")),
         (ASKED, Some(PASSWORD)),
     ] {
-        let Some(sshd) = Sshd::with_sudo(rules) else {
-            return;
-        };
+        let sshd = Sshd::with_sudo(rules);
         let ssh = log_in(&sshd, secret);
         for (command, user) in [
             (who().root(), "root"),
@@ -57,11 +56,10 @@ fn a_command_runs_as_root_only_on_request_and_gets_only_its_own_input() {
 }
 
 #[test]
+#[ignore = "needs root, sshd and sudo"]
 fn a_file_is_written_as_root() {
     for (rules, secret) in [(NOT_ASKED, Some("unneeded")), (ASKED, Some(PASSWORD))] {
-        let Some(sshd) = Sshd::with_sudo(rules) else {
-            return;
-        };
+        let sshd = Sshd::with_sudo(rules);
         let ssh = log_in(&sshd, secret);
         ssh.upload(b"contents", sshd.path("file").to_str().unwrap(), 0o600)
             .unwrap();
@@ -72,15 +70,14 @@ fn a_file_is_written_as_root() {
 }
 
 #[test]
+#[ignore = "needs root, sshd and sudo"]
 fn a_sudo_error_gives_advice_and_hides_the_password() {
     for (rules, secret, words) in [
         (ASKED, None, "a password is required"),
         (ASKED, Some("hunter2"), "incorrect password"),
         ("", Some(PASSWORD), "not in the sudoers file"),
     ] {
-        let Some(sshd) = Sshd::with_sudo(rules) else {
-            return;
-        };
+        let sshd = Sshd::with_sudo(rules);
         let ssh = log_in(&sshd, secret);
         let error = ssh.exec(&who().root()).unwrap_err();
         assert!(matches!(error, Error::Sudo { .. }), "{error}");

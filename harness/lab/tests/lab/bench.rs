@@ -16,19 +16,13 @@ use schism_lab::{Lab, LabConfig, preflight};
 pub(crate) const EXE: &str = env!("CARGO_BIN_EXE_schism-lab");
 const PATIENCE: Duration = Duration::from_secs(20);
 
-/// Returns whether this machine can run labs. If it cannot, prints a warning, or panics if `SCHISM_REQUIRE_LAB=1` is set.
-pub(crate) fn possible() -> bool {
+/// Panics unless this machine can run labs.
+pub(crate) fn needs_labs() {
     let missing = preflight();
-    if missing.is_empty() {
-        return true;
-    }
-    let required = std::env::var_os("SCHISM_REQUIRE_LAB").is_some_and(|value| value == "1");
     assert!(
-        !required,
-        "SCHISM_REQUIRE_LAB=1, but labs are not possible here: {missing:#?}"
+        missing.is_empty(),
+        "this test needs a machine that can run labs: {missing:#?}"
     );
-    eprintln!("SKIPPED, NOTHING WAS TESTED: labs are not possible here: {missing:#?}");
-    false
 }
 
 /// Returns a configuration with a name that only this test uses.

@@ -9,13 +9,12 @@ use std::{
 
 use schism_lab::{Lab, LabError, Storage};
 
-use crate::bench::{EXE, Traces, config, eventually, host, lab, possible, run};
+use crate::bench::{EXE, Traces, config, eventually, host, lab, needs_labs, run};
 
 #[test]
+#[ignore = "needs root, sshd and nft"]
 fn down_leaves_nothing() {
-    if !possible() {
-        return;
-    }
+    needs_labs();
     let before = host();
     let lab = Lab::up(&config("down", 3).owned().storage(Storage::Disk)).unwrap();
     let traces = Traces::of(&lab);
@@ -38,10 +37,9 @@ fn down_leaves_nothing() {
 }
 
 #[test]
+#[ignore = "needs root, sshd and nft"]
 fn killing_the_supervisor_leaves_nothing() {
-    if !possible() {
-        return;
-    }
+    needs_labs();
     let before = host();
     let config = config("supervisor", 2).storage(Storage::Disk);
     let lab = Lab::up(&config).unwrap();
@@ -59,10 +57,9 @@ fn killing_the_supervisor_leaves_nothing() {
 }
 
 #[test]
+#[ignore = "needs root, sshd and nft"]
 fn killing_the_owner_leaves_nothing() {
-    if !possible() {
-        return;
-    }
+    needs_labs();
     let before = host();
     let config = config("owner", 2);
     let store = config.store.clone();
@@ -95,10 +92,9 @@ fn killing_the_owner_leaves_nothing() {
 }
 
 #[test]
+#[ignore = "needs root and sshd"]
 fn an_owner_that_dies_during_the_start_leaves_nothing() {
-    if !possible() {
-        return;
-    }
+    needs_labs();
     // This lab is meant to outlive its creator, but it must still end if the creator dies during startup. The lab has many nodes,
     // so that there is time to kill the creator before startup is complete.
     let config = config("early", 20);
@@ -138,10 +134,9 @@ fn kill(signal: &str, pid: u32) {
 }
 
 #[test]
+#[ignore = "needs root and sshd"]
 fn a_lab_inherits_no_file_descriptors() {
-    if !possible() {
-        return;
-    }
+    needs_labs();
     // The shell has a pipe open as descriptor 7. The lab must not inherit it: the pipe must close when the command exits.
     let config = config("inherit", 1);
     let script = "exec 7>&1; exec \"$0\" up \"$1\" 1 > /dev/null";
@@ -155,10 +150,9 @@ fn a_lab_inherits_no_file_descriptors() {
 }
 
 #[test]
+#[ignore = "needs root and sshd"]
 fn dropping_an_owned_lab_tears_it_down() {
-    if !possible() {
-        return;
-    }
+    needs_labs();
     let lab = lab("drop", 1);
     let traces = Traces::of(&lab);
     drop(lab);
@@ -167,11 +161,9 @@ fn dropping_an_owned_lab_tears_it_down() {
 }
 
 #[test]
-#[ignore = "long"]
+#[ignore = "needs root, sshd and nft"]
 fn ten_labs_one_after_the_other_leave_nothing() {
-    if !possible() {
-        return;
-    }
+    needs_labs();
     let before = host();
     let mut traces = Vec::new();
     for _ in 0..10 {

@@ -8,7 +8,7 @@ use std::{
 
 use schism_lab::{Lab, LabError, NodeState, Storage};
 
-use crate::bench::{EXE, Traces, config, host, lab, possible, run, ssh};
+use crate::bench::{EXE, Traces, config, host, lab, needs_labs, run, ssh};
 
 fn states(lab: &Lab) -> Vec<NodeState> {
     lab.status()
@@ -19,10 +19,9 @@ fn states(lab: &Lab) -> Vec<NodeState> {
 }
 
 #[test]
+#[ignore = "needs root and sshd"]
 fn a_crashed_node_comes_back_with_its_disk_and_without_its_memory() {
-    if !possible() {
-        return;
-    }
+    needs_labs();
     for storage in [Storage::Disk, Storage::Tmpfs] {
         let lab = Lab::up(&config("crash", 3).owned().storage(storage)).unwrap();
         assert_eq!(lab.config().storage, storage, "{:?}", lab.notes());
@@ -65,10 +64,9 @@ fn a_crashed_node_comes_back_with_its_disk_and_without_its_memory() {
 }
 
 #[test]
+#[ignore = "needs root and sshd"]
 fn requests_that_cannot_be_met_are_refused_with_the_reason() {
-    if !possible() {
-        return;
-    }
+    needs_labs();
     let lab = Lab::up(&config("refuse", 2).owned().storage(Storage::Disk)).unwrap();
     let refusal = |result: Result<(), LabError>| result.unwrap_err().to_string();
     assert_eq!(
@@ -88,10 +86,9 @@ fn requests_that_cannot_be_met_are_refused_with_the_reason() {
 }
 
 #[test]
+#[ignore = "needs root and sshd"]
 fn lab_names_are_unique_and_labs_are_isolated() {
-    if !possible() {
-        return;
-    }
+    needs_labs();
     let (one, two) = (lab("one", 1), lab("two", 2));
     assert!(
         matches!(Lab::up(one.config()), Err(LabError::AlreadyUp { pid, .. }) if pid == one.supervisor_pid())
@@ -118,10 +115,9 @@ fn lab_names_are_unique_and_labs_are_isolated() {
 }
 
 #[test]
+#[ignore = "needs root and sshd"]
 fn a_detached_lab_outlives_its_handle() {
-    if !possible() {
-        return;
-    }
+    needs_labs();
     let config = config("detached", 1);
     drop(Lab::up(&config).unwrap());
     let lab = Lab::find(&config.name).unwrap();
@@ -133,10 +129,9 @@ fn a_detached_lab_outlives_its_handle() {
 }
 
 #[test]
+#[ignore = "needs root, sshd and nft"]
 fn a_lab_that_cannot_start_says_why_and_leaves_nothing() {
-    if !possible() {
-        return;
-    }
+    needs_labs();
     let before = host();
     let mut config = config("stillborn", 1).storage(Storage::Disk);
     for (exe, words) in [
@@ -153,10 +148,9 @@ fn a_lab_that_cannot_start_says_why_and_leaves_nothing() {
 }
 
 #[test]
+#[ignore = "needs root and sshd"]
 fn on_an_overlay_the_disk_is_replaced_by_memory_and_the_user_is_told() {
-    if !possible() {
-        return;
-    }
+    needs_labs();
     // Start a lab inside a node of another lab. A node's root is an overlay filesystem, and an overlay cannot store its changes
     // on another overlay. So the inner lab cannot use the disk.
     let lab = lab("outer", 1);
@@ -187,10 +181,9 @@ fn on_an_overlay_the_disk_is_replaced_by_memory_and_the_user_is_told() {
 }
 
 #[test]
+#[ignore = "needs root and sshd"]
 fn a_machine_that_cannot_have_labs_is_told_what_to_do() {
-    if !possible() {
-        return;
-    }
+    needs_labs();
     let config = config("preflight", 1);
     let output = Command::new("setpriv")
         .args(["--bounding-set=-sys_admin", EXE, "up"])

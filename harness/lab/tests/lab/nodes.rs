@@ -5,13 +5,12 @@ use std::{fs, path::Path};
 
 use schism_lab::NodeState;
 
-use crate::bench::{eventually, host, in_network, lab, possible, run, ssh};
+use crate::bench::{eventually, host, in_network, lab, needs_labs, run, ssh};
 
 #[test]
+#[ignore = "needs root and sshd"]
 fn every_node_is_reached_by_ssh_and_knows_the_others_by_name() {
-    if !possible() {
-        return;
-    }
+    needs_labs();
     let lab = lab("reach", 3);
     let states: Vec<NodeState> = lab
         .status()
@@ -51,10 +50,9 @@ fn every_node_is_reached_by_ssh_and_knows_the_others_by_name() {
 }
 
 #[test]
+#[ignore = "needs root and sshd"]
 fn what_one_node_writes_nobody_else_sees() {
-    if !possible() {
-        return;
-    }
+    needs_labs();
     let lab = lab("files", 2);
     let places = [
         "/etc", "/var/lib", "/usr/bin", "/tmp", "/root", "/run", "/dev/shm", "/opt",
@@ -91,10 +89,9 @@ fn what_one_node_writes_nobody_else_sees() {
 }
 
 #[test]
+#[ignore = "needs root and sshd"]
 fn killing_everything_in_a_node_spares_its_init_and_the_other_nodes() {
-    if !possible() {
-        return;
-    }
+    needs_labs();
     let lab = lab("killall", 2);
     let born = |node: &str, pid: u32| run(&lab, node, &format!("cut -d' ' -f22 /proc/{pid}/stat"));
     let sshd = "for p in /proc/[0-9]*; do tr '\\0' ' ' < $p/cmdline | grep -q ^sshd.*listener && basename $p; done; true";
@@ -119,10 +116,9 @@ fn killing_everything_in_a_node_spares_its_init_and_the_other_nodes() {
 }
 
 #[test]
+#[ignore = "needs root and sshd"]
 fn orphaned_processes_are_reaped() {
-    if !possible() {
-        return;
-    }
+    needs_labs();
     let lab = lab("orphans", 1);
     run(&lab, "n1", "for i in 1 2 3; do (sleep 0 &) ; done");
     eventually("no zombie is left", || {
@@ -135,10 +131,9 @@ fn orphaned_processes_are_reaped() {
 }
 
 #[test]
+#[ignore = "needs root, sshd and nft"]
 fn a_node_cannot_change_the_host() {
-    if !possible() {
-        return;
-    }
+    needs_labs();
     let lab = lab("rights", 1);
     let status = run(&lab, "n1", "cat /proc/self/status");
     let bounding = status
@@ -190,10 +185,9 @@ fn a_node_cannot_change_the_host() {
 }
 
 #[test]
+#[ignore = "needs root and sshd"]
 fn the_control_network_is_isolated() {
-    if !possible() {
-        return;
-    }
+    needs_labs();
     let lab = lab("island", 1);
     let output = in_network(&lab)
         .args(["ip", "-o", "-4", "addr", "show", "br0"])

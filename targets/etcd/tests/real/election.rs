@@ -10,6 +10,7 @@ use workloads::Elections;
 use crate::members::{client, on_etcd};
 
 #[test]
+#[ignore = "needs etcd"]
 fn clients_agree_on_a_leader_and_a_silent_leader_is_replaced() {
     on_etcd(async |members| {
         let mut first = client::<Elections>(members, 0).await;

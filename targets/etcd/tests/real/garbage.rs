@@ -21,6 +21,7 @@ fn is_corrupt<T: std::fmt::Debug>(result: Result<T, EtcdError>) {
 }
 
 #[test]
+#[ignore = "needs etcd"]
 fn garbage_is_reported_by_every_workload() {
     on_etcd_alone(1, async |members| {
         let gateway = Gateway::new(&members.nodes[0].address, CLIENT_PORT).unwrap();

@@ -170,6 +170,7 @@ fn write_or_watch(turn: Turn) -> LogCall {
 }
 
 #[test]
+#[ignore = "needs etcd"]
 fn no_checker_finds_anything_while_members_are_killed_and_started_again() {
     on_etcd_alone(3, async |members| {
         let (lists, registers, sets, locks, elections, watches, ()) = tokio::join!(

@@ -11,6 +11,7 @@ use workloads::Locks;
 use crate::members::{client, on_etcd};
 
 #[test]
+#[ignore = "needs etcd"]
 fn a_lock_has_one_owner_until_it_is_given_back() {
     on_etcd(async |members| {
         let lock = Key::Int(1);
@@ -29,6 +30,7 @@ fn a_lock_has_one_owner_until_it_is_given_back() {
 }
 
 #[test]
+#[ignore = "needs etcd"]
 fn an_idle_client_loses_its_lock_and_only_fencing_stops_its_writes() {
     on_etcd(async |members| {
         let lock = Key::Int(2);

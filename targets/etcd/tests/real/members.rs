@@ -1,7 +1,5 @@
 //! Starts real etcd members for the tests, on loopback addresses that nothing else uses. The members' data is removed at the end.
 
-#![expect(clippy::print_stderr, reason = "a test that did not run must say so")]
-
 use std::{
     fs::File,
     path::PathBuf,
@@ -31,12 +29,9 @@ pub(crate) struct Members {
     directory: TempDir,
 }
 
-/// Runs a test on three members, which it may share with other tests. Skips the test if etcd is not installed.
+/// Runs a test on three members, which it may share with other tests.
 pub(crate) fn on_etcd(test: impl AsyncFnOnce(&Members)) {
     static SHARED: Mutex<Weak<Members>> = Mutex::new(Weak::new());
-    if !is_installed() {
-        return;
-    }
     let members = {
         let mut shared = SHARED.lock().unwrap_or_else(PoisonError::into_inner);
         shared.upgrade().unwrap_or_else(|| {
@@ -50,9 +45,7 @@ pub(crate) fn on_etcd(test: impl AsyncFnOnce(&Members)) {
 
 /// Runs a test on a cluster of its own, which has `how_many` members.
 pub(crate) fn on_etcd_alone(how_many: u8, test: impl AsyncFnOnce(&Members)) {
-    if is_installed() {
-        run(test(&Members::start(how_many)));
-    }
+    run(test(&Members::start(how_many)));
 }
 
 /// Opens a client of the member with this index. The index wraps around, so any index is valid even if there is only one member.
@@ -74,19 +67,6 @@ fn run(test: impl Future<Output = ()>) {
 fn runtime() -> Runtime {
     let mut runtime = tokio::runtime::Builder::new_current_thread();
     runtime.enable_all().build().expect("a runtime")
-}
-
-fn is_installed() -> bool {
-    let look = Command::new("etcd").arg("--version").output();
-    let there = look.is_ok_and(|out| out.status.success());
-    assert!(
-        there || std::env::var_os("SCHISM_REQUIRE_ETCD").is_none(),
-        "SCHISM_REQUIRE_ETCD is set, but etcd is not installed"
-    );
-    if !there {
-        eprintln!("\n!!! NOT RUN: there is no etcd. Install etcd-server.\n");
-    }
-    there
 }
 
 impl Members {
@@ -130,7 +110,7 @@ impl Members {
         let mut command = Command::new(&argv[0]);
         command.args(&argv[1..]).stdin(Stdio::null());
         command.stdout(Stdio::null()).stderr(log.expect("a log"));
-        command.spawn().expect("etcd starts")
+        command.spawn().expect("this test needs etcd")
     }
 
     /// Kills the member with this index, and starts it again. The member keeps the data that it had written to disk.

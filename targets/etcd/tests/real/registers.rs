@@ -5,6 +5,7 @@ use kit::{Key, Registers};
 use crate::members::{client, on_etcd};
 
 #[test]
+#[ignore = "needs etcd"]
 fn a_read_returns_the_last_write_and_cas_needs_the_expected_value() {
     on_etcd(async |members| {
         let key = Key::Int(1);

@@ -6,6 +6,7 @@ use workloads::Sets;
 use crate::members::{client, on_etcd};
 
 #[test]
+#[ignore = "needs etcd"]
 fn a_set_has_the_elements_that_were_added_to_it_and_no_others() {
     on_etcd(async |members| {
         let mut one = client::<Sets>(members, 0).await;

@@ -14,6 +14,7 @@ fn step(key: i64, op: TxnOp) -> TxnStep {
 }
 
 #[test]
+#[ignore = "needs etcd"]
 fn transactions_read_and_change_lists_and_registers() {
     on_etcd(async |members| {
         let mut lists = client::<ListAppend>(members, 0).await;
@@ -43,6 +44,7 @@ fn transactions_read_and_change_lists_and_registers() {
 }
 
 #[test]
+#[ignore = "needs etcd"]
 fn a_transaction_refused_for_a_conflict_has_no_effect() {
     on_etcd(async |members| {
         let append = async |worker: i64| {

@@ -34,6 +34,7 @@ async fn is_quiet(watcher: &mut EtcdClient) -> bool {
 }
 
 #[test]
+#[ignore = "needs etcd"]
 fn a_watcher_whose_connection_is_cut_goes_on_where_it_was() {
     on_etcd(async |members| {
         let (log, other) = (Key::Int(1), Key::Int(2));
@@ -86,6 +87,7 @@ fn a_watcher_whose_connection_is_cut_goes_on_where_it_was() {
 }
 
 #[test]
+#[ignore = "needs etcd"]
 fn a_silent_watch_is_not_replaced_by_a_new_one() {
     on_etcd_alone(1, async |members| {
         let log = Key::Int(1);
@@ -109,6 +111,7 @@ fn a_silent_watch_is_not_replaced_by_a_new_one() {
 }
 
 #[test]
+#[ignore = "needs etcd"]
 fn a_watch_on_a_prefix_reports_deletions_and_continues_after_a_compaction() {
     on_etcd_alone(1, async |members| {
         let log = Key::Int(2);
