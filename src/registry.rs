@@ -213,7 +213,8 @@ impl RegisteredTarget {
 
     /// Returns the classes of errors that the target's clients record, apart from those that all targets share.
     pub(crate) fn error_classes(&self) -> &'static [ErrorClass] {
-        self.product.as_ref().map_or(&[], |p| p.error_classes)
+        let product = self.product.as_ref();
+        product.map_or(adapter::ERROR_CLASSES, |p| p.error_classes)
     }
 
     /// Deserializes `options` into the type of this target's options.

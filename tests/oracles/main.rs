@@ -1,12 +1,13 @@
-//! Tests on every target that nothing broken passes, and that nothing correct is blamed. Each file in `rows/` describes one system
-//! (see [`row::Row`]), and gives two tests:
+//! Tests on every target that nothing broken passes, and that nothing correct is blamed. Each file `targets/CRATE/oracles/NAME.yaml`
+//! describes one system (see [`row::Row`]). If this build has that system, the file gives three tests:
 //!
-//! - `WEIGHT::NAME::healthy`: a run without faults passes.
-//! - `WEIGHT::NAME::broken`: the test stores garbage and aborts a server behind schism's back. The run fails, with the findings
+//! - `CRATE::NAME::healthy`: a run without faults passes.
+//! - `CRATE::NAME::broken`: the test stores garbage and aborts a server behind schism's back. The run fails, with the findings
 //!   `corrupt-value` and `crashed`.
+//! - `CRATE::NAME::install`, only with `SCHISM_PROPERTY_INSTALL=1`: fetches what the other two need.
 //!
-//! After each run, nothing may be left. Every test has its own lab and looks only at what it started, so tests can run at once.
-//! With `SCHISM_PROPERTY_INSTALL=1`, there are also the tests `install::NAME`, which fetch what the rows need.
+//! After each run, `schism explain` must know each class of errors that was recorded, and nothing may be left. Every test has its
+//! own lab and looks only at what it started, so tests can run at once.
 
 mod place;
 mod row;
@@ -18,86 +19,68 @@ use std::{
     process::{Command, ExitCode},
 };
 
-use libtest_mimic::{Arguments, Completion, Failed, Trial};
+use libtest_mimic::{Arguments, Failed, Trial};
 use serde_json::Value;
 
-use crate::{
-    row::{Row, Weight},
-    trial::Condition,
-};
+use crate::{row::Row, trial::Condition};
 
 fn main() -> ExitCode {
     let mut arguments = Arguments::from_args();
     arguments.test_threads.get_or_insert(1);
     let loud = arguments.nocapture;
-    let mut trials = vec![Trial::test(
-        "every_target_has_a_row",
-        every_target_has_a_row,
-    )];
-    for (name, row) in row::all() {
-        let name = name.replace('-', "_");
+    let built = targets();
+    let rows = row::all();
+    let mut missing = built.clone();
+    missing.retain(|target| !rows.keys().any(|(_, name)| name == target));
+    let complete = move || match missing.is_empty() {
+        true => Ok(()),
+        false => Err(format!("there is no file in targets/*/oracles for {missing:?}").into()),
+    };
+    let mut trials = vec![Trial::test("every_target_has_a_row", complete)];
+    for ((folder, name), row) in rows {
+        let test = |word: &str| format!("{folder}::{}::{word}", name.replace('-', "_"));
         let row = match row {
-            Ok(row) => row,
+            Ok(row) if folder == "adapter" || built.contains(&name) => row,
+            Ok(_) => continue,
             Err(why) => {
-                trials.push(Trial::test(format!("rows::{name}::is_valid"), || {
-                    Err(why.into())
-                }));
+                trials.push(Trial::test(test("is_valid"), || Err(why.into())));
                 continue;
             }
         };
         if env::var_os("SCHISM_PROPERTY_INSTALL").is_some() && row.install.is_some() {
             let row = row.clone();
-            let install = Trial::test(format!("install::{name}"), move || row.install());
+            let install = Trial::test(test("install"), move || row.install());
             trials.push(install.with_ignored_flag(true));
         }
-        let weight = match row.weight {
-            Weight::Light => "light",
-            Weight::Heavy => "heavy",
-        };
         for (word, condition) in [
             ("healthy", Condition::Healthy),
             ("broken", Condition::Broken),
         ] {
             let row = row.clone();
-            let test = move || attempt(&row, condition, loud);
-            let test = Trial::ignorable_test(format!("{weight}::{name}::{word}"), test);
-            trials.push(test.with_ignored_flag(true));
+            let trial = Trial::test(test(word), move || attempt(&row, condition, loud));
+            trials.push(trial.with_ignored_flag(true));
         }
     }
     libtest_mimic::run(&arguments, trials).exit_code()
 }
 
-/// Carries out a trial if this machine can. A trial that cannot run counts as ignored or as failed, and never as passed.
-fn attempt(row: &Row, condition: Condition, loud: bool) -> Result<Completion, Failed> {
-    if env::var("SCHISM_PROPERTY_ROOT").is_ok_and(|how| how == "elsewhere") {
-        return Ok(Completion::ignored_with("another step runs it"));
-    }
-    let lacking = row.lacking();
-    if lacking.is_empty() {
-        return trial::run(row, condition, loud).map(|()| Completion::Completed);
-    }
-    let why = format!("this machine lacks {}", lacking.join(", "));
-    match row.weight == Weight::Light && env::var_os("SCHISM_REQUIRE_ROOT").is_some() {
-        true => Err(format!("SCHISM_REQUIRE_ROOT is set, but {why}").into()),
-        false => Ok(Completion::ignored_with(why)),
+/// Carries out a trial. It fails if this machine lacks what the row needs.
+fn attempt(row: &Row, condition: Condition, loud: bool) -> Result<(), Failed> {
+    match row.lacking() {
+        lacking if lacking.is_empty() => trial::run(row, condition, loud),
+        lacking => Err(format!("this machine lacks {}", lacking.join(", ")).into()),
     }
 }
 
-fn every_target_has_a_row() -> Result<(), Failed> {
-    let list = Command::new(schism())
-        .args(["list", "targets", "--json"])
-        .output()?;
-    let targets: Vec<Value> = serde_json::from_slice(&list.stdout)?;
+/// Returns the names of the targets in this build.
+fn targets() -> Vec<String> {
+    let mut list = Command::new(schism());
+    let list = list.args(["list", "targets", "--json"]).output();
+    let targets: Vec<Value> =
+        serde_json::from_slice(&list.expect("schism starts").stdout).expect("a list of targets");
     assert!(!targets.is_empty(), "schism lists no targets");
-    let rows = row::all();
-    let names = targets
-        .iter()
-        .map(|one| one["target"].as_str().expect("a name"));
-    let missing: Vec<_> = names.filter(|name| !rows.contains_key(*name)).collect();
-    match missing.is_empty() {
-        true => Ok(()),
-        false => Err(format!("tests/oracles/rows has no file for {}", missing.join(", ")).into()),
-    }
+    let names = targets.iter().map(|one| one["target"].as_str());
+    names.map(|name| name.expect("a name").to_owned()).collect()
 }
 
 /// Returns the program under test. The variable can name another build than the one that cargo made for this test.

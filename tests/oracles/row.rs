@@ -3,7 +3,7 @@
 use std::{
     collections::BTreeMap,
     fs,
-    path::Path,
+    path::{Path, PathBuf},
     process::{Command, Stdio},
 };
 
@@ -12,12 +12,11 @@ use serde::Deserialize;
 
 use crate::project;
 
-/// The contents of `rows/TARGET.yaml`. All scripts are POSIX shell. `$PROJECT` is the root of the project, in scripts, `run` and
+/// The contents of `targets/CRATE/oracles/TARGET.yaml`. All scripts are POSIX shell. `$PROJECT` is the root of the project, in scripts, `run` and
 /// `needs`. The nodes of a lab do not see a project in a home folder.
 #[derive(Debug, Clone, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct Row {
-    pub(crate) weight: Weight,
     /// The size of the lab. With 0 there is no lab: scripts run in the run's working folder, and `$SCHISM_PID` is the run's process.
     pub(crate) nodes: u8,
     /// The arguments of `schism run`, without `--lab`, `--faults` and `--time`.
@@ -39,26 +38,20 @@ pub(crate) struct Row {
     pub(crate) abort: Option<String>,
 }
 
-/// The place of a row in CI.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize)]
-#[serde(rename_all = "lowercase")]
-pub(crate) enum Weight {
-    /// `.ci/run` runs it.
-    Light,
-    /// `.ci/nightly` runs it.
-    Heavy,
-}
-
-/// Reads all rows, by the names of their files.
-pub(crate) fn all() -> BTreeMap<String, Result<Row, String>> {
-    let files = fs::read_dir(Path::new(&project()).join("tests/oracles/rows"));
-    let paths = files
-        .expect("the folder of rows")
-        .map(|file| file.expect("a file").path());
-    let rows = paths.filter_map(|path| {
-        let name = path.file_name()?.to_str()?.strip_suffix(".yaml")?;
-        let row = read(&path).map_err(|why| format!("{}: {why}", path.display()));
-        Some((name.to_owned(), row))
+/// Reads all rows, by their paths below `targets`: the name of the crate, and the name of the file.
+pub(crate) fn all() -> BTreeMap<(String, String), Result<Row, String>> {
+    let entries = |folder: PathBuf| fs::read_dir(folder).into_iter().flatten().flatten();
+    let crates = entries(Path::new(&project()).join("targets"));
+    let rows = crates.flat_map(|folder| {
+        entries(folder.path().join("oracles")).filter_map(move |file| {
+            let path = file.path();
+            let name = path.file_name()?.to_str()?.strip_suffix(".yaml")?;
+            let row = read(&path).map_err(|why| format!("{}: {why}", path.display()));
+            Some((
+                (folder.file_name().into_string().ok()?, name.to_owned()),
+                row,
+            ))
+        })
     });
     rows.collect()
 }

@@ -1,10 +1,11 @@
 //! One trial: runs a system, breaks it if the trial says so, and checks the verdict.
 
 use std::{
+    collections::BTreeSet,
     fs::{self, File},
     io::{BufRead, BufReader},
     path::Path,
-    process::Child,
+    process::{Child, Command},
     sync::atomic::{AtomicBool, Ordering::Relaxed},
     thread,
     time::{Duration, Instant},
@@ -13,7 +14,7 @@ use std::{
 use libtest_mimic::Failed;
 use serde_json::Value;
 
-use crate::{place::Place, row::Row};
+use crate::{place::Place, row::Row, schism};
 
 /// The script that aborts a server, unless the row has its own.
 const ABORT: &str = r#"for file in /run/schism-*.pid; do read -r pid _ <"$file" && kill -ABRT "$pid" || exit; done"#;
@@ -45,11 +46,13 @@ pub(crate) fn run(row: &Row, condition: Condition, loud: bool) -> Result<(), Fai
     Err(format!("{story}\n{why}\nthe run is kept in {folder}").into())
 }
 
+#[expect(clippy::print_stderr, reason = "`.ci/apart` lists each retry")]
 fn judge(row: &Row, condition: Condition, place: &Place, story: &mut String) -> Result<(), Failed> {
     let mut code = execute(row, condition, place, story)?;
     // On a busy machine, a healthy run may complete too few calls for a verdict, and a system may not start in time. Only a run
     // without a verdict is repeated.
     if code == Some(4) || condition == Condition::Healthy && code == Some(3) {
+        eprintln!("retried: exit {}", code.unwrap_or_default());
         place.is_clean()?;
         code = execute(row, condition, place, story)?;
     }
@@ -72,7 +75,25 @@ fn judge(row: &Row, condition: Condition, place: &Place, story: &mut String) -> 
     if let Some(missing) = findings.iter().find(|code| !found.contains(code)) {
         return Err(format!("the verdict lacks the finding {missing}; it has {found:?}").into());
     }
+    classes_are_explained(place)?;
     place.is_clean()
+}
+
+/// Fails if the last run recorded a class of errors that `schism explain` does not know.
+fn classes_are_explained(place: &Place) -> Result<(), Failed> {
+    let mut classes = BTreeSet::new();
+    let journal = File::open(place.path().join("runs/latest/history.jsonl"))?;
+    for line in BufReader::new(journal).lines() {
+        let event: Value = serde_json::from_str(&line?)?;
+        classes.extend(event["error"].as_str().map(str::to_owned));
+    }
+    for class in classes {
+        let said = Command::new(schism()).args(["explain", &class]).output()?;
+        if !said.status.success() {
+            return Err(format!("schism explain does not know {class}").into());
+        }
+    }
+    Ok(())
 }
 
 /// Runs schism once, and returns its exit code. Adds its output to `story`.

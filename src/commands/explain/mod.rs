@@ -1,8 +1,11 @@
 //! `schism explain`: explains the codes and the other terms that schism prints. There are codes for findings, for the reasons
 //! why a verdict is unclear, and for the results of runs, calls and faults.
 
+mod classes;
 mod codes;
 mod words;
+
+use std::collections::BTreeSet;
 
 use checkers::catalogue;
 
@@ -54,7 +57,8 @@ fn text(code: &str) -> Option<String> {
         format!("{code}: {sort}\n{words}.\n  what to do   {remedy}\n")
     });
     let others = words::text(code);
-    let all: Vec<String> = of_checkers.into_iter().chain(ours).chain(others).collect();
+    let all = of_checkers.into_iter().chain(ours);
+    let all: Vec<String> = all.chain(classes::text(code)).chain(others).collect();
     (!all.is_empty()).then(|| all.join("\n"))
 }
 
@@ -62,10 +66,12 @@ fn codes() -> Vec<&'static str> {
     let rows = catalogue::rows().into_iter().map(|row| row.code);
     let doubts = catalogue::doubts().iter().map(|doubt| doubt.code);
     let ours = CODES.iter().map(|c| c.code);
-    rows.chain(doubts).chain(ours).collect()
+    let classes = classes::all().map(|(_, class)| class.name);
+    rows.chain(doubts).chain(ours).chain(classes).collect()
 }
 
-/// Lists every code with its name: anomalies first, then reasons for an unclear verdict, then results of runs, calls and faults.
+/// Lists every code with its name: anomalies first, then reasons for an unclear verdict, then results of runs, calls and faults,
+/// then the other classes of errors of the targets.
 fn list() -> String {
     let rows = catalogue::rows();
     let doubts = catalogue::doubts();
@@ -73,15 +79,18 @@ fn list() -> String {
     let rows = rows.iter().map(|row| (row.code, row.name));
     let doubts = doubts.iter().map(|doubt| (doubt.code, doubt.words));
     let ours = CODES.iter().map(|c| (c.code, c.words));
+    let mut listed: BTreeSet<&str> = CODES.iter().map(|c| c.code).collect();
+    let classes = classes::all().map(|(_, class)| (class.name, class.meaning));
     rows.chain(doubts)
         .chain(ours)
+        .chain(classes.filter(|(name, _)| listed.insert(name)))
         .map(|(code, what)| format!("{code:<width$}  {what}\n"))
         .collect()
 }
 
 #[cfg(test)]
 mod tests {
-    use std::{collections::BTreeSet, fs, path::Path};
+    use std::{fs, path::Path};
 
     use super::*;
 
@@ -123,9 +132,7 @@ mod tests {
         let mut all = Vec::new();
         for folder in [
             "harness/kit/src",
-            "targets/embedded/src",
-            "targets/etcd/src",
-            "targets/program/src",
+            "workloads/src",
             "harness/history/src",
             "harness/runner/src",
             "nemesis/src/inject",
@@ -134,13 +141,32 @@ mod tests {
         ] {
             sources(&root.join(folder), &mut all);
         }
+        // A target's `ErrorTable` checks its own rows. The search finds classes that are recorded without the table.
+        for target in crate::registry::all() {
+            let folder = root.join("targets").join(target.name).join("src");
+            if folder.exists() {
+                sources(&folder, &mut all);
+            }
+            for class in target.error_classes() {
+                let said = text(class.name).unwrap_or_default();
+                assert!(said.contains(class.meaning), "{class:?}");
+            }
+        }
         let mut found = BTreeSet::new();
         for (_, text) in &all {
             found.extend(quoted(
                 text,
                 &["Reason::new(", "Reason::with_detail(", "code: "],
             ));
-            found.extend(quoted(text, &["DidNotHappen, ", "MayHaveHappened, "]));
+            found.extend(quoted(
+                text,
+                &[
+                    "DidNotHappen, ",
+                    "MayHaveHappened, ",
+                    "::unsent(",
+                    "class: ",
+                ],
+            ));
             if text.contains("Reason") {
                 found.extend(quoted(text, &["&str = "]));
             }
@@ -148,11 +174,6 @@ mod tests {
             for body in text.split("fn class(").skip(1) {
                 let body = body.split("\n    }\n").next().unwrap_or_default();
                 found.extend(quoted(body, &["=>"]));
-            }
-            // Tables that map the text of an error to its class.
-            for table in text.split("const DEFINITE").skip(1) {
-                let table = table.split("];").next().unwrap_or_default();
-                found.extend(quoted(table, &["\","]));
             }
         }
         for seen in [
@@ -179,6 +200,7 @@ mod tests {
         for (name, code) in [
             ("value from nowhere", "phantom-value"),
             ("Read Skew", "G-single"),
+            ("http-503", "http-NNN"),
         ] {
             assert!(text(name).is_some_and(|t| t.starts_with(code)), "{name}");
         }

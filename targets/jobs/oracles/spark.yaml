@@ -1,4 +1,3 @@
-weight: heavy
 nodes: 2
 run: [spark, --workload, job, --set, workloads.job.records=20]
 time: 10s

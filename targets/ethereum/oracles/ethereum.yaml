@@ -1,4 +1,3 @@
-weight: heavy
 nodes: 2
 run: [ethereum, --workload, set, --op-timeout, 10s]
 time: 12s

@@ -1,7 +1,8 @@
-weight: heavy
 nodes: 3
 run: [patroni, --workload, list-append]
 needs: [patroni, etcd, psql, python3, /usr/lib/postgresql]
+install: |
+  apt-get install -y -qq --no-install-recommends patroni
 # Any node may be the primary.
 garbage: |
   setting() { python3 -c "import json; c = json.load(open('/var/lib/schism-patroni/patroni.yaml')); print($1)"; }

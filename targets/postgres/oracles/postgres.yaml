@@ -1,4 +1,3 @@
-weight: light
 nodes: 2
 run: [postgres, --workload, list-append]
 needs: [psql, /usr/lib/postgresql]

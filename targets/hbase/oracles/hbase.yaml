@@ -1,4 +1,3 @@
-weight: heavy
 nodes: 2
 run: [hbase, --workload, set, --rate, 20/s]
 time: 8s

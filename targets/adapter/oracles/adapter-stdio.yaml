@@ -1,4 +1,3 @@
-weight: light
 nodes: 1
 run: [$PROJECT/examples/adapters/redis.yaml, --workload, register]
 needs: [python3, redis-server, redis-cli]

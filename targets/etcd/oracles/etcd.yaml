@@ -1,4 +1,3 @@
-weight: light
 nodes: 3
 run: [etcd, --workload, register]
 needs: [etcd, etcdctl]

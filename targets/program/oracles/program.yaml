@@ -1,4 +1,3 @@
-weight: light
 nodes: 0
 run: [--program, python3 node.py, --nodes, "3", --workload, lin-kv]
 needs: [python3]

@@ -1,4 +1,3 @@
-weight: light
 nodes: 3
 run: [$PROJECT/examples/adapters/etcd-v2.http.yaml, --workload, register]
 needs: [etcd, etcdctl]

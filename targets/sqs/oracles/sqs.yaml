@@ -1,4 +1,3 @@
-weight: heavy
 nodes: 1
 run: [sqs, --workload, queue]
 time: 8s

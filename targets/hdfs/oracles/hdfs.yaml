@@ -1,4 +1,3 @@
-weight: heavy
 nodes: 3
 run: [hdfs, --workload, set, --rate, 10/s]
 time: 8s

@@ -1,4 +1,3 @@
-weight: heavy
 nodes: 2
 run: [bittorrent, --workload, broadcast]
 time: 8s

@@ -1,6 +1,7 @@
-weight: light
 nodes: 1
 run: [mariadb, --workload, list-append]
-needs: [mariadbd, mariadb]
+needs: [mariadbd, mariadb, rsync]
+install: |
+  apt-get install -y -qq --no-install-recommends mariadb-server galera-4 rsync
 garbage: |
   mariadb --no-defaults --socket=/var/lib/schism-mariadb/socket -e "UPDATE schism.lists SET val = '4x2'"

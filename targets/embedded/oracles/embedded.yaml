@@ -1,4 +1,3 @@
-weight: light
 nodes: 0
 run: [embedded, --nodes, "3", --workload, register]
 needs: [python3]

@@ -1,9 +1,0 @@
-weight: light
-nodes: 3
-run: [nats, --workload, queue]
-needs: [nats-server, bash]
-# The protocol of NATS is text, and bash can open a connection. The two lines that are read are the greeting and the answer to PING.
-garbage: |
-  password=$(sed -n 's/.*user: schism, password: "\([^"]*\)".*/\1/p' /var/lib/schism-nats/nats.conf | head -n 1)
-  printf 'CONNECT {"verbose":false,"user":"schism","pass":"%s"}\r\nPUB schism_queue.0 3\r\n4x2\r\nPING\r\n' "$password" |
-    timeout 5 bash -c 'exec 3<>"/dev/tcp/$0/4222" && cat >&3 && head -n 2 <&3 >/dev/null' "$ADDRESS"

@@ -1,7 +1,0 @@
-weight: light
-nodes: 1
-run: [rabbitmq, --workload, queue]
-needs: [rabbitmq-server, erl_call]
-garbage: |
-  echo 'rabbit_basic:publish(rabbit_misc:r(<<"/">>, exchange, <<>>), <<"schism.queue.0">>, [], <<"4x2">>).' |
-    HOME=/var/lib/schism-rabbitmq timeout 5 erl_call -address 127.0.0.1:25672 -e

@@ -1,8 +1,0 @@
-weight: light
-nodes: 3
-run: [redis, --workload, counter]
-needs: [redis-server, redis-sentinel, redis-cli]
-garbage: |
-  REDISCLI_AUTH=$(sed -n 's/^requirepass //p' /var/lib/schism-redis/redis.conf | tr -d '"')
-  export REDISCLI_AUTH
-  redis-cli -h "$ADDRESS" SET schism:counter:0 4x2

@@ -1,8 +1,0 @@
-weight: light
-nodes: 3
-run: [zookeeper, --workload, queue]
-time: 8s
-needs: [java, /usr/share/java/zookeeper.jar]
-garbage: |
-  timeout 30 java -Xmx64m -XX:TieredStopAtLevel=1 -cp /usr/share/java/zookeeper.jar org.apache.zookeeper.ZooKeeperMain \
-    -server "$ADDRESS:2181" create -s /schism/queue/0/m- 4x2
