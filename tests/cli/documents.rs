@@ -14,21 +14,21 @@ fn root() -> &'static Path {
     Path::new(env!("CARGO_MANIFEST_DIR"))
 }
 
+/// Returns the pages at the top of the repository, the page of the example target, and all pages under `docs`.
 fn pages() -> Vec<PathBuf> {
-    let folders = [
-        "",
-        "docs",
-        "docs/design/decisions",
-        "docs/reference",
-        "examples/target",
-    ];
-    let files = folders
-        .iter()
-        .flat_map(|folder| fs::read_dir(root().join(folder)).expect("a folder"));
-    let files = files.map(|file| file.expect("an entry").path());
-    files
-        .filter(|file| file.extension().is_some_and(|end| end == "md"))
-        .collect()
+    let mut folders = Vec::from(["", "docs", "examples/target"].map(|folder| root().join(folder)));
+    let mut pages = Vec::new();
+    while let Some(folder) = folders.pop() {
+        for entry in fs::read_dir(&folder).expect("a folder") {
+            let path = entry.expect("an entry").path();
+            if path.is_dir() && folder.starts_with(root().join("docs")) {
+                folders.push(path);
+            } else if path.extension().is_some_and(|end| end == "md") {
+                pages.push(path);
+            }
+        }
+    }
+    pages
 }
 
 /// Returns whether a link on a page points to an existing file. If the link has an anchor, that heading must exist too.
@@ -82,11 +82,10 @@ fn every_link_leads_to_a_file_or_a_heading() {
 fn row(target: &Value) -> String {
     let name = target["target"].as_str().expect("a name");
     let page = match name {
-        "embedded" => "theory",
-        "patroni" => "postgres",
-        "mapreduce" | "spark" | "storm" => "jobs",
-        "etcd" => "hosts",
-        name => name,
+        "embedded" => "guides/theory".to_owned(),
+        "patroni" => "targets/postgres".to_owned(),
+        "mapreduce" | "spark" | "storm" => "targets/jobs".to_owned(),
+        name => format!("targets/{name}"),
     };
     let list = |values: &Value| values.as_array().expect("a list").clone();
     let word = |value: &Value| value.as_str().expect("a word").to_owned();
@@ -108,24 +107,34 @@ fn row(target: &Value) -> String {
 
 #[test]
 fn the_table_of_systems_is_what_the_program_lists() {
+    const UPDATE: &str = "UPDATE_DOCS=1 cargo test --features all --test main cli::documents";
     const HEAD: &str = "| system | version | runs | workloads |\n|---|---|---|---|\n";
     let listed = Shell::new().schism(&["list", "targets", "--json"]).code(0);
     let targets: Vec<Value> = serde_json::from_str(&listed.out).expect("JSON");
-    let systems = targets
-        .iter()
-        .filter(|target| target["target"] != "program");
-    let mut rows: Vec<String> = systems.map(row).collect();
-    rows.sort();
     let path = root().join("README.md");
     let readme = fs::read_to_string(&path).expect("the README");
     let (before, table) = readme.split_once(HEAD).expect("the head of the table");
-    let (_, after) = table.split_once("\n\n").expect("text after the table");
+    let (table, after) = table.split_once("\n\n").expect("text after the table");
+    // The row of a target that this build lacks must exist, and stays as it is.
+    let kept = |target: &Value| {
+        let name = target["target"].as_str().expect("a name");
+        let mut rows = table.lines();
+        let row = rows.find(|row| row.starts_with(&format!("| [{name}](")));
+        let row = row.unwrap_or_else(|| panic!("the table lacks {name}: {UPDATE}"));
+        format!("{row}\n")
+    };
+    let systems = targets
+        .iter()
+        .filter(|target| target["target"] != "program");
+    let rows = systems.map(|target| match target["built"] == true {
+        true => row(target),
+        false => kept(target),
+    });
+    let mut rows = Vec::from_iter(rows);
+    rows.sort();
     let wanted = format!("{before}{HEAD}{}\n{after}", rows.concat());
     match std::env::var_os("UPDATE_DOCS") {
         Some(_) => fs::write(&path, wanted).expect("writable"),
-        None => assert!(
-            readme == wanted,
-            "the table is outdated: UPDATE_DOCS=1 cargo test --test main cli::documents"
-        ),
+        None => assert!(readme == wanted, "the table is outdated: {UPDATE}"),
     }
 }

@@ -95,8 +95,11 @@ fn targets_say_what_they_serve_and_promise_and_how_they_are_set() {
     };
     assert_eq!(served("embedded", "register"), "linearizable");
     assert_eq!(served("postgres", "list-append"), "serializable");
-    // The list says which targets are built in. The test build includes all targets.
-    assert!(all.iter().all(|target| target["built"] == true));
+    assert_eq!(of(&all, "target", "etcd")["built"], true);
+    assert_eq!(of(&all, "target", "nats")["built"], cfg!(feature = "nats"));
+    let settings = &of(&all, "target", "embedded")["settings"];
+    let settings = settings.as_array().expect("a list");
+    assert_eq!(of(settings, "setting", "mode")["usual"], "consensus");
     shell
         .schism(&["list", "targets"])
         .code(0)

@@ -6,6 +6,7 @@ mod files;
 mod judging;
 mod listing;
 mod notations;
+mod options;
 mod others;
 use support::Shell;
 
