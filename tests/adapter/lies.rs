@@ -208,7 +208,9 @@ fn wrong_outcome_rules_are_caught() {
 }
 
 #[test]
+#[ignore = "needs python3"]
 fn a_missing_server_exits_with_4_and_bad_arguments_exit_with_2() {
+    needs(&["python3"]);
     let shell = Shell::new();
     with(&shell, &[]);
     let port = std::net::TcpListener::bind("127.0.0.1:0")
