@@ -9,6 +9,7 @@ mod config;
 mod containers;
 mod exit;
 mod health;
+mod jepsen;
 mod output;
 mod process;
 mod registry;
@@ -93,7 +94,11 @@ fn program() -> ExitCode {
             // Clap prints help and version to standard output, and errors to standard error.
             let _ = error.print();
             let told_json = error.use_stderr() && args::words().any(|arg| arg == "--json");
-            if told_json && args::words().nth(1).is_some_and(|arg| arg == "run") {
+            if told_json
+                && args::words()
+                    .nth(1)
+                    .is_some_and(|arg| arg == "run" || arg == "test")
+            {
                 let failure = Failure::usage("invalid arguments");
                 output::ui::last_words(&failure, |line| {
                     let _ = std::io::Write::write_all(&mut std::io::stdout(), line.as_bytes());
@@ -113,6 +118,7 @@ fn program() -> ExitCode {
         Command::Demo(args) => commands::demo::demo(args, &terminal),
         Command::Case(args) => commands::case::case(args, &terminal),
         Command::Run(args) => commands::run::run(args, &terminal),
+        Command::Test(args) => commands::test::test(args, &terminal),
         Command::Check(args) => commands::check::check(args, &terminal),
         Command::Explain(args) => commands::explain::explain(args, &terminal),
         Command::Export(args) => commands::export::export(args, &terminal),

@@ -2,7 +2,8 @@
 //!
 //! A message is *known* if a node acknowledged it or returned it in a read. Since messages may take some time to spread, a node
 //! may lack known messages during the run. So the checker ignores missing messages in all but the last read of each node. It also
-//! ignores them in that read if the read began less than two seconds after the last message was sent. The checker reports
+//! ignores them in that read if the read began less than two seconds after the last message was sent. If another tool
+//! recorded final reads, each of them is the last read of a node, and no other read is. The checker reports
 //! - `forgotten-message`: the last read of a node lacks a message that this node returned earlier;
 //! - `missing-message`: the last read of a node lacks a known message that this node never returned;
 //! - `phantom-value`: a read (not necessarily the last) contains a message that nobody sent;
@@ -25,6 +26,7 @@ use history::{
 
 use crate::{
     Budget, Cause, Checker, Finding, Verdict,
+    final_reads::FinalReads,
     findings::{CERTAIN, Findings, Told, UNLESS_MISREPORTED, evidence},
     words::{Words, capital},
 };
@@ -61,9 +63,23 @@ impl Checker<Set> for Everywhere {
                 sent.judge_origin(history, at, all, &mut findings);
             }
         }
+        let finals = FinalReads::expected_in(history, |call| call.op == SetOp::Read);
+        let spans = history.spans();
+        // Returns the reads of a node up to a final read. If the node is not known, the process stands for it.
+        let up_to = |last: &usize| {
+            let (node, process) = (spans[*last].node, spans[*last].process);
+            let reads = nodes.get(&node).into_iter().flatten().copied();
+            reads
+                .filter(|at| at <= last && (node.is_some() || spans[*at].process == process))
+                .collect()
+        };
+        let each: Vec<Vec<usize>> = match &finals {
+            Some(finals) => finals.answered.iter().map(up_to).collect(),
+            None => nodes.values().cloned().collect(),
+        };
         let (mut whole, mut hurried) = (0, 0);
-        for reads in nodes.values() {
-            match judge_node(history, &sent, reads, &mut findings) {
+        for reads in &each {
+            match judge_node(history, &sent, reads, finals.is_some(), &mut findings) {
                 Some(true) => whole += 1,
                 Some(false) => {}
                 None => hurried += 1,
@@ -76,7 +92,7 @@ impl Checker<Set> for Everywhere {
                 remedy: "read every node at the end, after all faults are healed".to_owned(),
             })
         };
-        findings.or_else(|| match (sent.known.len() as u64, whole) {
+        let verdict = findings.or_else(|| match (sent.known.len() as u64, whole) {
             (0, _) => unknown(
                 "broadcast/nothing-sent",
                 "no message was acknowledged".to_owned(),
@@ -86,12 +102,18 @@ impl Checker<Set> for Everywhere {
                     format!("{hurried} nodes lacked messages, but were read too soon to judge");
                 unknown("broadcast/no-time", text)
             }
-            (_, 0) => unknown("broadcast/no-time", "no read succeeded".to_owned()),
+            (_, 0) if finals.is_none() => {
+                unknown("broadcast/no-time", "no read succeeded".to_owned())
+            }
             (known, whole) => Verdict::Pass(evidence(
                 [("messages", known), ("nodes that have them all", whole)],
                 Vec::new(),
             )),
-        })
+        });
+        match finals {
+            Some(finals) => finals.qualify(verdict),
+            None => verdict,
+        }
     }
 }
 
@@ -203,11 +225,12 @@ impl Sent {
 }
 
 /// Reports the known messages that the last read of a node lacks. Returns whether the read has all of them. Returns `None` if
-/// the read lacks some, but came too soon after the last message to be judged.
+/// the read lacks some, but came too soon after the last message to be judged. A read that `is_final` is never too soon.
 fn judge_node(
     history: &History<Set>,
     sent: &Sent,
     reads: &[usize],
+    is_final: bool,
     findings: &mut Findings<'_, Set>,
 ) -> Option<bool> {
     let words = Words(history);
@@ -227,13 +250,15 @@ fn judge_node(
     }
     let quiet = sent.last.map(|at| words.span(at));
     let quiet = quiet.map_or_else(Default::default, |span| span.end.unwrap_or(span.start));
-    if words.span(last).start.since(quiet) < PATIENCE {
+    let waited = words.span(last).start.since(quiet) >= PATIENCE;
+    if !waited && !is_final {
         return None;
     }
     let node = match words.span(last).node {
         Some(_) => history.node_name(words.span(last)).to_owned(),
-        None => "a node".to_owned(),
+        None => format!("the node of {}", words.who(last)),
     };
+    let subject = on(&words, last);
     let when = |at: usize| words.span(at).start;
     for (v, shown) in lacks {
         let had = reads.iter().rev().find(|at| elements(**at).contains(v));
@@ -242,12 +267,12 @@ fn judge_node(
             explanation,
             key: None,
             confidence: CERTAIN,
-            minimal: true,
+            minimal: waited,
         };
         match had {
             Some(had) => findings.add("forgotten-message", &[sent.tried[v], *had, last], || {
                 let text = format!(
-                    "{node} had the message {v} at {}, but no longer had it at {}.",
+                    "{subject} had the message {v} at {}, but no longer had it at {}.",
                     when(*had),
                     when(last)
                 );
@@ -261,7 +286,7 @@ fn judge_node(
                     SetOp::Read => format!("{} had the message {v} at {}.", on(&words, *shown), ended(&words, *shown)),
                 };
                 let text = format!(
-                    "{shown} {node} lacked this message at {}, {} later, and had never returned it before.",
+                    "{shown} {subject} lacked this message at {}, {} later, and had never returned it before.",
                     when(last),
                     words.later(sent.known[v], last)
                 );
@@ -272,11 +297,11 @@ fn judge_node(
     Some(false)
 }
 
-/// Returns the name of a call's node, or `A node` if it is unknown.
+/// Returns the name of a call's node, for the start of a sentence.
 fn on(words: &Words<'_, Set>, at: usize) -> String {
     let span = words.span(at);
     span.node.map_or_else(
-        || "A node".to_owned(),
+        || format!("The node of {}", words.who(at)),
         |_| words.0.node_name(span).to_owned(),
     )
 }

@@ -123,6 +123,21 @@ pub fn rows() -> Vec<Row> {
     parts().into_iter().flat_map(|(.., rows)| rows).collect()
 }
 
+/// The codes of the findings whose victim is an acknowledged write. The victim of any other finding is a read.
+const LOSSES: [&str; 6] = [
+    "lost-element",
+    "lost-message",
+    "lost-record",
+    "lost-row",
+    "lost-update",
+    "lost-write",
+];
+
+/// Returns whether a finding with this code says that an acknowledged write was lost.
+pub(crate) fn is_loss(code: &str) -> bool {
+    LOSSES.contains(&code)
+}
+
 /// Returns all doubts.
 pub fn doubts() -> &'static [Doubt] {
     doubts::DOUBTS
@@ -211,4 +226,15 @@ pub fn markdown() -> String {
         ));
     }
     page
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn every_loss_has_a_row() {
+        let rows = super::rows();
+        for code in super::LOSSES {
+            assert!(rows.iter().any(|row| row.code == code), "{code}");
+        }
+    }
 }

@@ -5,8 +5,11 @@
 //! happened before the read ended, minus the subtractions acknowledged before the read began. An addition of unknown outcome may
 //! have happened at any moment after its invocation. A failed addition did not happen.
 //!
-//! **Sound**: all reported violations are real. **Incomplete**: the checker only compares a value with the bounds. It does not
-//! check whether the value is the sum of a subset of the additions, nor whether the reads agree with each other. The check takes
+//! If replicas may lag, the lower bound applies only to the final reads. As in Maelstrom, each of these must also be the sum of the
+//! acknowledged additions and a subset of those with an unknown outcome.
+//!
+//! **Sound**: all reported violations are real. **Incomplete**: the checker only compares any other value with the bounds. It does
+//! not check whether the value is the sum of a subset of the additions, nor whether the reads agree with each other. The check takes
 //! O(n log n) time. It follows Jepsen's `checker/counter`, by Kyle Kingsbury, which does not support subtractions.
 
 use std::{
@@ -16,12 +19,13 @@ use std::{
 
 use history::{
     History, Index, Key, Outcome,
-    ops::{Counter, CounterOp, CounterReturn},
+    ops::{Counter, CounterCall, CounterOp, CounterReturn},
 };
 
 use crate::{
     Budget, Cause, Checker, Verdict,
     broadcast::PATIENCE,
+    final_reads::{FinalReads, has_times},
     findings::{CERTAIN, Findings, Told, evidence},
     words::{Words, answered, capital, on_key},
 };
@@ -31,7 +35,8 @@ use crate::{
 pub struct Bounds;
 
 /// A checker of counters that begin at zero, and whose reads may lack recent additions. It reports lost additions only if every
-/// node was read after the last addition, and even the highest value of these reads is too low.
+/// node was read after the last addition, and even the highest value of these reads is too low. If another tool
+/// recorded final reads, each of them must have all additions.
 #[derive(Debug, Clone, Copy, Default)]
 pub struct EventualBounds;
 
@@ -39,6 +44,19 @@ pub struct EventualBounds;
 /// began at least two seconds after the last addition, this read is checked as strictly as by [`Bounds`].
 #[derive(Debug, Clone, Copy, Default)]
 pub struct ConvergingBounds;
+
+impl ConvergingBounds {
+    /// Returns whether a history comes from a test that judges only the final reads, as Maelstrom's tests of counters do. Such a
+    /// history marks its final reads, unless its format has neither marks nor times.
+    pub fn suits(history: &History<Counter>) -> bool {
+        let marked = history.spans().iter().any(|span| history.is_final(span));
+        (marked || !has_times(history)) && FinalReads::of(history, is_read).is_some()
+    }
+}
+
+fn is_read(call: &CounterCall) -> bool {
+    call.op == CounterOp::Read
+}
 
 /// The choice of which reads must be current, that is, must include all acknowledged additions.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -80,6 +98,8 @@ struct One {
     up: [Sums; 2],
     down: [Sums; 2],
     reads: Vec<(usize, i64)>,
+    /// The additions and subtractions that may have taken effect: the position and the amount of each.
+    changes: Vec<(usize, i64)>,
 }
 
 impl Checker<Counter> for Bounds {
@@ -152,6 +172,7 @@ fn judge(history: &History<Counter>, current: Current) -> Verdict {
         if matches!(span.outcome, Outcome::Fail(_)) {
             continue;
         }
+        one.changes.push((at, n));
         let [certain, possible] = if n < 0 { &mut one.down } else { &mut one.up };
         possible.0.push((span.invoked, i128::from(n)));
         if let Some(answer) = answered(span) {
@@ -161,6 +182,11 @@ fn judge(history: &History<Counter>, current: Current) -> Verdict {
     let mut findings = Findings::new(history, "counter");
     let words = Words(history);
     let (mut reads, mut adds) = (0, 0);
+    let finals = match current {
+        Current::All => None,
+        Current::HighestAtTheEnd => FinalReads::of(history, is_read),
+        Current::LastOfEachNode => FinalReads::expected_in(history, is_read),
+    };
     for (key, mut one) in counters {
         one.up
             .iter_mut()
@@ -169,11 +195,17 @@ fn judge(history: &History<Counter>, current: Current) -> Verdict {
         let mut told = BTreeSet::new();
         adds += (one.up[1].0.len() + one.down[1].0.len()) as u64;
         reads += one.reads.len() as u64;
-        let highest = (current != Current::All)
+        let highest = (current != Current::All && finals.is_none())
             .then(|| highest(history, &one))
             .flatten();
-        let settled = match current {
-            Current::LastOfEachNode => settled(history, &one),
+        let settled = match (&finals, current) {
+            (Some(finals), _) => one
+                .reads
+                .iter()
+                .map(|(at, _)| *at)
+                .filter(|at| finals.contains(*at))
+                .collect(),
+            (None, Current::LastOfEachNode) => settled(history, &one),
             _ => BTreeSet::new(),
         };
         for (at, value) in one.reads {
@@ -240,14 +272,28 @@ fn judge(history: &History<Counter>, current: Current) -> Verdict {
                         span.start
                     ),
                 ),
+                () if settled.contains(&at) && !is_a_sum(history, &one.changes, at, value) => (
+                    "counter-impossible",
+                    "impossible count",
+                    format!(
+                        "the additions of unknown outcome lead only to other values between {low} and {high}"
+                    ),
+                ),
                 () => continue,
             };
             if !told.insert(code) {
                 findings.another(code);
                 continue;
             }
-            let (calls, minimal) = match proof(history, at, value) {
-                calls if calls.len() <= LISTED => (calls, true),
+            let between = (low..=high).contains(&value);
+            let calls = match between {
+                true => one.changes.iter().map(|(at, _)| *at).chain([at]).collect(),
+                false => proof(history, at, value),
+            };
+            // Some proofs also need the fact that the read was a final one, which their calls alone do not show.
+            let enough = !between && (finals.is_none() || value < low || only_up);
+            let (calls, minimal) = match calls {
+                calls if calls.len() <= LISTED => (calls, enough),
                 _ => (vec![at], false),
             };
             findings.add(code, &calls, || Told {
@@ -262,13 +308,48 @@ fn judge(history: &History<Counter>, current: Current) -> Verdict {
             });
         }
     }
-    findings.or_else(|| match reads {
+    let verdict = findings.or_else(|| match reads {
         0 => Verdict::Unknown(Cause::of("counter/never-read")),
         _ => Verdict::Pass(evidence(
             [("values read", reads), ("additions", adds)],
             Vec::new(),
         )),
-    })
+    });
+    match finals {
+        Some(finals) => finals.qualify(verdict),
+        None => verdict,
+    }
+}
+
+/// Returns whether `value` is the sum of the changes that were acknowledged before the read `at`, and a subset of the others. Also
+/// returns true if there are too many different sums to list them.
+fn is_a_sum(history: &History<Counter>, changes: &[(usize, i64)], at: usize, value: i128) -> bool {
+    const RANGES: usize = 4096;
+    let spans = history.spans();
+    let mut rest = value;
+    // The sums of all subsets so far, as sorted ranges that do not touch.
+    let mut sums: Vec<(i128, i128)> = vec![(0, 0)];
+    for (change, n) in changes {
+        let n = i128::from(*n);
+        if answered(&spans[*change]).is_some_and(|answer| answer < spans[at].invoked) {
+            rest -= n;
+            continue;
+        }
+        let moved: Vec<(i128, i128)> = sums.iter().map(|(from, to)| (from + n, to + n)).collect();
+        sums.extend(moved);
+        sums.sort_unstable();
+        sums.dedup_by(|next, range| {
+            let touches = next.0 <= range.1 + 1;
+            if touches {
+                range.1 = range.1.max(next.1);
+            }
+            touches
+        });
+        if sums.len() > RANGES {
+            return true;
+        }
+    }
+    sums.iter().any(|(from, to)| (*from..=*to).contains(&rest))
 }
 
 /// Returns the last read of each node. Omits a node whose last read began less than `PATIENCE` after the last addition, because

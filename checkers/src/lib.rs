@@ -2,6 +2,7 @@
 //! system under test kept a guarantee, such as linearizability.
 
 mod atomic_commit;
+mod availability;
 mod bank;
 pub mod broadcast;
 pub mod cap;
@@ -16,6 +17,7 @@ mod dirty_read;
 mod echo;
 mod election;
 mod fencing;
+mod final_reads;
 mod findings;
 pub mod health;
 mod job;
@@ -23,6 +25,8 @@ pub mod linear;
 mod lock;
 mod log;
 mod monotonic;
+mod note;
+pub mod offsets;
 pub mod online;
 #[cfg(test)]
 mod oracle;
@@ -40,6 +44,7 @@ mod words;
 mod write_skew;
 
 pub use atomic_commit::AllOrNothing;
+pub use availability::Available;
 pub use bank::Balances;
 pub use broadcast::Everywhere;
 pub use cap::Cap;
@@ -57,6 +62,7 @@ pub use linear::Linearizable;
 pub use lock::MutualExclusion;
 pub use log::Streams;
 pub use monotonic::TimestampOrder;
+pub use note::NoteKind;
 pub use producer_order::ProducerOrder;
 pub use queue::Delivery;
 pub use set_full::{SetFull, Timeline};
@@ -70,6 +76,13 @@ pub use weak::Sessions;
 pub use write_skew::{GuardedInserts, SkewAllowed};
 
 /// The names of the checks that do not depend on the workload.
-pub const OF_EVERY_RUN: [&str; 7] = [
-    "coverage", "cap", "stats", "values", "nodes", "replicas", "logs",
+pub const OF_EVERY_RUN: [&str; 8] = [
+    "coverage",
+    "cap",
+    "stats",
+    "values",
+    "nodes",
+    "replicas",
+    "logs",
+    "availability",
 ];

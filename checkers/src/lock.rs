@@ -9,6 +9,9 @@
 //! It is a violation if one lock is certainly held twice at the same time. If the lock returns fencing tokens, each acquire must
 //! return a larger token than every acquire that ended before it began. No two acquires may return the same token.
 //!
+//! Other tools record nothing but acquires and releases, and judge them by the model [`Mutex`], in which a lock stays taken until
+//! a release succeeds. Such a history must also be linearizable by that model.
+//!
 //! The checker is **sound** (all reported violations are real) for locks that are not reentrant. It is **incomplete**, because it
 //! ignores the periods in which a client may or may not have held the lock. It takes O(n log n) time. For fencing tokens, see
 //! Martin Kleppmann, "How to do distributed locking", 2016.
@@ -26,6 +29,7 @@ use history::{
 use crate::{
     Budget, Cause, Checker, Verdict,
     findings::{CERTAIN, Findings, Told, evidence},
+    linear::{LinearizableAs, models::Mutex},
     words::{Words, answered, capital, on_key},
 };
 
@@ -64,13 +68,15 @@ struct Held {
     refused: bool,
 }
 
-/// Returns whether a release failed because the caller had already lost the lock.
+/// Returns whether a release failed because the caller had already lost the lock. Only whole words of the error's class count, as
+/// in `not-held`, `not-lock-owner` and `lease-expired`.
 fn says_lost(why: &Reason) -> bool {
-    let words = format!("{} {}", why.class(), why.detail()).to_lowercase();
-    let signs = [
-        "held", "hold", "own", "expire", "lease", "session", "lost", "no such",
-    ];
-    signs.iter().any(|sign| words.contains(sign))
+    let mut words = why.class().split(|c: char| !c.is_ascii_alphabetic());
+    words.any(|word| {
+        ["held", "holder", "owner", "expired"]
+            .iter()
+            .any(|sign| word.eq_ignore_ascii_case(sign))
+    })
 }
 
 impl Held {
@@ -167,7 +173,17 @@ impl Checker<Protected> for MutualExclusion {
             ..*self
         };
         let alone = History::new(history.nodes().clone(), events);
-        lapses.check(&alone.expect("lock calls form a history"), budget)
+        let alone = alone.expect("lock calls form a history");
+        let verdict = lapses.check(&alone, budget);
+        let is_bare = self.lease.is_none() && alone.spans().len() == history.spans().len();
+        if is_bare
+            && !matches!(verdict, Verdict::Fail(_))
+            && let failed @ Verdict::Fail(_) =
+                LinearizableAs::<Mutex>::default().check(&alone, budget)
+        {
+            return failed;
+        }
+        verdict
     }
 }
 
@@ -377,6 +393,14 @@ mod tests {
             }
         };
         assert!(code("not-leader").contains("could not release it"));
+        for other in [
+            "unknown",
+            "client-down",
+            "release-refused",
+            "connection-lost",
+        ] {
+            assert!(code(other).contains("could not release it"), "{other}");
+        }
         assert_eq!(code("not-lock-owner"), "pass");
     }
 

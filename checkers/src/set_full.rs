@@ -4,7 +4,7 @@
 //! An element becomes *known* when its add is acknowledged or when a read returns it, whichever happens first. Every read that
 //! begins later should return the element. An element is
 //! - *lost* if a late read misses it. A read is late if it began after the element was known, and after the end of every read
-//!   that returned the element;
+//!   that returned the element. If another tool recorded final reads, each of them is late, too;
 //! - *stable* if it was read and is not lost;
 //! - *stale* if it is stable, but some read missed it although the element was known when that read began;
 //! - *never read* if no read returned it, and no read began after it was known (this is not an error);
@@ -44,6 +44,8 @@ use history::{
 
 use crate::{
     Budget, Cause, Checker, Verdict,
+    convergence::without_final_reads,
+    final_reads::FinalReads,
     findings::{CERTAIN, Findings, Told, UNLESS_MISREPORTED, evidence},
     words::{Words, answered, capital, duration, on_key},
 };
@@ -113,6 +115,8 @@ struct One<'a> {
     key: Option<&'a Key>,
     /// The reads, in the order of their invocations.
     reads: Vec<Read<'a>>,
+    /// The final reads, as positions in `reads`.
+    finals: Vec<u32>,
     elements: HashMap<i64, Element, foldhash::fast::FixedState>,
 }
 
@@ -192,8 +196,18 @@ impl SetFull {
         let mut findings = Findings::new(history, property);
         let mut all = Timeline::default();
         let mut reads = 0;
-        let sets = split(history, self.last_only);
-        for set in sets.values() {
+        let mut sets = split(history, self.last_only);
+        let finals = (!self.last_only && !self.linearizable)
+            .then(|| FinalReads::of(history, |call| call.op == SetOp::Read));
+        let finals = finals.flatten();
+        for set in sets.values_mut() {
+            if let Some(finals) = &finals {
+                let reads = (0..).zip(&set.reads);
+                set.finals = reads
+                    .filter(|(_, read)| finals.contains(read.at))
+                    .map(|(i, _)| i)
+                    .collect();
+            }
             reads += set.reads.len() as u64;
             judge_contents(history, set, &mut findings);
             judge_elements(history, set, self.linearizable, &mut findings, &mut all);
@@ -202,7 +216,13 @@ impl SetFull {
             }
         }
         all.latencies.sort_unstable();
-        let verdict = findings.or_else(|| conclude(&all, reads, sets.len() as u64));
+        let mut verdict = findings.or_else(|| conclude(&all, reads, sets.len() as u64));
+        if let Some(finals) = finals {
+            if finals.answered.is_empty() {
+                without_final_reads(&mut verdict, &["lost-element"]);
+            }
+            verdict = finals.qualify(verdict);
+        }
         (verdict, all)
     }
 }
@@ -443,6 +463,27 @@ fn judge_elements(
                     words.later(by, lacking.at),
                     words.span(lacking.at).process.0,
                     words.on(lacking.at)
+                );
+                told("lost element", text)
+            });
+            continue;
+        }
+        let finals = set
+            .finals
+            .iter()
+            .filter(|i| element.present.binary_search(i).is_err());
+        if let Some(read) = finals
+            .map(|i| &set.reads[*i as usize])
+            .find(|read| read.began > known)
+        {
+            all.lost += 1;
+            findings.add("lost-element", &[by, read.at], || {
+                let text = format!(
+                    "{} {} later {} made its final read{}, and {v} was missing.",
+                    how_known(),
+                    words.later(by, read.at),
+                    words.who(read.at),
+                    words.on(read.at)
                 );
                 told("lost element", text)
             });

@@ -101,10 +101,10 @@ impl Checker<Guarded> for SkewAllowed {
             return GuardedInserts.check(history, budget);
         };
         let times: u64 = findings.iter().map(|found| 1 + found.more).sum();
-        let note = format!(
-            "found predicate-write-skew ({times} times, a row was inserted into a group that already had one), \
+        let note = crate::NoteKind::Anomaly.note(&format!(
+            "predicate-write-skew ({times} times, a row was inserted into a group that already had one), \
              which serializable excludes"
-        );
+        ));
         Verdict::Pass(evidence([("write skews", times)], vec![note]))
     }
 }

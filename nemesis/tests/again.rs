@@ -1,9 +1,5 @@
 //! Tests two orders (commands) of the fault injector: `Order::Repeat` repeats an earlier fault, and `Order::Watch` waits for an
 //! event. The tests use a toy system whose state is kept in files.
-#![expect(
-    clippy::unwrap_used,
-    reason = "a panic is the right way to fail a test"
-)]
 
 use std::sync::{
     Arc,

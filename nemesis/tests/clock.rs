@@ -1,9 +1,5 @@
 //! Tests how clock faults are planned, and when they are refused. Some systems under test can change their own clocks on request.
 //! For any other system, schism changes the time that the system's processes see.
-#![expect(
-    clippy::unwrap_used,
-    reason = "a panic is the right way to fail a test"
-)]
 
 use std::{
     collections::{BTreeMap, BTreeSet},

@@ -1,9 +1,5 @@
 //! Tests how disk faults and power losses are planned: which commands run on a node, which probes verify the fault, and when a
 //! fault is refused.
-#![expect(
-    clippy::unwrap_used,
-    reason = "a panic is the right way to fail a test"
-)]
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -2,10 +2,6 @@
 //! into a control group and freezes that group. The CPU time of the processes shows whether they are frozen.
 //!
 //! The test needs root and writable control groups.
-#![expect(
-    clippy::unwrap_used,
-    reason = "a panic is the right way to fail a test"
-)]
 
 use std::{
     fs,

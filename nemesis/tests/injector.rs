@@ -1,9 +1,5 @@
 //! Tests the fault injector against a mock system whose state is a set of files. Checks that each fault is applied and undone,
 //! that every step is recorded, and that a failed undo stays pending.
-#![expect(
-    clippy::unwrap_used,
-    reason = "a panic is the right way to fail a test"
-)]
 
 use std::{sync::Arc, time::Duration};
 

@@ -1,9 +1,5 @@
 //! Tests the ledger, which is the file that records how to undo each fault. The ledger must survive a crash at any time: an
 //! incomplete last line is dropped, and all complete lines are kept.
-#![expect(
-    clippy::unwrap_used,
-    reason = "a panic is the right way to fail a test"
-)]
 
 use std::{fs, io::Write};
 

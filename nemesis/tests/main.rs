@@ -1,4 +1,8 @@
 //! The integration tests of this crate. They are one program, so that they are linked only once.
+#![expect(
+    clippy::unwrap_used,
+    reason = "a panic is the right way to fail a test"
+)]
 
 mod again;
 mod clock;

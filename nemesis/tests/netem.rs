@@ -2,10 +2,6 @@
 //! affect, and whether undoing the fault restores the device's old settings.
 //!
 //! The tests need root, `unshare`, `nsenter`, `ip`, `tc` and `ping`.
-#![expect(
-    clippy::unwrap_used,
-    reason = "a panic is the right way to fail a test"
-)]
 
 use control::Command;
 use schism_nemesis::{Ask, FaultSpec, Means, TrackSpec};

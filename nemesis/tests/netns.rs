@@ -3,10 +3,6 @@
 //! the bridge that connects the nodes is in a separate one.
 //!
 //! The tests need root, `unshare`, `nsenter`, `ip`, `nft` and `iptables`.
-#![expect(
-    clippy::unwrap_used,
-    reason = "a panic is the right way to fail a test"
-)]
 
 use std::{path::Path, sync::Arc, time::Duration};
 

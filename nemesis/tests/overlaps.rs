@@ -4,10 +4,6 @@
 //! A fault puts its own name, such as `f1`, on everything that it creates on a node. This name is called a mark. Some things, such
 //! as a clock or the database process, cannot carry a mark, so only one fault may use them at a time. The test models a node as a
 //! set of marks and one process. Healing one fault must undo all changes of that fault, and no changes of the other fault.
-#![expect(
-    clippy::unwrap_used,
-    reason = "a panic is the right way to fail a test"
-)]
 
 use std::{
     cell::Cell,

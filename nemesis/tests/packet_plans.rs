@@ -1,9 +1,5 @@
 //! Tests packet faults, such as delay and loss: their plans, their descriptions, and the cases in which they are refused. The
 //! tests need neither a network nor root.
-#![expect(
-    clippy::unwrap_used,
-    reason = "a panic is the right way to fail a test"
-)]
 
 use std::{collections::BTreeSet, path::Path};
 

@@ -2,10 +2,6 @@
 //! use `ping` as an independent check: it measures both the targeted links and the other links before, during and after each fault.
 //!
 //! The tests need root, `unshare`, `nsenter`, `ip`, `nft`, `iptables`, `tc` and `ping`.
-#![expect(
-    clippy::unwrap_used,
-    reason = "a panic is the right way to fail a test"
-)]
 
 use std::{
     path::{Path, PathBuf},

@@ -1,9 +1,5 @@
 //! Tests fault plans, which list the commands that apply, verify and undo a fault. Some tests check the exact plan for a given
 //! seed. Property tests check, for example, that a partition has the requested shape for any seed and cluster size.
-#![expect(
-    clippy::unwrap_used,
-    reason = "a panic is the right way to fail a test"
-)]
 
 use std::collections::{BTreeMap, BTreeSet};
 

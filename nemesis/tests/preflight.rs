@@ -1,8 +1,4 @@
 //! Tests that impossible faults are refused before anything is deployed. All refusals are reported at once, each with advice.
-#![expect(
-    clippy::unwrap_used,
-    reason = "a panic is the right way to fail a test"
-)]
 
 use std::{path::Path, sync::Arc};
 

@@ -3,10 +3,6 @@
 //! Python's sockets and `ping`, which are independent of schism.
 //!
 //! The tests need root, `unshare`, `nsenter`, `ip`, `nft`, `iptables`, `ping` and `python3`.
-#![expect(
-    clippy::unwrap_used,
-    reason = "a panic is the right way to fail a test"
-)]
 
 use std::{sync::Arc, time::Duration};
 

@@ -1,8 +1,4 @@
 //! Tests how the record of an earlier run is turned into a script, which is a fixed schedule that replays the run's faults.
-#![expect(
-    clippy::unwrap_used,
-    reason = "a panic is the right way to fail a test"
-)]
 
 use history::{
     Nanos,

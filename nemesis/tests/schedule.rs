@@ -1,9 +1,5 @@
 //! Tests the schedule of faults in virtual time. A schedule issues orders, which are commands such as "inject this fault" or "heal
 //! this fault". The tests check exact sequences of orders, and properties that hold for every seed.
-#![expect(
-    clippy::unwrap_used,
-    reason = "a panic is the right way to fail a test"
-)]
 
 use std::{
     cell::RefCell,

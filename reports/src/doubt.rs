@@ -157,7 +157,7 @@ fn refused_values<O: Codec>(finding: &Finding, history: &History<O>) -> Option<D
             "call {} returned {}, which only a call reported as `fail` had written: the adapter may report `fail` \
              without being sure",
             at.0,
-            inert(&value, VALUE)
+            inert(&history.stand_ins().as_edn(&value), VALUE)
         )),
     })
 }

@@ -46,7 +46,7 @@ impl OpRow {
             index: span.invoked.0,
             process: span.process.0,
             node: inert(history.node_name(span), VALUE),
-            text: inert(&text, VALUE),
+            text: inert(&history.stand_ins().as_edn(&text), VALUE),
             outcome: OutcomeKind::of(&span.outcome),
             reason: inert(&reason, VALUE),
             start: span.start,
@@ -199,7 +199,9 @@ impl FindingView {
     pub fn size(&self, of: Counts) -> String {
         use crate::number::{count, grouped};
         let rows = self.rows.len() as u64 + self.missing;
-        if self.finding.witness.is_empty() {
+        if self.finding.witness.is_empty() && self.finding.property == "available" {
+            "The evidence is the count of all calls".to_owned()
+        } else if self.finding.witness.is_empty() {
             "The evidence comes from the nodes, not from calls".to_owned()
         } else if self.finding.minimal {
             format!(
@@ -252,7 +254,9 @@ pub(crate) fn rerun(meta: &RunMeta) -> Option<(String, String)> {
         .iter()
         .any(|a| *a == "--seed" || a.starts_with("--seed="))
     {
-        argv.extend(["--seed", seed]);
+        // The words after `--` belong to the program under test.
+        let end = argv.iter().position(|a| *a == "--").unwrap_or(argv.len());
+        argv.splice(end..end, ["--seed", seed]);
     }
     let line = shlex::try_join(argv).ok()?;
     Some((

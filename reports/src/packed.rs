@@ -114,7 +114,7 @@ impl Packed {
                 };
                 if chosen {
                     kept += 1;
-                    columns.push(span, beside.timed);
+                    columns.push(history, span, beside.timed);
                 }
             }
             let data = columns.pack(history, beside);
@@ -189,7 +189,7 @@ impl Columns {
         }
     }
 
-    fn push<O: Codec>(&mut self, span: &Span<O>, timed: bool) {
+    fn push<O: Codec>(&mut self, history: &History<O>, span: &Span<O>, timed: bool) {
         let (words, reason) = match &span.outcome {
             Outcome::Ok(ret) => (O::describe(&span.call, ret), None),
             Outcome::Fail(reason) | Outcome::Info(reason) => (
@@ -197,7 +197,7 @@ impl Columns {
                 Some(inert(&reason.to_string(), VALUE)),
             ),
         };
-        let words = inert(&words, WORDS);
+        let words = inert(&history.stand_ins().as_edn(&words), WORDS);
         // If the events have no times, their order takes the place of time.
         let (start, end) = match timed {
             true => (span.start.0 / 1000, span.end.map(|e| e.0.div_ceil(1000))),

@@ -6,8 +6,8 @@ use history::{Codec, History, Nanos, fault::FaultSpan};
 use serde::{Deserialize, Serialize};
 
 use crate::{
-    FaultCounts, FaultView, FindingView, LogsView, Matrix, Packed, Passage, RunMeta, Series,
-    SideUseOverTime, Stats, Window, cap,
+    FaultCounts, FaultView, FindingView, LogsView, Matrix, Measures, Packed, Passage, RunMeta,
+    Series, SideUseOverTime, Stats, Window, cap,
     escape::{DOCUMENT, PROSE, VALUE, inert, inert_lines},
     matrix::Known,
     models::Family,
@@ -114,6 +114,9 @@ pub struct Report {
     /// The total number of messages. The field `messages` holds only the earliest messages.
     #[serde(skip)]
     pub all_messages: usize,
+    /// The messages per call and the stable latency, if they were measured; see [`Report::with_measures`].
+    #[serde(skip_serializing_if = "Measures::is_empty")]
+    pub measures: Measures,
     /// All calls, for the timeline explorer of the HTML page; empty after [`Report::without_calls`].
     #[serde(skip)]
     pub calls: Packed,
@@ -271,6 +274,7 @@ impl Report {
             cap: None,
             messages: Vec::new(),
             all_messages: 0,
+            measures: Measures::default(),
             logs: None,
             sides: Vec::new(),
             calls: Packed::default(),
@@ -285,6 +289,12 @@ impl Report {
     pub fn with_messages(mut self, messages: Vec<Passage>, all: usize) -> Self {
         self.messages = messages;
         self.all_messages = all;
+        self
+    }
+
+    /// Adds the measurements of the run to the report.
+    pub fn with_measures(mut self, measures: Measures) -> Self {
+        self.measures = measures;
         self
     }
 
@@ -389,7 +399,7 @@ fn view<O: Codec>(
         findings: Vec::new(),
         took: Nanos(u64::try_from(check.took.as_nanos()).unwrap_or(u64::MAX)),
     };
-    match check.verdict {
+    match in_own_values(check.verdict, history.stand_ins()) {
         Verdict::Pass(evidence) => {
             view.evidence = Evidence {
                 counts: evidence
@@ -417,6 +427,26 @@ fn view<O: Codec>(
         }
     }
     view
+}
+
+/// Replaces the stand-ins in the texts of a verdict with the values of the file that was checked.
+fn in_own_values(mut verdict: Verdict, table: &history::StandIns) -> Verdict {
+    let texts: Vec<&mut String> = match &mut verdict {
+        _ if table.is_empty() => Vec::new(),
+        Verdict::Pass(evidence) => evidence.notes.iter_mut().collect(),
+        Verdict::Unknown(cause) => vec![&mut cause.text, &mut cause.remedy],
+        Verdict::Fail(findings) => findings
+            .iter_mut()
+            .flat_map(|finding| {
+                let reasons = finding.order.iter_mut().map(|edge| &mut edge.because);
+                reasons.chain([&mut finding.title, &mut finding.explanation])
+            })
+            .collect(),
+    };
+    for text in texts {
+        *text = table.as_edn(text).into_owned();
+    }
+    verdict
 }
 
 fn clean_cause(cause: &Cause) -> Cause {

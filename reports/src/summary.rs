@@ -325,6 +325,9 @@ fn tail(report: &Report) -> String {
         out.push_str(&format!("faults: {}  \n", faults_line(report)));
     }
     out.push_str(&format!("ops: {}  \n", markdown(&ops_line(report))));
+    for (name, _, text) in report.measures.rows() {
+        out.push_str(&format!("{name}: {}  \n", markdown(&text)));
+    }
     if let Some(seed) = &report.meta.seed {
         out.push_str(&format!("seed: {}  \n", markdown(seed)));
     }

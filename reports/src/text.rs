@@ -1,5 +1,6 @@
 //! Formats reports for a terminal: the summary at the end of a run, and cards. A card describes one finding in full.
 
+use checkers::NoteKind;
 use history::Nanos;
 
 pub use crate::terminal::Style;
@@ -56,9 +57,9 @@ pub fn summary(report: &Report, style: Style, places: &[(&str, String)]) -> Stri
             row(&mut out, style, "note", note);
         }
     } else {
-        // A note that begins with "found" names an anomaly. If the run still has no findings, then the anomaly is allowed at
-        // the consistency level that the target promises.
-        let allowed = |note: &&String| note.starts_with("found ") && report.findings.is_empty();
+        // If the run has no findings, its anomalies are allowed at the consistency level that the target promises.
+        let allowed =
+            |note: &&String| NoteKind::of(note) == NoteKind::Anomaly && report.findings.is_empty();
         let notes = report.checks.iter().flat_map(|c| &c.evidence.notes);
         for note in notes.filter(allowed) {
             row(&mut out, style, "allowed", note);
@@ -66,6 +67,9 @@ pub fn summary(report: &Report, style: Style, places: &[(&str, String)]) -> Stri
         row(&mut out, style, "faults", &faults_line(report));
     }
     row(&mut out, style, "ops", &ops_line(report));
+    for (name, _, text) in report.measures.rows() {
+        row(&mut out, style, name, &text);
+    }
     for (what, place) in places {
         row(&mut out, style, what, place);
     }

@@ -7,7 +7,7 @@ use checkers::{Cause, Check, Evidence, Finding, Precedence, Verdict};
 use history::{Index, Key, Nanos};
 use serde::{Deserialize, Serialize};
 
-use crate::{Conclusion, Counts, FaultCounts, Report};
+use crate::{Conclusion, Counts, FaultCounts, Measures, Report};
 
 /// The version of [`VerdictFile`] that this program writes.
 pub const VERDICT_SCHEMA: u32 = 1;
@@ -46,6 +46,9 @@ pub struct VerdictFile {
     pub checks: Vec<CheckEntry>,
     /// How many calls ended with each outcome.
     pub ops: Counts,
+    /// The messages per call and the stable latency, if they were measured.
+    #[serde(default, skip_serializing_if = "Measures::is_empty")]
+    pub measures: Measures,
     /// How many faults were planned, injected, verified and healed.
     pub faults: FaultCounts,
     /// The seed of all random decisions of the run, if it is known.
@@ -165,6 +168,7 @@ impl VerdictFile {
                 })
                 .collect(),
             ops: report.stats.counts,
+            measures: report.measures,
             faults: report.fault_counts,
             seed: report.meta.seed.clone(),
             duration: report.meta.duration,

@@ -8,16 +8,19 @@ use workloads::reading::Initial;
 use super::OnUnknown;
 
 /// The arguments of `schism check`.
-#[derive(Debug, Args)]
+#[derive(Debug, Clone, Args)]
 #[command(after_help = "\
 Examples:
     schism check latest                      a run, checked with its own settings
     schism check history.edn                 detects the kind of history, and explains the choice
+    schism check store/latest                a run of Jepsen or Maelstrom, with the settings in its folder
+    schism check store/                      all of their runs, compared with results.edn
     schism check a.edn b.edn --workload list-append --expect snapshot-isolation
     schism check etcd.log --model cas-register --initial nil --nil value")]
 pub(crate) struct CheckArgs {
     /// Runs (id, unique prefix, path, latest, latest-fail, -1, -2 …) or history files: schism's journal, Jepsen's EDN,
-    /// log or JSON, or Plume's text. Compressed files are unpacked; - reads standard input.
+    /// log or JSON, or Plume's text. Compressed files are unpacked; - reads standard input. A folder of Jepsen or Maelstrom
+    /// stands for all runs in it.
     #[arg(
         required_unless_present_any = ["model", "workload"],
         allow_negative_numbers = true
@@ -82,7 +85,7 @@ pub(crate) struct CheckArgs {
 }
 
 /// The flags that say how to read a history file.
-#[derive(Debug, Args)]
+#[derive(Debug, Clone, Args)]
 #[command(next_help_heading = "Files")]
 pub(crate) struct ReadingArgs {
     /// Workload that the files record. Default: detected from the files.

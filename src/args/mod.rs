@@ -13,6 +13,7 @@ mod manual;
 mod new;
 mod run;
 mod runs;
+mod test;
 
 use std::path::PathBuf;
 
@@ -35,6 +36,7 @@ pub(crate) use self::{
         Age, CompareArgs, GcArgs, IndexArgs, ListArgs, Listed, MergeArgs, ReportArgs, ServeArgs,
         ShowArgs,
     },
+    test::TestArgs,
 };
 use crate::exit;
 
@@ -96,6 +98,8 @@ pub(crate) enum Command {
     Demo(DemoArgs),
     /// Run a workload against a cluster while injecting faults, then check the recorded history.
     Run(Box<RunArgs>),
+    /// Test your own node with Maelstrom's command line: the flags and defaults of `maelstrom test`.
+    Test(Box<TestArgs>),
     /// Check a recorded history again: a run or a history file.
     Check(CheckArgs),
     /// Explain a code that schism printed, such as stale-read, G1a, coverage/no-faults or timeout.

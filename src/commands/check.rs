@@ -1,18 +1,22 @@
 //! `schism check`: checks recorded runs and history files.
 
-use std::{fs, mem, path::Path};
+use std::{mem, path::Path};
 
 use checkers::Budget;
-use rayon::prelude::*;
 use reports::{Report, RunMeta, VerdictFile, text};
 use runner::store::{META, RunDir, RunState};
 use serde::Serialize;
-use serde_json::json;
+use serde_json::Value;
 
 use crate::{
     args::{CheckArgs, Loudness, OnUnknown, Progress},
-    commands::{certificate, minimal},
+    commands::{
+        certificate,
+        folder::{self, Checked},
+        minimal, several,
+    },
     exit::{Exit, Failure},
+    jepsen::{Folder, results::Results},
     output::{terminal::Terminal, ui::Ui},
     results::{
         baseline,
@@ -41,7 +45,7 @@ pub(crate) fn check(args: &CheckArgs, terminal: &Terminal) -> Result<Exit, Failu
         Some("auto") => None,
         Some(model) => Some(subject::of_model(model)?),
     };
-    if args.what.len() > 1 {
+    if let Some(all) = several::listed(&args.what)? {
         let alone = [
             ("--finding", args.finding.is_some()),
             ("--certify", args.certify),
@@ -52,119 +56,78 @@ pub(crate) fn check(args: &CheckArgs, terminal: &Terminal) -> Result<Exit, Failu
                 "{option} works with one history only"
             )));
         }
+        return several::check(&all, args, told, terminal);
     }
-    match &args.what[..] {
-        [one] if args.verify.is_some() => {
-            let path = Path::new(one);
-            let subject = match told {
-                Some(subject) => subject,
-                None => subject::recognize(path)?.0,
-            };
-            let found = args.verify.as_deref().unwrap_or(path);
-            certificate::verify(path, subject, &args.reading.told(), found, terminal)
-        }
-        [one] => {
-            let judged = judge(one, args, told, terminal)?;
-            let certified = match args.certify {
-                true => certificate::certify(Path::new(one), &judged)?,
-                false => String::new(),
-            };
-            for line in &judged.told {
-                terminal.say(&format!("{line}\n"));
-            }
-            let report = &judged.report;
-            let (exit, known) = exit_of(report, args, terminal)?;
-            let style = terminal.report_style();
-            if args.json {
-                let noted = serde_json::to_string_pretty(&Noted::of(&judged, exit));
-                terminal.print(&format!("{}\n", noted.expect("plain data serializes")));
-            } else if let Some(number) = args.finding {
-                let card = text::card(report, number, style);
-                let card = card.ok_or_else(|| no_finding(one, number, report))?;
-                match &args.minimal {
-                    Some(to) => minimal::minimal(one, &judged, number, to, terminal)?,
-                    None => terminal.print(&card),
-                }
-            } else {
-                terminal.print(&text::summary(report, style, &[]));
-            }
-            terminal.say(&known);
-            terminal.say(&certified);
-            // The program exits next. Skip the destructors, because freeing a million calls one by one would take time.
-            mem::forget(judged);
-            Ok(exit)
-        }
-        several => {
-            let mut worst = Exit::Pass;
-            let width = several.iter().map(|w| w.chars().count()).max().unwrap_or(0);
-            for (what, judged) in together(several, |what| judge(what, args, told, terminal)) {
-                let exit =
-                    judged.and_then(|judged| told_in_a_line(what, &judged, width, args, terminal));
-                let exit = match exit {
-                    Ok(exit) => exit,
-                    Err(failure) => {
-                        broken(what, &failure, args.json, terminal);
-                        failure.exit
-                    }
-                };
-                worst = worst.worst(exit);
-            }
-            if args.json {
-                let last = json!({ "type": "verdict", "exit": worst.code(), "of": several.len() });
-                terminal.print(&format!("{last}\n"));
-            }
-            Ok(worst)
-        }
+    let one = &args.what[0];
+    let path = Path::new(one);
+    if let Some(found) = &args.verify {
+        let subject = match told {
+            Some(subject) => subject,
+            None => subject::recognize(path)?.0,
+        };
+        return certificate::verify(path, subject, &args.reading.told(), found, terminal);
     }
-}
-
-/// Checks several histories, and returns the results in the same order. Small files are checked in parallel. A large file or a
-/// recorded run is checked alone, on all processors.
-fn together<'a, T: Send>(
-    several: &'a [String],
-    judge: impl Fn(&'a str) -> T + Sync,
-) -> impl Iterator<Item = (&'a str, T)> {
-    const SMALL: u64 = 1 << 20;
-    const MOST: usize = 64;
-    let is_small = |what: &String| {
-        fs::metadata(what).is_ok_and(|there| there.is_file() && there.len() < SMALL)
+    let (checked, results) = match Folder::at(path) {
+        Some(run) => (folder::judge(&run, args, told)?, Results::of(&run)),
+        None => (Some(judge(one, args, told, terminal)?), None),
     };
-    let groups = several.chunk_by(move |a, b| is_small(a) && is_small(b));
-    groups
-        .flat_map(|group| group.chunks(MOST))
-        .flat_map(move |group| {
-            let judged: Vec<(&str, T)> = match group {
-                [one] => vec![(one, judge(one))],
-                _ => group
-                    .par_iter()
-                    .map(|what| (&**what, judge(what)))
-                    .collect(),
-            };
-            judged
-        })
+    let nothing = || Failure::usage(format!("{one}: {}", folder::NO_CALLS));
+    let judged = checked.ok_or_else(nothing)?.judged;
+    let certified = match args.certify {
+        true => certificate::certify(path, &judged)?,
+        false => String::new(),
+    };
+    for line in &judged.told {
+        terminal.say(&format!("{line}\n"));
+    }
+    let report = &judged.report;
+    let (exit, known) = exit_of(report, args, terminal)?;
+    let style = terminal.report_style();
+    if args.json {
+        let noted = serde_json::to_string_pretty(&Noted::of(&judged, exit, results.as_ref()));
+        terminal.print(&format!("{}\n", noted.expect("plain data serializes")));
+    } else if let Some(number) = args.finding {
+        let card = text::card(report, number, style);
+        let card = card.ok_or_else(|| no_finding(one, number, report))?;
+        match &args.minimal {
+            Some(to) => minimal::minimal(one, &judged, number, to, terminal)?,
+            None => terminal.print(&card),
+        }
+    } else {
+        let compared = results.map(|results| ("compared", folder::compared(&results, report)));
+        terminal.print(&text::summary(report, style, compared.as_slice()));
+    }
+    terminal.say(&known);
+    terminal.say(&certified);
+    // The program exits next. Skip the destructors, because freeing a million calls one by one would take time.
+    mem::forget(judged);
+    Ok(exit)
 }
 
 /// A verdict with notes on how its history was read.
 #[derive(Serialize)]
-struct Noted<'a> {
+pub(super) struct Noted<'a> {
     #[serde(flatten)]
     verdict: VerdictFile,
     #[serde(skip_serializing_if = "<[_]>::is_empty")]
     notes: &'a [String],
+    #[serde(skip_serializing_if = "Option::is_none")]
+    results_edn: Option<Value>,
 }
 
 impl<'a> Noted<'a> {
-    fn of(judged: &'a Judged, exit: Exit) -> Self {
+    pub(super) fn of(judged: &'a Judged, exit: Exit, results: Option<&Results>) -> Self {
         Self {
             verdict: VerdictFile::new(&judged.report, exit.code()).untimed(),
             notes: &judged.told,
+            results_edn: results.map(|results| results.to_json(judged.report.conclusion)),
         }
     }
 }
 
 /// Returns the exit code and extra lines to print. The lines say which findings the baseline accepts as known, or warn that the
 /// verdict is unknown.
-fn exit_of(
+pub(super) fn exit_of(
     report: &Report,
     args: &CheckArgs,
     terminal: &Terminal,
@@ -186,15 +149,16 @@ fn exit_of(
     }
 }
 
-fn judge(
+/// Checks a history file, or a run of schism.
+pub(super) fn judge(
     what: &str,
     args: &CheckArgs,
     told: Option<&'static Subject>,
     terminal: &Terminal,
-) -> Result<Judged, Failure> {
+) -> Result<Checked, Failure> {
     let path = Path::new(what);
     if files::is_there(path) {
-        return file(path, args, told);
+        return file(path, args, told, false).map(Checked::from);
     }
     let dir = terminal.store()?.resolve(what)?;
     let own = [
@@ -212,7 +176,7 @@ fn judge(
             history.display()
         )));
     }
-    sealed(&dir, args, terminal)
+    sealed(&dir, args, terminal).map(Checked::from)
 }
 
 /// Checks a run. If the run's process was killed, its directory has no verdict yet, so this function also writes the verdict.
@@ -234,8 +198,14 @@ fn sealed(dir: &RunDir, args: &CheckArgs, terminal: &Terminal) -> Result<Judged,
     rejudge::judge_and_seal(dir, &exit, args.on_unknown, terminal, &ui)
 }
 
-/// Checks a history file in any format. Only its calls are checked, because nothing else is known about the run.
-fn file(path: &Path, args: &CheckArgs, told: Option<&'static Subject>) -> Result<Judged, Failure> {
+/// Checks a history file in any format. Only its calls are checked, because nothing else is known about the run, except
+/// whether it was `interrupted` before its final reads.
+pub(super) fn file(
+    path: &Path,
+    args: &CheckArgs,
+    told: Option<&'static Subject>,
+    interrupted: bool,
+) -> Result<Judged, Failure> {
     let mut said = Vec::new();
     let subject = match told {
         Some(subject) => subject,
@@ -252,6 +222,7 @@ fn file(path: &Path, args: &CheckArgs, told: Option<&'static Subject>) -> Result
         workload: subject.name.to_owned(),
         expectation: expect.to_owned(),
         imported: true,
+        interrupted,
         argv: again(path, subject, args.expect.as_deref(), &reading),
         ..RunMeta::default()
     };
@@ -285,33 +256,14 @@ pub(super) fn again(
     told.chain(reading.options()).collect()
 }
 
-/// Prints the result of one history out of several.
-fn told_in_a_line(
-    what: &str,
-    judged: &Judged,
-    width: usize,
-    args: &CheckArgs,
-    terminal: &Terminal,
-) -> Result<Exit, Failure> {
-    let report = &judged.report;
-    let (exit, known) = exit_of(report, args, terminal)?;
-    if args.json {
-        let noted = serde_json::to_string(&Noted::of(judged, exit));
-        terminal.print(&format!("{}\n", noted.expect("plain data serializes")));
-        return Ok(exit);
-    }
-    terminal.print(&line(what, report, width, terminal));
-    // For several histories, print only the notes about calls that were left out of the check. To see the other notes, the user
-    // must check a single history.
-    for note in judged.told.iter().filter(|note| note.contains("left out")) {
-        terminal.say(&format!("{}: {note}\n", reports::escape::inert(what, 200)));
-    }
-    terminal.say(&known);
-    Ok(exit)
-}
-
 /// Formats a result as a line: `✗ fail  a.edn  list-append, serializable  120 calls  lost update on key 3`.
 pub(super) fn line(what: &str, report: &Report, width: usize, terminal: &Terminal) -> String {
+    let verdict = terminal.verdict(report.conclusion.word());
+    format!("{}  {}", verdict.trim_end(), described(what, report, width))
+}
+
+/// Formats the part of a line that follows the verdict.
+pub(super) fn described(what: &str, report: &Report, width: usize) -> String {
     let about = match (report.findings.as_slice(), report.causes.first()) {
         ([], Some(cause)) => format!("{}: {}", cause.code, cause.text),
         ([], None) => "no violation found".to_owned(),
@@ -319,25 +271,10 @@ pub(super) fn line(what: &str, report: &Report, width: usize, terminal: &Termina
         ([first, rest @ ..], _) => format!("{} (+{} more)", first.finding.title, rest.len()),
     };
     format!(
-        "{}  {:<width$}  {}, {}  {} calls  {about}\n",
-        terminal.verdict(report.conclusion.word()).trim_end(),
+        "{:<width$}  {}, {}  {} calls  {about}\n",
         reports::escape::inert(what, 200),
         report.meta.workload,
         report.meta.expectation,
         report.stats.counts.total(),
     )
-}
-
-fn broken(what: &str, failure: &Failure, json: bool, terminal: &Terminal) {
-    let text = reports::escape::inert(&failure.message, 2000);
-    if json {
-        let line = json!({ "run": what, "verdict": "error", "exit_code": failure.exit.code(), "error": text });
-        terminal.print(&format!("{line}\n"));
-    } else {
-        terminal.print(&format!(
-            "{}  {}  {text}\n",
-            terminal.verdict("error").trim_end(),
-            reports::escape::inert(what, 200)
-        ));
-    }
 }

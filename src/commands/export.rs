@@ -121,7 +121,11 @@ impl Source {
         subject::save(&*self.history, to, output)?;
         let name = output.display();
         let reading = self.subject.reading(self.history.assumed(), to);
-        let command = check::again(output, self.subject, None, &reading);
+        // The default level may depend on something that the copy does not record, such as the marks of final reads.
+        let usual = |path: &Path| self.subject.expectation_of(path, None).ok();
+        let expect =
+            usual(&self.path).filter(|level| output.is_file() && usual(output) != Some(*level));
+        let command = check::again(output, self.subject, expect, &reading);
         let command = shlex::try_join(command.iter().map(String::as_str));
         // Suggest the command `schism check` only if the output is a regular file. What was written to a device or a pipe cannot
         // be checked afterwards.

@@ -6,6 +6,7 @@ use super::export;
 use crate::{
     args::ImportArgs,
     exit::{Exit, Failure},
+    jepsen::Folder,
     output::terminal::Terminal,
     subject::Notation,
 };
@@ -13,6 +14,15 @@ use crate::{
 /// Writes the journal.
 pub(crate) fn import(args: &ImportArgs, terminal: &Terminal) -> Result<Exit, Failure> {
     let path = Path::new(&args.file);
+    if let Some(run) = Folder::at(path)
+        && let Some(history) = run.history()?
+    {
+        return Err(Failure::usage(format!(
+            "{} is a directory; its history is {}",
+            args.file,
+            history.path.display()
+        )));
+    }
     if path.is_dir() {
         return Err(Failure::usage(format!(
             "{} is a directory; to convert a run's history, use `schism export`",

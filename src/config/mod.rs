@@ -278,6 +278,9 @@ pub(crate) struct RunConfig {
     /// Further regular expressions for leads in the logs.
     #[serde(deserialize_with = "oracles::log_patterns")]
     pub(crate) log_patterns: Vec<String>,
+    /// The share of the calls that must succeed, from 0 to 1.
+    #[serde(deserialize_with = "oracles::availability")]
+    pub(crate) availability: f64,
 }
 
 /// The configuration file that is used if none is named.
@@ -468,7 +471,7 @@ mod tests {
         assert_eq!(
             complaint("version: 1\nrun:\n  tyme: 5s\n"),
             "DIR/x.yaml:3:3: run: unknown key `tyme`; did you mean `time`?\n\n  3 |   tyme: 5s\n    |   ^\n\n\
-             keys here: time, concurrency, rate, op_timeout, settle, seed, fail_fast, warn_only, fail_on_leads, log_patterns"
+             keys here: time, concurrency, rate, op_timeout, settle, seed, fail_fast, warn_only, fail_on_leads, log_patterns, availability"
         );
     }
 

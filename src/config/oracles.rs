@@ -1,4 +1,4 @@
-//! The values of the settings that say how the nodes are judged: `run.warn_only` and `run.log_patterns`.
+//! The values of the settings that say how the nodes are judged: `run.warn_only`, `run.availability` and `run.log_patterns`.
 
 use checkers::health::{CODES, SUSPICIOUS_LOG};
 use serde::{Deserialize, Deserializer, de::Error as _};
@@ -25,6 +25,16 @@ pub(super) fn warn_only<'de, D: Deserializer<'de>>(from: D) -> Result<Vec<String
         }
     }
     Ok(codes)
+}
+
+/// Reads `run.availability`: a number from 0 to 1, or `total`.
+pub(super) fn availability<'de, D: Deserializer<'de>>(from: D) -> Result<f64, D::Error> {
+    let share = match serde_yaml::Value::deserialize(from)? {
+        serde_yaml::Value::String(word) if word == "total" => Some(1.0),
+        other => other.as_f64(),
+    };
+    let share = share.filter(|share| (0.0..=1.0).contains(share));
+    share.ok_or_else(|| D::Error::custom("the availability must be total, or a number from 0 to 1"))
 }
 
 /// Reads `run.log_patterns`: a regular expression, or a list of them.

@@ -57,6 +57,8 @@ pub(crate) struct Terms {
     pub(crate) warn_only: Vec<String>,
     /// Whether a lead in a log fails the run.
     pub(crate) fail_on_leads: bool,
+    /// The share of the calls that must succeed, from 0 to 1.
+    pub(crate) availability: f64,
     /// The regular expressions for leads, from the user and the target.
     pub(crate) log_patterns: Vec<String>,
     /// The failures that are part of the system's design.

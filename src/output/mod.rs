@@ -1,6 +1,7 @@
 //! What the user sees in the terminal.
 
 pub(crate) mod complaints;
+mod json;
 pub(crate) mod style;
 pub(crate) mod terminal;
 pub(crate) mod ui;

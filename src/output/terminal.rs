@@ -73,10 +73,11 @@ impl Terminal {
         &self.baseline
     }
 
-    /// Prints data to standard output. It is not an error if the reader closed the pipe.
+    /// Prints data to standard output. It is not an error if the reader closed the pipe. JSON keeps its values on a stream that
+    /// takes only ASCII, provided that each call prints whole objects or arrays.
     pub(crate) fn print(&self, text: &str) {
-        let text = if self.out.ascii {
-            reports::escape::ascii(text)
+        let text = if self.out.ascii && !text.is_ascii() {
+            super::json::in_ascii(text).unwrap_or_else(|| reports::escape::ascii(text))
         } else {
             text.to_owned()
         };
@@ -132,7 +133,7 @@ fn verdict(word: &str, colour: bool) -> String {
         "unknown" => (Conclusion::Unknown.glyph(), "33"),
         "running" => ("▶", "36"),
         "known" => (Conclusion::Fail.glyph(), "33"),
-        "not run" => ("·", "0"),
+        "not run" | "empty" => ("·", "0"),
         _ => ("!", "33"),
     };
     let text = format!("{glyph} {word:<11}");

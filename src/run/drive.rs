@@ -232,6 +232,7 @@ async fn drive(
     watch.record(&Entry::Terms(Terms {
         warn_only: config.run.warn_only.clone(),
         fail_on_leads: config.run.fail_on_leads,
+        availability: config.run.availability,
         log_patterns: [config.run.log_patterns.clone(), system.leads()].concat(),
         excuses: system.excuses(),
         caveats: service.explanations().to_vec(),

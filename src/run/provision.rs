@@ -162,7 +162,7 @@ fn simulated(entry: &RegisteredTarget, config: &Config) -> Result<Provisioned, F
             seed,
         )
         .map_err(Failure::usage)?;
-    let nodes = program::Program::launch(&launch)
+    let nodes = program::Program::launch_with(&launch, &options)
         .map_err(|e| Failure::infrastructure(format!("cannot start the network of nodes: {e}")))?;
     Provisioned::local(nodes.nodes().to_vec(), place, nodes.service())
 }

@@ -35,11 +35,13 @@ pub(crate) fn collect(cluster: &Cluster, system: &dyn System, dir: &RunDir) -> V
             let to = dir
                 .file(&format!("nodes/{}/{name}", node.name))
                 .map_err(|e| e.to_string());
-            let got = to.and_then(|to| {
-                remote
-                    .download(&log, &to, LOG_BYTES)
-                    .map_err(|e| e.to_string())
-            });
+            let limit = if name == program::TALLY {
+                u64::MAX
+            } else {
+                LOG_BYTES
+            };
+            let got =
+                to.and_then(|to| remote.download(&log, &to, limit).map_err(|e| e.to_string()));
             if let Err(e) = got {
                 missing.push(format!("could not fetch a log: {e}"));
             }

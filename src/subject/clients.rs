@@ -313,6 +313,7 @@ fn driver<O: Codec>(
     };
     let calls = match rate {
         Rate::Unlimited => calls.time_limit(time).boxed(),
+        Rate::PerSecond(0.0) => Box::new(generator::sleep(time)),
         Rate::PerSecond(rate) => {
             let paced = calls.rate(rate, seed.derive("rate"));
             paced.time_limit(time).boxed()

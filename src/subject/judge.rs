@@ -191,11 +191,22 @@ pub(crate) fn judge<O: Codec>(
             checks.extend((!(meta.imported && enough)).then_some(coverage));
             checks.extend(cap.as_ref().map(|cap| by(cap)));
             checks.push(stats);
+            checks.extend(messages.offsets().map(|offsets| Check {
+                name: checkers::offsets::Offsets::NAME.to_owned(),
+                decides: checkers::offsets::Offsets::DECIDES.to_owned(),
+                verdict: offsets.judge(&faults),
+                took: std::time::Duration::ZERO,
+            }));
+            // An interrupt cuts calls short, which is not the system's fault.
+            let required = health.terms.as_ref().map(|terms| terms.availability);
+            let required = required.filter(|share| *share > 0.0 && !meta.interrupted);
+            checks.extend(required.map(|share| by(&checkers::Available(share))));
             checks.extend(of_nodes);
             (checks, cap, summary)
         }
     };
     let card = cap.map(|cap| cap.card(history));
+    let measures = super::measures::of(history, &meta, &messages);
     // `with_calls` copies all calls into the report. Only the HTML page needs them, and an imported history gets no HTML page.
     let report = match meta.imported {
         true => Report::summarized(meta, history, checks, faults, summary),
@@ -205,6 +216,7 @@ pub(crate) fn judge<O: Codec>(
     let report = report
         .with_sides(history, &serves)
         .with_logs(&logs)
+        .with_measures(measures)
         .with_warnings(&warnings)
         .with_caveats(health.caveats())
         .with_messages(drawn, all);
@@ -223,10 +235,12 @@ fn judge_the_end<O: Codec>(
     budget: Budget,
     checks: &mut Vec<Check>,
 ) {
-    let Some(rules) = looks.final_reads.filter(|_| !meta.imported) else {
+    let rules = looks.final_reads.filter(|_| !meta.imported);
+    if rules.is_none() && !(meta.imported && meta.interrupted) {
         return;
-    };
-    let Some(window) = meta.phases.final_reads.filter(|_| !meta.interrupted) else {
+    }
+    let window = meta.phases.final_reads.filter(|_| !meta.interrupted);
+    let (Some(rules), Some(window)) = (rules, window) else {
         let unproven = (looks.needs_final_reads)(&meta.expectation);
         for check in checks {
             without_final_reads(&mut check.verdict, unproven);

@@ -3,6 +3,7 @@
 
 pub(crate) mod clients;
 pub(crate) mod judge;
+mod measures;
 mod models;
 mod own;
 pub(crate) mod settings;
@@ -11,7 +12,7 @@ mod typed;
 use std::{path::Path, sync::OnceLock};
 
 use checkers::{Budget, linear::models::NAMES};
-use history::foreign::{Nil, Start};
+use history::foreign::Format;
 use reports::{Report, escape::inert};
 use runner::store::HISTORY;
 pub(crate) use workloads::reading::{Assumed, Initial, Reading};
@@ -20,7 +21,7 @@ use workloads::{Shape, Workload};
 pub(crate) use self::typed::{Notation, Typed, save};
 use self::{
     models::MODELS,
-    typed::{From, Opening, typed},
+    typed::{From, Opening, as_model, typed},
 };
 use crate::{
     exit::Failure,
@@ -48,10 +49,16 @@ pub(crate) struct Subject {
     pub(crate) workload: Option<Asked>,
     /// The function names that the subject's calls can have, such as `read`.
     functions: &'static [&'static str],
+    /// The names that other tools use for the same functions.
+    other_functions: &'static [&'static str],
     /// The test of whether a history is of this kind. The test runs only if `functions` lists every function that the history calls.
     fits: fn(&Shape) -> bool,
-    /// The default level for a history with the given shape. `None` means the first level of `expects`.
-    usual: fn(&Shape) -> Option<&'static str>,
+    /// The default level for a history file. `None` means the first level of `expects`.
+    usual: fn(&Path) -> Result<Option<&'static str>, workloads::Error>,
+    /// The level that has this name in another tool.
+    level: fn(&str) -> Option<&'static str>,
+    /// The settings for reading a copy of a history in another format.
+    copy: fn(&Assumed, Format) -> Reading,
     open: fn(From<'_>, &Reading) -> Opening,
 }
 
@@ -112,7 +119,10 @@ impl Subject {
             }),
             functions: W::FUNCTIONS,
             fits: W::fits,
-            usual: W::usual,
+            other_functions: W::OTHER_FUNCTIONS,
+            usual: W::usual_in,
+            level: W::level,
+            copy: W::reading_of_copy,
             open: typed::<W>,
         }
     }
@@ -120,6 +130,20 @@ impl Subject {
     /// Returns true if schism itself can make the calls of the workload.
     pub(crate) fn is_driven(&self) -> bool {
         self.workload.is_some_and(|asked| asked.driven.is_driven())
+    }
+
+    /// Returns true if a history of this shape may be of this kind. A history without transactions in which no read returned a
+    /// value shows too little to contradict a kind that has its functions.
+    pub(crate) fn may_be(&self, shape: &Shape) -> bool {
+        let shows_little = shape.reads_nothing() && !shape.has("txn");
+        match shape.shown() {
+            Some(name) => name == self.name,
+            None => self.has_functions(shape) && ((self.fits)(shape) || shows_little),
+        }
+    }
+
+    fn has_functions(&self, shape: &Shape) -> bool {
+        shape.is_among(&[self.functions, self.other_functions].concat())
     }
 
     /// Checks the history in a file, in any format.
@@ -157,26 +181,11 @@ impl Subject {
     /// Returns the settings for reading a history after it was copied to the format `to`. With these settings, the copy means the
     /// same as the original.
     pub(crate) fn reading(&self, assumed: Assumed, to: Notation) -> Reading {
-        let initial = match (self.name, to) {
-            ("register", Notation::Edn) => {
-                Some(assumed.initial.map_or(Initial::Nothing, Initial::Value))
-            }
-            ("register", Notation::Journal) => assumed.initial.map(Initial::Value),
-            ("rw-register", Notation::Edn) => {
-                (assumed.start == Start::Absent).then_some(Initial::Nothing)
-            }
-            ("rw-register", Notation::Journal) => {
-                (assumed.start == Start::Unknown).then_some(Initial::Unknown)
-            }
-            _ if self.option == "--model" => assumed.told,
-            _ => None,
+        let to = match to {
+            Notation::Edn => Format::Edn,
+            Notation::Journal => Format::Journal,
         };
-        let nil = (self.name == "register" && to == Notation::Edn).then_some(Nil::Absent);
-        Reading {
-            initial,
-            nil,
-            keys: None,
-        }
+        (self.copy)(&assumed, to)
     }
 
     /// Returns the consistency level with this name. Without a name, returns the default level for this file.
@@ -187,7 +196,7 @@ impl Subject {
     ) -> Result<&'static str, Failure> {
         let usual = match name {
             Some(_) => None,
-            None => (self.usual)(&Shape::of(path)?),
+            None => (self.usual)(path)?,
         };
         usual.map_or_else(|| self.expectation(name), Ok)
     }
@@ -198,8 +207,10 @@ impl Subject {
         let Some(name) = name else {
             return Ok(all[0]);
         };
-        let found = all.iter().find(|e| **e == name);
-        found.copied().ok_or_else(|| {
+        // Jepsen's users write levels as keywords.
+        let name = name.strip_prefix(':').unwrap_or(name);
+        let found = all.iter().copied().find(|e| *e == name);
+        found.or_else(|| (self.level)(name)).ok_or_else(|| {
             Failure::usage(format!(
                 "{} has no level {name:?}{}\navailable: {}",
                 self.name,
@@ -308,7 +319,12 @@ fn names() -> Vec<&'static str> {
 /// search for a valid order of calls.
 pub(crate) fn of_model(name: &str) -> Result<&'static Subject, Failure> {
     if ["register", "cas-register"].contains(&name) {
-        return named("register");
+        static REGISTER: Subject = Subject {
+            option: "--model",
+            open: as_model::<workloads::Registers>,
+            ..Subject::of::<workloads::Registers>()
+        };
+        return Ok(&REGISTER);
     }
     if own::is_meant_by(name) {
         return own::subject(name);
@@ -350,8 +366,11 @@ fn run_here(dir: &Path, circumstances: Circumstances) -> Result<Judged, Failure>
 pub(crate) fn recognize(path: &Path) -> Result<(&'static Subject, String), Failure> {
     let shape = Shape::of(path)?;
     let at = path.display();
-    let fits = |s: &&'static Subject| shape.is_among(s.functions) && (s.fits)(&shape);
-    let mut fitting: Vec<&'static Subject> = workloads().iter().filter(fits).collect();
+    let fits = |s: &&'static Subject| s.has_functions(&shape) && (s.fits)(&shape);
+    let mut fitting: Vec<&'static Subject> = match shape.shown() {
+        Some(name) => all().filter(|s| s.name == name).collect(),
+        None => workloads().iter().filter(fits).collect(),
+    };
     if fitting.is_empty() {
         fitting.extend(MODELS.iter().filter(fits));
     }

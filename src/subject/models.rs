@@ -7,7 +7,7 @@ use checkers::linear::{
         Mutex, Offsets, OwnerMutex, Permits, ReentrantMutex, Text, VersionedRegister,
     },
 };
-use workloads::reading::{Assumed, Import, cells, objects, sets};
+use workloads::reading::{Assumed, Import, cells, objects, sets, strings, versions};
 
 use super::{
     Initial, Reading, Subject,
@@ -28,7 +28,7 @@ pub(super) static MODELS: [Subject; 17] = [
     Subject {
         functions: &["get", "put", "append"],
         fits: |shape| shape.has("get") && (shape.has("put") || shape.has("append")),
-        ..model("kv-append", |from, how| open::<Text>(from, how, objects))
+        ..model("kv-append", |from, how| open::<Text>(from, how, strings))
     },
     model("log", |from, how| open::<Offsets>(from, how, objects)),
     model("members", |from, how| {
@@ -56,7 +56,7 @@ pub(super) static MODELS: [Subject; 17] = [
         open::<Bag>(from, how, objects)
     }),
     model("versioned-register", |from, how| {
-        open::<VersionedRegister>(from, how, objects)
+        open::<VersionedRegister>(from, how, versions)
     }),
 ];
 
@@ -71,7 +71,13 @@ pub(super) const fn model(name: &'static str, open: fn(From<'_>, &Reading) -> Op
         // Most models cannot be detected from a file, because workloads use the same function names. The user must name the model.
         functions: &[],
         fits: |_| false,
-        usual: |_| None,
+        other_functions: &[],
+        usual: |_| Ok(None),
+        level: |_| None,
+        copy: |assumed, _| Reading {
+            initial: assumed.told,
+            ..Reading::default()
+        },
         open,
     }
 }

@@ -9,14 +9,14 @@ use checkers::{
     Checker,
     linear::{Certificate, Judge, Refusal},
 };
-use history::{Codec, History, Index, edn, journal};
+use history::{Codec, History, Index, StandIns, edn, journal};
 use reports::{
     NoSuchOp, OpView, Report,
     escape::{PROSE, inert},
 };
 use workloads::{
     Checks, LINEARIZABLE, MakesJudge, Workload,
-    reading::{self, Assumed, Import, Read, Reading},
+    reading::{self, Assumed, Import, Initial, Read, Reading},
 };
 
 use super::Ask;
@@ -75,6 +75,16 @@ pub(super) type Opening = Result<Box<dyn Typed>, Failure>;
 
 /// Reads a file as the history of a workload.
 pub(super) fn typed<W: Workload>(from: From<'_>, how: &Reading) -> Opening {
+    of_workload::<W>(from, how, false)
+}
+
+/// Reads a file as the history of a workload that the user named as a model. The verdict is then the model's alone, even if some
+/// kind of call never succeeded.
+pub(super) fn as_model<W: Workload>(from: From<'_>, how: &Reading) -> Opening {
+    of_workload::<W>(from, how, true)
+}
+
+fn of_workload<W: Workload>(from: From<'_>, how: &Reading, is_model: bool) -> Opening {
     let by = By {
         judge: W::JUDGE,
         checkers: Some(W::checkers),
@@ -84,12 +94,12 @@ pub(super) fn typed<W: Workload>(from: From<'_>, how: &Reading) -> Opening {
         is_read: W::is_read,
         changes: W::changes,
         at_work: W::AT_WORK,
-        shows: W::shows,
+        shows: if is_model { |_| true } else { W::shows },
         back: W::READS_BACK,
         holds: W::HOLDS,
         needs_final_reads: W::needs_final_reads,
         final_reads: None,
-        each: true,
+        each: !is_model,
     };
     opened(from, how, W::import, by, looks)
 }
@@ -228,24 +238,28 @@ impl<O: Codec> Typed for Opened<O> {
 
     fn write(&self, to: Notation, out: &mut dyn Write) -> io::Result<()> {
         let history = &self.read.history;
-        let nodes = history.nodes().clone();
-        match to {
-            Notation::Edn => {
-                let mut writer = edn::Writer::<O, _>::new(out, nodes);
-                history.events().try_for_each(|event| writer.write(&event))
-            }
-            Notation::Journal => {
-                let mut writer = journal::Writer::<O, _>::new(out, nodes);
-                history.events().try_for_each(|event| writer.write(&event))
-            }
+        let table = history.stand_ins();
+        if table.is_empty() {
+            return write(history, to, out);
         }
+        let mut text = Vec::new();
+        write(history, to, &mut text)?;
+        let text = String::from_utf8_lossy(&text);
+        out.write_all(
+            match to {
+                Notation::Edn => table.as_edn(&text),
+                Notation::Journal => table.as_json(&text),
+            }
+            .as_bytes(),
+        )
     }
 
     fn part(&self, calls: &[Index]) -> Box<dyn Typed> {
         let Read {
             history, assumed, ..
         } = &self.read;
-        let (history, changed) = (self.by.alone)(history, history.part(calls), assumed);
+        let (part, changed) = (self.by.alone)(history, history.part(calls), assumed);
+        let history = part.with_stand_ins(history.stand_ins().clone());
         Box::new(Self {
             read: Read {
                 history,
@@ -266,11 +280,33 @@ impl<O: Codec> Typed for Opened<O> {
     }
 
     fn assumed(&self) -> Assumed {
-        self.read.assumed
+        // An option cannot name a stand-in. Whoever reads the history again finds the same initial value in it.
+        let Assumed { initial, told, .. } = self.read.assumed;
+        let stands_in =
+            |value: i64| StandIns::covers(value) && !self.read.history.stand_ins().is_empty();
+        Assumed {
+            initial: initial.filter(|value| !stands_in(*value)),
+            told: told.filter(|told| !matches!(told, Initial::Value(value) if stands_in(*value))),
+            ..self.read.assumed
+        }
     }
 
     fn told(&self) -> &[String] {
         &self.read.told
+    }
+}
+
+fn write<O: Codec>(history: &History<O>, to: Notation, out: &mut dyn Write) -> io::Result<()> {
+    let nodes = history.nodes().clone();
+    match to {
+        Notation::Edn => {
+            let mut writer = edn::Writer::<O, _>::new(out, nodes);
+            history.events().try_for_each(|event| writer.write(&event))
+        }
+        Notation::Journal => {
+            let mut writer = journal::Writer::<O, _>::new(out, nodes);
+            history.events().try_for_each(|event| writer.write(&event))
+        }
     }
 }
 

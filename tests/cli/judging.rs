@@ -313,6 +313,15 @@ fn an_ambiguous_history_needs_an_explicit_option() {
         .schism(&["check", "odd.edn"])
         .code(2)
         .says("no known workload has the functions levitate");
+    // The calls of this counter have keys, but the answer of the read has none.
+    shell.write(
+        "keys.edn",
+        &edn(&[("add", "[0 1]", "[0 1]"), ("read", "[0 nil]", "1")]),
+    );
+    shell
+        .schism(&["check", "keys.edn"])
+        .code(2)
+        .says("--keys pairs or --keys none");
     // This history imitates an example from elle-cli: the added elements are pairs, but the reads return numbers.
     shell.write(
         "pairs.edn",
@@ -320,12 +329,12 @@ fn an_ambiguous_history_needs_an_explicit_option() {
     );
     shell
         .schism(&["check", "pairs.edn"])
-        .code(2)
-        .says("--keys pairs or --keys none");
+        .code(1)
+        .says("the elements are pairs");
     shell
         .schism(&["check", "pairs.edn", "--keys", "none"])
         .code(1)
-        .says("[0 1] is -9223372036854775808");
+        .says("The add [0 1]");
 }
 
 #[test]

@@ -5,9 +5,12 @@ mod documents;
 mod files;
 mod judging;
 mod listing;
+mod meanings;
 mod notations;
 mod options;
+mod ordinary_files;
 mod others;
+mod stores;
 use support::Shell;
 
 use crate::support;

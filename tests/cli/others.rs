@@ -25,7 +25,7 @@ const ROWS: &[Row] = &[
            {:process 0, :type :ok, :f :read, :value "red"}"#,
         &[],
         1,
-        r#""red" is 1, "blue" is 2"#,
+        r#""blue""#,
     ),
     (
         "names in a cas",
@@ -106,7 +106,7 @@ const ROWS: &[Row] = &[
          {:process 1, :type :ok, :f :dequeue, :value :second}",
         &[],
         1,
-        ":second is 2",
+        ":second",
     ),
     (
         "balances in a list",

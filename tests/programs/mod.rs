@@ -9,6 +9,7 @@ mod deaths;
 mod documents;
 mod health;
 mod languages;
+mod maelstrom;
 mod mistakes;
 use crate::support;
 mod workloads;

@@ -8,13 +8,16 @@ use checkers::{Balances, convergence::Holds, online::Alone};
 use generator::{GeneratorExt as _, from_fn, phases, repeat};
 use history::{
     History, Key,
+    foreign::Imported,
     ops::{Bank, BankCall, BankReturn},
 };
 use rand::RngExt as _;
 use serde::{Deserialize, Serialize};
 
 use crate::{
-    Checks, Conditions, Load, Settings, Shape, Workload, last, reading::Assumed, workload::KEYS,
+    Checks, Conditions, Error, Load, Settings, Shape, Workload, last,
+    reading::{self, Assumed, Reading, Text},
+    workload::KEYS,
 };
 
 /// Transfers between accounts.
@@ -113,6 +116,10 @@ impl Workload for Banks {
             "no-overdraft" => balances,
             _ => balances.allow_overdrafts(),
         })])
+    }
+
+    fn import(text: Text<'_>, how: &Reading) -> Result<(Imported<Bank>, Vec<String>), Error> {
+        reading::banks(text, how)
     }
 
     fn load(settings: &BankSettings, conditions: &Conditions) -> Option<Load<Bank>> {

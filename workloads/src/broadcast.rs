@@ -5,11 +5,16 @@ use checkers::{Everywhere, convergence::Holds, online};
 use generator::{GeneratorExt as _, from_fn};
 use history::{
     History,
+    foreign::{Imported, Keys},
     ops::{Set, SetCall, SetOp},
 };
 use rand::RngExt as _;
 
-use crate::{Checks, Conditions, Load, Shape, Workload, reading::Assumed, set, spread};
+use crate::{
+    Checks, Conditions, Error, Load, Shape, Workload,
+    reading::{self, Assumed, Reading, Text},
+    set, spread,
+};
 
 /// Messages that spread to every node.
 #[derive(Debug)]
@@ -24,6 +29,7 @@ impl Workload for Broadcasts {
     const ASKS: &'static str = "Does every node get every message in the end?";
     const HARM: &'static str = "Some users never see a message that others have.";
     const FUNCTIONS: &'static [&'static str] = &["add", "read"];
+    const OTHER_FUNCTIONS: &'static [&'static str] = &["broadcast"];
     const ONLY_AT_THE_END: &'static [&'static str] = &["everywhere"];
     const HOLDS: Option<Holds<Set>> = set::Sets::HOLDS;
 
@@ -47,10 +53,14 @@ impl Workload for Broadcasts {
         Ok(vec![Box::new(Everywhere)])
     }
 
-    /// Returns false, because a broadcast history from another tool looks the same as a set history. Such a history is therefore
-    /// judged as a set history, unless the user explicitly selects the broadcast workload.
-    fn fits(_: &Shape) -> bool {
-        false
+    /// Accepts only Maelstrom's name of the call. With `add`, a history of broadcasts looks the same as that of a set.
+    fn fits(shape: &Shape) -> bool {
+        shape.has("broadcast")
+    }
+
+    fn import(text: Text<'_>, how: &Reading) -> Result<(Imported<Set>, Vec<String>), Error> {
+        let keys = how.keys.or(Some(Keys::InField));
+        reading::sets(text, &Reading { keys, ..*how })
     }
 
     fn load((): &(), conditions: &Conditions) -> Option<Load<Set>> {

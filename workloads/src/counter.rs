@@ -1,5 +1,7 @@
 //! The counter workload: clients add to a number and read it. It is modelled on Jepsen's `counter`.
 
+use std::path::Path;
+
 use checkers::{Bounds, ConvergingBounds, EventualBounds, convergence::Holds, online};
 use generator::{GeneratorExt as _, Rng, from_fn};
 use history::{
@@ -10,7 +12,9 @@ use rand::RngExt as _;
 use serde::{Deserialize, Serialize};
 
 use crate::{
-    Checks, Conditions, Load, Settings, Shape, Workload, last, reading::Assumed, spread,
+    Checks, Conditions, Error, Load, Settings, Shape, Workload, last,
+    reading::{self, Assumed, Reading},
+    spread,
     workload::zero,
 };
 
@@ -67,6 +71,8 @@ impl Workload for Counters {
         "Does the count include every increment that was confirmed, and no other?";
     const HARM: &'static str = "Stock, quotas or bills are wrong, and nobody can say by how much.";
     const FUNCTIONS: &'static [&'static str] = &["add", "read"];
+    const OTHER_FUNCTIONS: &'static [&'static str] =
+        &["increment", "incr", "inc", "decrement", "decr", "dec"];
     const SMALLER: &'static [&'static str] = &["keys"];
     const ONLY_AT_THE_END: &'static [&'static str] = &["eventual", "everywhere"];
     const HOLDS: Option<Holds<Counter>> = Some(|call, ret| match (call.op, ret) {
@@ -104,7 +110,17 @@ impl Workload for Counters {
     }
 
     fn fits(shape: &Shape) -> bool {
-        shape.has("add") && (shape.reads_only_scalars() || shape.reads_nothing())
+        let adds = shape.has("add") || Self::OTHER_FUNCTIONS.iter().any(|f| shape.has(f));
+        adds && (shape.reads_only_scalars() || shape.reads_nothing())
+    }
+
+    /// Returns `everywhere` for Maelstrom's histories, in which only the final reads must be current.
+    fn usual_in(path: &Path) -> Result<Option<&'static str>, Error> {
+        // A file may need options to be read. If it is malformed, the check itself says so.
+        let read = reading::read(path, &Reading::default(), Self::import);
+        Ok(read
+            .is_ok_and(|read| ConvergingBounds::suits(&read.history))
+            .then_some("everywhere"))
     }
 
     /// Returns calls that add and read. By default no call subtracts, so a lost call can only make the sum too low, and a duplicated

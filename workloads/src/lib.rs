@@ -10,6 +10,7 @@ pub mod everywhere;
 mod honest;
 mod keys;
 mod last;
+mod levels;
 mod names;
 pub mod pace;
 pub mod reading;

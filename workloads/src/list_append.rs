@@ -33,6 +33,10 @@ impl Workload for ListAppend {
         transactions::levels()
     }
 
+    fn level(name: &str) -> Option<&'static str> {
+        crate::levels::of_transactions(name)
+    }
+
     fn is_read(call: &TxnCall) -> bool {
         transactions::reads(call)
     }
@@ -46,7 +50,7 @@ impl Workload for ListAppend {
     }
 
     fn fits(shape: &Shape) -> bool {
-        shape.step("append") || !shape.step("w")
+        shape.step("append") || !["w", "send", "poll"].iter().any(|name| shape.step(name))
     }
 
     /// Returns strict serializability as the default level if one process made all calls of the history, because the order of the

@@ -13,13 +13,17 @@ use checkers::{Fencing, MutualExclusion, convergence::Holds};
 use generator::{Context, Generator, GeneratorExt as _, Next, Rng, each_process};
 use history::{
     Event, History, Key, Moment, Nanos, Outcome,
+    foreign::Imported,
     ops::{LockCall, LockOp, LockReturn, Protected, ProtectedCall, ProtectedReturn},
 };
 use rand::RngExt as _;
 use serde::{Deserialize, Serialize};
 
 use crate::{
-    Checks, Conditions, Load, Settings, Shape, Workload, keys::Keys, last, reading::Assumed,
+    Checks, Conditions, Error, Load, Settings, Shape, Workload,
+    keys::Keys,
+    last,
+    reading::{self, Assumed, Reading, Text},
     workload::zero,
 };
 
@@ -128,6 +132,10 @@ impl Workload for Locks {
             "fenced" => vec![Box::new(Fencing)],
             _ => vec![Box::new(MutualExclusion::default())],
         })
+    }
+
+    fn import(text: Text<'_>, how: &Reading) -> Result<(Imported<Protected>, Vec<String>), Error> {
+        reading::locks(text, how)
     }
 
     fn load(settings: &LockSettings, conditions: &Conditions) -> Option<Load<Protected>> {

@@ -24,10 +24,14 @@ impl Workload for Logs {
 
     const NAME: &'static str = "log";
     const ALSO: &'static [&'static str] = &["kafka", "stream"];
-    const ABOUT: &'static str = "messages in a log are neither lost nor duplicated, and are read in one order";
-    const ASKS: &'static str = "Does every consumer get every message that was accepted, once, and in one order?";
-    const HARM: &'static str = "Events that were accepted are missing downstream, or counted twice.";
-    const FUNCTIONS: &'static [&'static str] = &["send", "poll", "txn", "assign", "subscribe", "crash"];
+    const ABOUT: &'static str =
+        "messages in a log are neither lost nor duplicated, and are read in one order";
+    const ASKS: &'static str =
+        "Does every consumer get every message that was accepted, once, and in one order?";
+    const HARM: &'static str =
+        "Events that were accepted are missing downstream, or counted twice.";
+    const FUNCTIONS: &'static [&'static str] =
+        &["send", "poll", "txn", "assign", "subscribe", "crash"];
     const SMALLER: &'static [&'static str] = &["keys"];
 
     fn expects() -> Vec<&'static str> {
@@ -47,7 +51,7 @@ impl Workload for Logs {
     }
 
     fn fits(shape: &Shape) -> bool {
-        !shape.only(&["txn"])
+        !shape.only(&["txn"]) || shape.step("send") || shape.step("poll")
     }
 
     fn import(text: Text<'_>, how: &Reading) -> Result<(Imported<Log>, Vec<String>), Error> {

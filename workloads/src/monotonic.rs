@@ -6,13 +6,17 @@ use checkers::{TimestampOrder, convergence::Holds};
 use generator::{GeneratorExt as _, from_fn};
 use history::{
     History,
+    foreign::Imported,
     ops::{Monotonic, MonotonicCall, MonotonicOp, MonotonicReturn},
 };
 use rand::RngExt as _;
 use serde::{Deserialize, Serialize};
 
 use crate::{
-    Checks, Conditions, Load, Settings, Shape, Workload, keys::Keys, last, reading::Assumed,
+    Checks, Conditions, Error, Load, Settings, Shape, Workload,
+    keys::Keys,
+    last,
+    reading::{self, Assumed, Reading, Text},
     workload::zero,
 };
 
@@ -89,6 +93,10 @@ impl Workload for Timestamps {
 
     fn fits(shape: &Shape) -> bool {
         shape.reads_lists_of_maps()
+    }
+
+    fn import(text: Text<'_>, how: &Reading) -> Result<(Imported<Monotonic>, Vec<String>), Error> {
+        reading::timestamps(text, how)
     }
 
     fn load(settings: &TimestampSettings, conditions: &Conditions) -> Option<Load<Monotonic>> {

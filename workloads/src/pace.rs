@@ -4,7 +4,8 @@ use std::{fmt, marker::PhantomData, str::FromStr};
 
 use serde::de;
 
-/// How many calls start per second, minute or hour: `1000/s`, `90/m` or `500/h`. `unlimited` sets no limit.
+/// How many calls start per second, minute or hour: `1000/s`, `90/m` or `500/h`. A number alone is per second. `unlimited` sets no
+/// limit, and `none` starts no calls.
 #[derive(Debug, Clone, Copy, Default, PartialEq)]
 pub enum Rate {
     /// The clients make as many calls as they can.
@@ -20,8 +21,11 @@ impl FromStr for Rate {
         if text == "unlimited" {
             return Ok(Self::Unlimited);
         }
+        if text == "none" {
+            return Ok(Self::PerSecond(0.0));
+        }
         let bad = || format!("{text} is not a rate: write 1000/s, 90/m, 500/h or unlimited");
-        let (number, unit) = text.split_once('/').ok_or_else(bad)?;
+        let (number, unit) = text.split_once('/').unwrap_or((text, "s"));
         let number: f64 = number.trim().parse().map_err(|_| bad())?;
         let seconds = match unit.trim() {
             "s" => 1.0,
@@ -40,6 +44,7 @@ impl fmt::Display for Rate {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Unlimited => f.write_str("unlimited"),
+            Self::PerSecond(0.0) => f.write_str("none"),
             Self::PerSecond(rate) => write!(f, "{rate}/s"),
         }
     }
@@ -116,6 +121,9 @@ impl<T: FromStr<Err = String>> de::Visitor<'_> for Written<T> {
     fn visit_u64<E: de::Error>(self, n: u64) -> Result<T, E> {
         self.visit_str(&n.to_string())
     }
+    fn visit_f64<E: de::Error>(self, n: f64) -> Result<T, E> {
+        self.visit_str(&format!("{n:?}"))
+    }
     fn visit_i64<E: de::Error>(self, n: i64) -> Result<T, E> {
         self.visit_str(&n.to_string())
     }
@@ -148,6 +156,8 @@ mod tests {
     #[test]
     fn rates_and_client_counts_are_parsed() {
         assert_eq!("1000/s".parse(), Ok(Rate::PerSecond(1000.0)));
+        assert_eq!("100".parse(), Ok(Rate::PerSecond(100.0)));
+        assert_eq!("none".parse::<Rate>().unwrap().to_string(), "none");
         assert_eq!("90/m".parse(), Ok(Rate::PerSecond(1.5)));
         assert_eq!("unlimited".parse(), Ok(Rate::Unlimited));
         assert_eq!("4n".parse::<Concurrency>().unwrap().of(5), 20);
@@ -156,7 +166,7 @@ mod tests {
 
     #[test]
     fn invalid_values_are_refused_with_an_example() {
-        for bad in ["1000", "0/s", "-1/s", "NaN/s", "inf/s", "5/day"] {
+        for bad in ["fast", "0", "0/s", "-1/s", "NaN/s", "inf/s", "5/day"] {
             assert!(bad.parse::<Rate>().unwrap_err().contains("1000/s"), "{bad}");
         }
         for bad in ["0", "n", "-3", "4m", "99999999"] {

@@ -1,5 +1,10 @@
 //! Reads history files in any supported format, and converts them to the typed calls that a workload's checkers judge.
 
+mod first;
+mod objects;
+mod registers;
+mod transactions;
+
 use std::{
     cell::Cell,
     collections::HashMap,
@@ -8,22 +13,25 @@ use std::{
     path::Path,
 };
 
+use checkers::NoteKind::{Omission, Remark};
 use files::Source;
-use hashbrown::HashMap as FastMap;
 use history::{
-    Codec, Datum, History, Index, Key, Nodes, Operation, Outcome, Register, RegisterOp,
-    RegisterReturn, Txn,
+    Codec, Datum, History, Malformed, Nodes, Operation, StandIns,
     foreign::{
-        self, Assumptions, Foreign, ForeignError, Format, Imported, Keys, Kind, Nil, Notes, Reader,
-        Start,
+        self, Assumptions, Caller, Foreign, ForeignError, Format, Imported, Keys, Kind, Nil, Notes,
+        Reader, Start,
     },
     journal::{self, JournalError, Torn},
     ops::{Queue, Set, Snapshot},
 };
 
+pub(crate) use self::objects::{banks, locks, timestamps};
+pub use self::{
+    registers::{registers, strings, versions},
+    transactions::{cells, transactions},
+};
 use crate::{
-    Error,
-    names::{self, Numbers},
+    Error, names,
     shape::{Keyed, Shape, is_inspection},
 };
 
@@ -136,12 +144,18 @@ pub struct Assumed {
 
 /// An open history file from another test tool: its ops (the lines of the history), its format, and its path.
 pub struct Text<'a> {
-    ops: Reader<Source>,
+    ops: Ops,
     format: Format,
     path: &'a Path,
-    /// The initial value of all registers, if reads before the first write show it.
-    first: &'a Cell<Option<i64>>,
+    /// The assumptions. An import corrects them if the history shows more, such as the initial value of its registers.
+    assumed: &'a Cell<Assumed>,
 }
+
+/// The ops of a file.
+type Ops = Reader<Source>;
+
+/// The description of a file that begins like schism's journal, but is not one.
+const JSON_LINES: &str = "JSON: an object per op";
 
 /// A function that turns the ops of another tool into calls.
 pub type Import<O> = fn(Text<'_>, &Reading) -> Result<(Imported<O>, Vec<String>), Error>;
@@ -151,9 +165,17 @@ pub fn open(path: &Path) -> Result<Option<Source>, Error> {
     files::open(path).map_err(|e| Error::Asked(format!("cannot read {}: {e}", path.display())))
 }
 
+/// Opens a file that was not empty before, and returns its ops.
+pub(crate) fn reopen(path: &Path) -> Result<Ops, Error> {
+    let file = open(path)?;
+    let file = file
+        .ok_or_else(|| Error::Asked("the file became empty while it was being read".to_owned()))?;
+    Ok(foreign::open(file).map_err(|e| complaint(path, e))?.1)
+}
+
 /// Reads a history from a file. The file is either a schism journal or another tool's history, which `import` converts.
 pub fn read<O: Codec>(path: &Path, how: &Reading, import: Import<O>) -> Result<Read<O>, Error> {
-    let mut assumed = Assumed {
+    let assumed = Assumed {
         initial: match how.initial {
             Some(Initial::Value(value)) => Some(value),
             _ => None,
@@ -165,38 +187,72 @@ pub fn read<O: Codec>(path: &Path, how: &Reading, import: Import<O>) -> Result<R
         told: how.initial,
         real_time: true,
     };
+    let imported = |ops: Ops, format: Format, why: &str| {
+        let mut assumed = assumed;
+        if how.initial.is_none() {
+            assumed.initial = Assumptions::of(format).initial;
+            assumed.start = Start::of(format);
+        }
+        assumed.real_time = format.has_real_time();
+        let assumed = Cell::new(assumed);
+        let mut told = vec![format!("{}: read as {why}", path.display())];
+        told.extend(ops.remarks());
+        let text = Text {
+            ops,
+            format,
+            path,
+            assumed: &assumed,
+        };
+        let (imported, said) = import(text, how)?;
+        told.extend(said);
+        told.extend(noted(imported.notes));
+        Ok(Read {
+            history: imported.history,
+            assumed: assumed.get(),
+            told,
+        })
+    };
     if let Some(file) = open(path)? {
         let (sniffed, ops) = foreign::open(file).map_err(|e| complaint(path, e))?;
         if sniffed.format != Format::Journal {
-            let told = format!("{}: read as {}", path.display(), sniffed.why);
-            if how.initial.is_none() {
-                assumed.initial = Assumptions::of(sniffed.format).initial;
-                assumed.start = Start::of(sniffed.format);
-            }
-            assumed.real_time = sniffed.format.has_real_time();
-            let format = sniffed.format;
-            let first = Cell::default();
-            let text = Text {
-                ops,
-                format,
-                path,
-                first: &first,
-            };
-            let (imported, said) = import(text, how)?;
-            assumed.initial = first.get().or(assumed.initial);
-            let mut told = vec![told];
-            told.extend(said);
-            told.extend(noted(imported.notes));
-            return Ok(Read {
-                history: imported.history,
-                assumed,
-                told,
-            });
+            return imported(ops, sniffed.format, &sniffed.why);
+        }
+        if !ops.remarks().is_empty() {
+            return imported(ops, Format::Json, JSON_LINES);
         }
     }
-    let journal = ours(path)?;
+    let text: Box<dyn BufRead + Send> = match open(path)? {
+        Some(source) => Box::new(source),
+        None => Box::new(io::empty()),
+    };
+    let journal = match journal::read(text) {
+        Ok(journal) => journal,
+        // Other programs write JSON Lines that begin like a journal, but that only the general reader understands.
+        Err(
+            error @ (JournalError::Line { .. }
+            | JournalError::Malformed {
+                malformed: Malformed::Time { .. } | Malformed::Revenant { .. },
+                ..
+            }),
+        ) => {
+            // If the first op has the fields of a journal, the conventions of a journal apply: every register starts empty.
+            let first = reopen(path)?.next().and_then(Result::ok);
+            let ours = first.as_ref().is_some_and(|op| {
+                op.key.is_some() && op.time.is_some() && matches!(op.caller, Caller::Process(_))
+            });
+            let format = if ours { Format::Journal } else { Format::Json };
+            let read = imported(reopen(path)?, format, JSON_LINES);
+            return match error {
+                JournalError::Line { line: 1, .. } if first.is_some() && !ours => read,
+                error => read.map_err(|_| fault(path, error)),
+            };
+        }
+        Err(error) => return Err(fault(path, error)),
+    };
     let told = journal.torn.map(|Torn { line, bytes }| {
-        format!("line {line} was cut off after {bytes} bytes, and is left out")
+        Omission.note(&format!(
+            "line {line} was cut off after {bytes} bytes, and is"
+        ))
     });
     Ok(Read {
         history: journal.history,
@@ -205,13 +261,10 @@ pub fn read<O: Codec>(path: &Path, how: &Reading, import: Import<O>) -> Result<R
     })
 }
 
-fn ours<O: Codec>(path: &Path) -> Result<journal::Journal<O>, Error> {
+/// Describes where and why a journal is malformed.
+fn fault(path: &Path, error: JournalError) -> Error {
     let at = path.display();
-    let text: Box<dyn BufRead + Send> = match open(path)? {
-        Some(source) => Box::new(source),
-        None => Box::new(io::empty()),
-    };
-    journal::read(text).map_err(|e| match e {
+    match error {
         JournalError::Line {
             line,
             column: Some(column),
@@ -226,7 +279,7 @@ fn ours<O: Codec>(path: &Path) -> Result<journal::Journal<O>, Error> {
             Error::Asked(format!("{at}:{line}: {malformed}"))
         }
         JournalError::Io(e) => Error::Broken(format!("cannot read {at}: {e}")),
-    })
+    }
 }
 
 /// Describes where and why another tool's history file is malformed.
@@ -242,131 +295,6 @@ pub fn complaint(path: &Path, error: ForeignError) -> Error {
         ForeignError::Unrecognized(_) => Error::Asked(format!("{at}: {error}")),
         ForeignError::Io(e) => Error::Broken(format!("cannot read {at}: {e}")),
     }
-}
-
-/// Reads a history of registers. The file does not say what the registers contain at first, or what a read of nil means, so both
-/// are assumed.
-pub fn registers(
-    text: Text<'_>,
-    how: &Reading,
-) -> Result<(Imported<Register>, Vec<String>), Error> {
-    let mut assumed = Assumptions::of(text.format);
-    match how.initial {
-        None => {}
-        Some(Initial::Nothing) => assumed.initial = None,
-        Some(Initial::Value(value)) => assumed.initial = Some(value),
-        Some(Initial::Unknown) => {
-            return Err(Error::Asked(
-                "--initial unknown works only for rw-register; for register, give nil or a value"
-                    .to_owned(),
-            ));
-        }
-    }
-    assumed.nil = how.nil.unwrap_or(assumed.nil);
-    let nil = match assumed.nil {
-        Nil::Unknown => "a read of nil says nothing",
-        Nil::Absent => "a read of nil means that there is no value",
-    };
-    let (imported, named) = match foreign::read_registers(text.ops, &assumed) {
-        Ok(imported) => (imported, Vec::new()),
-        Err(error) => {
-            if let Some(imported) = names::without_deletes(text.path) {
-                text.first.set(Some(names::DELETED));
-                let told = format!(
-                    "a delete counts as a write of {}, which means no value",
-                    names::DELETED
-                );
-                return Ok((imported, vec![told]));
-            }
-            names::numbered(text.path, names::of_registers, |ops| {
-                foreign::registers(ops, &assumed)
-            })
-            .ok_or_else(|| complaint(text.path, error))?
-        }
-    };
-    let read = first_read(&imported.history).filter(|_| how.initial.is_none());
-    text.first.set(read);
-    let known = match read {
-        Some(_) => "read before anybody wrote",
-        None => "assumed",
-    };
-    let initial = read.or(assumed.initial);
-    let initial = initial.map_or("nothing".to_owned(), |v| v.to_string());
-    let mut told = vec![format!(
-        "{known}: each register holds {initial} at first; {nil} (--initial, --nil)"
-    )];
-    told.extend(named);
-    Ok((imported, told))
-}
-
-/// The position in the history at which a read ended, and the value that the read returned.
-type Seen = (Index, Option<i64>);
-
-/// Infers the initial value of the registers from the early reads. A read is early if it ended before the first write to its
-/// register began. Returns `None` unless all early reads returned the same value.
-fn first_read(history: &History<Register>) -> Option<i64> {
-    // For each register: the values that were read before its first write, or `None` once that write has begun. Each value is
-    // paired with the earliest time at which a read returned it.
-    let mut early: FastMap<&Key, Option<Vec<Seen>>> = FastMap::default();
-    let mut first = None;
-    let mut agrees = |value: Option<i64>| *first.get_or_insert(value) == value;
-    for span in history.spans() {
-        let reads = early
-            .entry(&span.call.key)
-            .or_insert_with(|| Some(Vec::new()));
-        let Some(known) = reads else { continue };
-        if span.call.op != RegisterOp::Read {
-            let before = known.iter().filter(|(end, _)| *end < span.invoked);
-            if !before.copied().all(|(_, value)| agrees(value)) {
-                return None;
-            }
-            *reads = None;
-        } else if let (Outcome::Ok(RegisterReturn::Value(value)), Some(end)) =
-            (&span.outcome, span.completed)
-        {
-            match known.iter_mut().find(|(_, known)| known == value) {
-                Some((earliest, _)) => *earliest = end.min(*earliest),
-                None => known.push((end, *value)),
-            }
-        }
-    }
-    let never = early.into_values().flatten().flatten();
-    let mut never = never.map(|(_, value)| value);
-    if !never.all(agrees) {
-        return None;
-    }
-    first.flatten()
-}
-
-/// Reads a history of transactions. The file does not say what the registers contain at first, so their initial values are
-/// assumed.
-pub fn transactions(text: Text<'_>, how: &Reading) -> Result<(Imported<Txn>, Vec<String>), Error> {
-    let start = match how.initial {
-        None => Start::of(text.format),
-        Some(Initial::Nothing) => Start::Absent,
-        Some(Initial::Unknown) => Start::Unknown,
-        Some(Initial::Value(_)) => {
-            return Err(Error::Asked("transactions on registers start with nil or with unknown values: use --initial nil or \
-                                     --initial unknown".to_owned()));
-        }
-    };
-    let (imported, named) = match foreign::read_transactions(text.ops) {
-        Ok(imported) => (imported, Vec::new()),
-        Err(error) => {
-            let read = |ops: &mut dyn Iterator<Item = _>| foreign::transactions(ops);
-            names::numbered(text.path, names::of_transactions, read)
-                .ok_or_else(|| complaint(text.path, error))?
-        }
-    };
-    let mut told = vec![format!("assumed: {start}")];
-    told.extend(named);
-    if !text.format.has_real_time() {
-        told.push(
-            "this notation records sessions but not real time: levels that depend on real time cannot be checked"
-                .to_owned(),
-        );
-    }
-    Ok((imported, told))
 }
 
 /// Reads a history whose operation type needs no special handling. The codec of that type parses the values.
@@ -397,28 +325,51 @@ pub fn objects<O: Codec>(
     others(text, &Reading { initial, ..*how })
 }
 
-/// Reads a history of transactions on registers, without guessing their initial values. The checker takes the initial values from
-/// [`Assumed::told`].
-pub fn cells(text: Text<'_>, how: &Reading) -> Result<(Imported<Txn>, Vec<String>), Error> {
-    let initial = Some(Initial::Nothing);
-    transactions(text, &Reading { initial, ..*how }).map(|(imported, _)| (imported, Vec::new()))
-}
-
-/// Reads a history of sets. Elements that are not integers are replaced by numbers that count up from `i64::MIN`.
+/// Reads a history of sets. Elements that are not integers get stand-ins.
 pub fn sets(text: Text<'_>, how: &Reading) -> Result<(Imported<Set>, Vec<String>), Error> {
-    let (keys, mut told) = keys(&text, how)?;
-    let mut numbers = Numbers::beside_integers();
+    let pairs = how.keys.is_none() && has_pairs_as_elements(text.path)?;
+    let stated = how.keys.or(pairs.then_some(Keys::InField));
+    let (keys, mut told) = keys(
+        &text,
+        &Reading {
+            keys: stated,
+            ..*how
+        },
+    )?;
+    told.extend(
+        pairs.then(|| "assumed: the elements are pairs, and there are no keys (--keys)".to_owned()),
+    );
+    let mut numbers = StandIns::default();
     let ops = text.ops.map(|op| {
         op.map(|mut op| {
-            if keys == Keys::InField {
-                number(&mut op, &mut numbers);
-            }
+            let adds = op.f.as_deref() != Some("read");
+            op.value = match op.keyed().filter(|_| keys == Keys::InValue) {
+                _ if !op.caller.is_client() => return op,
+                Some((key, value)) => {
+                    Datum::vector([key.clone(), number(value, adds, &mut numbers)])
+                }
+                None => number(&op.value, adds, &mut numbers),
+            };
             op
         })
     });
-    let imported = foreign::history(ops, keys).map_err(|e| complaint(text.path, e))?;
-    told.extend(numbers.told("elements"));
+    let mut imported = foreign::history(ops, keys).map_err(|e| complaint(text.path, e))?;
+    imported.history = imported.history.with_stand_ins(numbers);
     Ok((imported, told))
+}
+
+/// Returns whether the pairs that are added to a set are its elements, and not a key and an element each. With keys, a read is
+/// invoked with `[key nil]` and returns `[key elements]`.
+fn has_pairs_as_elements(path: &Path) -> Result<bool, Error> {
+    let keyed = Shape::of_head(path)?.keyed();
+    let (Keyed::Yes, Some(file)) = (keyed, open(path)?) else {
+        return Ok(keyed == Keyed::Contradictory);
+    };
+    // Every answer is a pair, but that is also true of a list of two elements.
+    let (_, ops) = foreign::open(file).map_err(|e| complaint(path, e))?;
+    let mut ops = ops.map_while(Result::ok);
+    let read = ops.find(|op| op.caller.is_client() && op.f.as_deref() == Some("read"));
+    Ok(read.is_some_and(|read| read.value.is_nil() && read.key.is_none()))
 }
 
 /// Reads a history of queues. If the messages are names instead of integers, each name is replaced by a number.
@@ -447,14 +398,8 @@ const LOOKS: usize = 50_000_000;
 /// (or `[0 1]`, with the key 0), and a read returns a set such as `[1 2]`. This function turns each value into a register of its
 /// own, which contains 1 once the value is written. Each read becomes a read of all these registers.
 fn sets_of_writes(text: &Text<'_>) -> Result<(Imported<Snapshot>, Vec<String>), Error> {
-    let ops = || {
-        let file = open(text.path)?.ok_or_else(|| {
-            Error::Asked("the file became empty while it was being read".to_owned())
-        })?;
-        let (_, ops) = foreign::open(file).map_err(|e| complaint(text.path, e))?;
-        Ok::<_, Error>(ops)
-    };
-    let keyed = Shape::of(text.path)?.keyed() == Keyed::Yes;
+    let ops = || reopen(text.path);
+    let keyed = Shape::of_head(text.path)?.keyed() == Keyed::Yes;
     // Splits the value of an op into a key and the rest. Without keys, the key is nil.
     let parts = |op: &Foreign| match op.keyed() {
         Some((key, value)) if keyed => (key.clone(), value.clone()),
@@ -534,18 +479,13 @@ fn plain_snapshot(mut op: Foreign) -> Foreign {
     op
 }
 
-/// Replaces elements that are not integers by numbers.
-fn number(op: &mut Foreign, numbers: &mut Numbers) {
-    op.value = match op.f.as_deref() {
-        Some("add") => numbers.number(&op.value),
-        _ => match op.value.as_seq().or(op.value.as_set()) {
-            Some(elements) => {
-                let elements = elements.iter().map(|element| numbers.number(element));
-                Datum::vector(elements.collect::<Vec<_>>())
-            }
-            None => return,
-        },
-    };
+/// Returns the element of a call that `adds`, or else the elements of a read, with stand-ins for those that are not integers.
+fn number(value: &Datum, adds: bool, numbers: &mut StandIns) -> Datum {
+    match value.as_set() {
+        _ if adds => numbers.number(value),
+        Some(all) => Datum::vector(all.iter().map(|element| numbers.number(element))),
+        None => value.clone(),
+    }
 }
 
 /// Decides whether an op's key is part of its value or a separate field. `--keys` overrides the guess from the file's contents.
@@ -556,7 +496,7 @@ fn keys(text: &Text<'_>, how: &Reading) -> Result<(Keys, Vec<String>), Error> {
         ));
     }
     let pairs = "assumed: values are pairs of a key and a value (--keys)".to_owned();
-    match (how.keys, Shape::of(text.path)?.keyed()) {
+    match (how.keys, Shape::of_head(text.path)?.keyed()) {
         (Some(keys), _) => Ok((keys, Vec::new())),
         (None, Keyed::Yes) => Ok((Keys::InValue, vec![pairs])),
         (None, Keyed::No) => Ok((Keys::InField, Vec::new())),
@@ -571,21 +511,24 @@ fn noted(notes: Notes) -> Vec<String> {
     [
         (
             notes.of_others,
-            "ops did not come from a client, and are left out",
+            Omission,
+            "ops did not come from a client, and are",
         ),
-        (notes.nil_reads, "reads of nil are left out"),
+        (notes.nil_reads, Omission, "reads of nil are"),
         (
             notes.retimed,
+            Remark,
             "times were missing or ran backwards; the order of the lines is used instead",
         ),
         (
             notes.resumed,
+            Remark,
             "calls were made by a process whose previous call had an unknown outcome; they count as calls of a new process",
         ),
     ]
     .into_iter()
-    .filter(|(count, _)| *count > 0)
-    .map(|(count, what)| format!("{count} {what}"))
+    .filter(|(count, ..)| *count > 0)
+    .map(|(count, kind, what)| kind.note(&format!("{count} {what}")))
     .collect()
 }
 

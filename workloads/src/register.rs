@@ -21,7 +21,8 @@ use checkers::{
 use generator::{Context, Generator, GeneratorExt as _, Next, Rng, Seed, calls, each_process};
 use history::{
     Event, History, Index, Key, Moment, Outcome, Process, Register, RegisterCall, RegisterOp,
-    RegisterReturn, Span, foreign::Imported,
+    RegisterReturn, Span,
+    foreign::{Format, Imported, Nil},
 };
 use rand::RngExt as _;
 use serde::{Deserialize, Serialize};
@@ -29,7 +30,7 @@ use serde::{Deserialize, Serialize};
 use crate::{
     Checks, Conditions, Error, LINEARIZABLE, Load, MakesJudge, Settings, Shape, Workload,
     pace::{Concurrency, Rate},
-    reading::{self, Assumed, Reading, Text},
+    reading::{self, Assumed, Initial, Reading, Text},
     workload::zero,
 };
 
@@ -120,6 +121,18 @@ impl Workload for Registers {
     fn fits(shape: &Shape) -> bool {
         let written = shape.has("write") || shape.has("cas");
         (shape.reads_only_scalars() || written && shape.reads_nothing()) && !shape.reads_name_keys()
+    }
+
+    fn reading_of_copy(assumed: &Assumed, to: Format) -> Reading {
+        let is_edn = to == Format::Edn;
+        Reading {
+            initial: assumed
+                .initial
+                .map(Initial::Value)
+                .or(is_edn.then_some(Initial::Nothing)),
+            nil: is_edn.then_some(Nil::Absent),
+            keys: None,
+        }
     }
 
     fn import(text: Text<'_>, how: &Reading) -> Result<(Imported<Register>, Vec<String>), Error> {

@@ -3,13 +3,16 @@
 
 use checkers::convergence::Holds;
 use generator::Rng;
-use history::{History, Txn, TxnCall, TxnOp, TxnStep, foreign::Imported};
+use history::{
+    History, Txn, TxnCall, TxnOp, TxnStep,
+    foreign::{Format, Imported, Start},
+};
 use rand::RngExt as _;
 
 use crate::{
     Checks, Conditions, Error, Load, Shape, Workload,
     keys::Keys,
-    reading::{self, Assumed, Reading, Text},
+    reading::{self, Assumed, Initial, Reading, Text},
     transactions::{self, TransactionSettings},
 };
 
@@ -34,6 +37,10 @@ impl Workload for RwRegister {
         transactions::levels()
     }
 
+    fn level(name: &str) -> Option<&'static str> {
+        crate::levels::of_transactions(name)
+    }
+
     fn is_read(call: &TxnCall) -> bool {
         transactions::reads(call)
     }
@@ -48,6 +55,17 @@ impl Workload for RwRegister {
 
     fn fits(shape: &Shape) -> bool {
         shape.step("w") && !shape.step("append")
+    }
+
+    fn reading_of_copy(assumed: &Assumed, to: Format) -> Reading {
+        let initial = match assumed.start {
+            Start::Absent => Initial::Nothing,
+            Start::Unknown => Initial::Unknown,
+        };
+        Reading {
+            initial: (assumed.start != Start::of(to)).then_some(initial),
+            ..Reading::default()
+        }
     }
 
     fn import(text: Text<'_>, how: &Reading) -> Result<(Imported<Txn>, Vec<String>), Error> {

@@ -106,7 +106,8 @@ impl Workload for Sets {
     }
 
     fn fits(shape: &Shape) -> bool {
-        shape.reads_lists() || shape.reads_nothing()
+        (shape.reads_lists() || shape.reads_nothing())
+            && (shape.has("add") || !shape.reads_name_keys())
     }
 
     fn import(text: Text<'_>, how: &Reading) -> Result<(Imported<Set>, Vec<String>), Error> {

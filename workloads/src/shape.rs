@@ -1,15 +1,19 @@
 //! Looks at the beginning of a history to find out which workload it belongs to.
 
+mod registers;
+
 use std::{collections::BTreeSet, path::Path, sync::Arc};
 
 use history::{
     Datum,
-    foreign::{self, Caller, Foreign, Kind},
+    foreign::{self, Caller, Foreign, Keys, Kind},
 };
 
+use self::registers::Signs;
+pub(crate) use self::registers::steps;
 use crate::{Error, reading};
 
-/// The largest number of ops (lines of a history) to look at.
+/// The number of ops (lines of a history) to look at. If they leave the workload open, as many again are looked at, and so on.
 const ENOUGH: usize = 5000;
 /// The number of elements at the start of a list that are searched for duplicates.
 const LONG: usize = 32;
@@ -25,6 +29,7 @@ pub struct Shape {
     reads_name_keys: bool,
     lists: Lists,
     callers: BTreeSet<i64>,
+    signs: Signs,
 }
 
 /// A summary of the lists that reads return.
@@ -64,22 +69,44 @@ enum Seen {
 impl Shape {
     /// Returns the shape of a history file in any supported format.
     pub fn of(path: &Path) -> Result<Self, Error> {
+        Self::read(path, Self::is_open)
+    }
+
+    /// Returns the shape of the first ops alone. They are enough to tell where the keys are.
+    pub(crate) fn of_head(path: &Path) -> Result<Self, Error> {
+        Self::read(path, |_, _| false)
+    }
+
+    fn read(path: &Path, goes_on: fn(&Self, bool) -> bool) -> Result<Self, Error> {
         let mut shape = Self::default();
         let Some(file) = reading::open(path)? else {
             return Ok(shape);
         };
-        let (_, ops) = foreign::open(file).map_err(|e| reading::complaint(path, e))?;
+        let (sniffed, ops) = foreign::open(file).map_err(|e| reading::complaint(path, e))?;
         let mut reads = Vec::new();
-        for op in ops.take(ENOUGH) {
+        for (count, op) in ops.enumerate() {
+            if count >= ENOUGH && count.is_multiple_of(ENOUGH) {
+                // A read of an empty register under a key says nothing.
+                reads.retain(|read: &Datum| !matches!(read.as_seq(), Some([_, Datum::Nil])));
+                if !goes_on(&shape, !reads.is_empty()) {
+                    break;
+                }
+                // Only the kinds of values matter.
+                reads.truncate(ENOUGH);
+            }
             let op = match op {
                 Ok(op) => op,
                 // Stop here, and use the ops read so far. When the whole file is read later, the reader will report this error or
                 // note that the last line is incomplete.
-                Err(_) if !shape.functions.is_empty() => break,
+                Err(_) if sniffed.format == foreign::Format::Journal && !shape.asks_nothing() => {
+                    break;
+                }
+                Err(_) if !shape.asks_nothing() && !goes_on(&shape, !reads.is_empty()) => break,
                 Err(e) => return Err(reading::complaint(path, e)),
             };
             if op.caller.is_client() && !is_inspection(&op) {
                 shape.look(&op, &mut reads);
+                shape.signs.look(&op);
             }
         }
         let keyed = shape.keyed() == Keyed::Yes;
@@ -99,6 +126,38 @@ impl Shape {
         Ok(shape)
     }
 
+    /// Returns whether later ops could change the workload. For example, Jepsen's set test reads only at its end, and until then it
+    /// looks like a counter. `read` says whether a read has returned a value.
+    fn is_open(&self, read: bool) -> bool {
+        let only_reads = match self.only(&["txn"]) {
+            true => self.steps.iter().map(|step| &**step).eq(["r"]),
+            false => self.only(&["read"]),
+        };
+        let changes = ["add", "insert", "write"].iter().any(|f| self.has(f));
+        self.asks_nothing() || only_reads || changes && !read && self.steps.is_empty()
+    }
+
+    /// Returns the name of a workload or model, if the values show it and the names of the functions would mislead.
+    pub fn shown(&self) -> Option<&'static str> {
+        let stores = self.has("get") || self.has("put");
+        if self.versioned().is_some() && self.is_among(&["read", "write", "cas"]) {
+            Some("versioned-register")
+        } else if stores && self.is_among(&["get", "put", "write", "cas"]) {
+            // The model `kv-append` takes the histories that only get and put strings.
+            let more = self.signs.puts_no_text() || self.has("write") || self.has("cas");
+            more.then_some("register")
+        } else if self.is_among(&["txn", "read", "write"]) {
+            self.signs.of_steps()
+        } else {
+            None
+        }
+    }
+
+    /// Returns where the keys are, if the values have versions.
+    pub(crate) fn versioned(&self) -> Option<Keys> {
+        self.signs.versioned()
+    }
+
     fn look(&mut self, op: &Foreign, reads: &mut Vec<Datum>) {
         self.callers.insert(match op.caller {
             Caller::Process(number) => number,
@@ -108,7 +167,7 @@ impl Shape {
             !steps.is_empty()
                 && steps.iter().all(|step| {
                     let name = step.as_seq().and_then(|s| s.first()?.as_name());
-                    name.is_some_and(|n| ["r", "w", "append"].contains(&&**n))
+                    name.is_some_and(|n| ["r", "w", "append", "send", "poll"].contains(&&**n))
                 })
         });
         let f = match (&op.f, steps) {

@@ -85,6 +85,11 @@ impl Workload for Snapshots {
         shape.reads_sets().then_some("strict-serializable")
     }
 
+    /// Looks beyond the first ops, because the first read may come late.
+    fn usual_in(path: &std::path::Path) -> Result<Option<&'static str>, Error> {
+        Ok(Self::usual(&Shape::of(path)?))
+    }
+
     fn import(text: Text<'_>, how: &Reading) -> Result<(Imported<Snapshot>, Vec<String>), Error> {
         reading::snapshots(text, how)
     }

@@ -7,7 +7,8 @@ use rand::RngExt as _;
 use serde::{Deserialize, Serialize};
 
 use crate::{
-    Checks, Conditions, Error, Load, Settings, keys::Keys, last, reading::Assumed, workload::zero,
+    Checks, Conditions, Error, Load, Settings, keys::Keys, last, levels::Between, reading::Assumed,
+    workload::zero,
 };
 
 /// The largest number of keys per transaction when all keys are read at the end of a run.
@@ -94,19 +95,25 @@ pub(crate) fn holds(call: &TxnCall, ret: &TxnReturn) -> Option<Contents> {
 
 /// Returns the checker for the isolation level named by `expect`.
 pub(crate) fn checkers(assumed: &Assumed, expect: &str) -> Checks<Txn> {
-    let level = Level::ALL.into_iter().find(|l| l.name() == expect);
+    let between = Between::named(expect);
+    let level = between.map(|between| between.base).or(expect.parse().ok());
     let level = level.expect("the expectation is the name of an isolation level");
-    if level.needs_real_time() && !assumed.real_time {
+    if between.map_or(level.needs_real_time(), Between::needs_real_time) && !assumed.real_time {
         return Err(Error::Asked(format!(
-            "{level} depends on real time, which this notation does not record; expect {} instead",
+            "{} depends on real time, which this notation does not record; expect {} instead",
+            expect.replace('-', " "),
             Level::Serializable
         )));
     }
     let isolation = Isolation::expecting(level).starting(assumed.start);
-    Ok(vec![Box::new(match assumed.real_time {
+    let isolation = match assumed.real_time {
         true => isolation,
         false => isolation.without_real_time(),
-    })])
+    };
+    Ok(vec![match between {
+        Some(between) => between.checker(isolation),
+        None => Box::new(isolation),
+    }])
 }
 
 /// Returns the transactions of a run. The function `write` adds the steps that write. The final transactions read every key.

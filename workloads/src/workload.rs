@@ -1,15 +1,18 @@
 //! Defines the trait for workloads. A workload asks a question about a system, such as "is money ever lost?". It consists of the
 //! calls that clients make, and the checkers that judge the answers.
 
-use std::{fmt, sync::Arc, time::Duration};
+use std::{fmt, path::Path, sync::Arc, time::Duration};
 
 use checkers::{AtWork, Checker, convergence::Holds, linear::Judge, online::Watch};
 use generator::{Boxed, Seed};
-use history::{Codec, History, Operation, foreign::Imported};
+use history::{
+    Codec, History, Operation,
+    foreign::{Format, Imported},
+};
 use serde::{Serialize, de::DeserializeOwned};
 
 use crate::{
-    Error,
+    Error, levels,
     reading::{self, Assumed, Reading, Text},
     shape::Shape,
 };
@@ -46,6 +49,8 @@ pub trait Workload: Send + Sync + 'static {
     const HARM: &'static str;
     /// The names of the functions that the calls use, such as `read` and `write`.
     const FUNCTIONS: &'static [&'static str];
+    /// The names that other tools use for the same functions.
+    const OTHER_FUNCTIONS: &'static [&'static str] = &[];
     /// The checker that decides whether a history is linearizable, if a system can promise this for the workload.
     const JUDGE: Option<MakesJudge<Self::Op>> = None;
     /// The names of the numeric settings that `schism shrink` lowers.
@@ -64,6 +69,11 @@ pub trait Workload: Send + Sync + 'static {
 
     /// Returns the properties that a system may promise. The first one is the default.
     fn expects() -> Vec<&'static str>;
+
+    /// Returns the property that another tool calls `name`. By default, these are Elle's names of isolation levels.
+    fn level(name: &str) -> Option<&'static str> {
+        levels::synonym(name).filter(|level| Self::expects().contains(level))
+    }
 
     /// Returns whether a call reads the state of the system.
     fn is_read(call: &CallOf<Self>) -> bool;
@@ -98,6 +108,16 @@ pub trait Workload: Send + Sync + 'static {
     /// Returns the property to check by default in a file of this shape. `None` means the first of [`expects`](Self::expects).
     fn usual(_shape: &Shape) -> Option<&'static str> {
         None
+    }
+
+    /// Returns the property to check by default in this file. Override it if the shape of the file is not enough to tell.
+    fn usual_in(path: &Path) -> Result<Option<&'static str>, Error> {
+        Ok(Self::usual(&Shape::of_head(path)?))
+    }
+
+    /// Returns how to read a copy of a history in the format `to`, so that the copy means the same as the original.
+    fn reading_of_copy(_assumed: &Assumed, _to: Format) -> Reading {
+        Reading::default()
     }
 
     /// Converts the ops that another tool recorded into calls. Also returns notes for the user on how the file was interpreted.

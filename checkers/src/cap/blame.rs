@@ -3,7 +3,7 @@
 use history::{History, Nanos, Operation, Outcome, Span};
 
 use super::{Cap, Consistency, Use, sides::is_member};
-use crate::{Finding, Verdict};
+use crate::{Finding, Verdict, catalogue};
 
 /// The findings of the consistency checkers. Each finding is stored with the calls that prove it.
 pub(super) struct Blame<'a, O: Operation> {
@@ -76,7 +76,7 @@ impl<'a, O: Operation> Blame<'a, O> {
             });
             seen.map(move |span| (u, span))
         };
-        let lost = finding.code.starts_with("lost-");
+        let lost = catalogue::is_loss(&finding.code);
         let write = lost.then(|| inside(Use::Write).min_by_key(|(_, span)| span.invoked));
         write
             .flatten()

@@ -145,6 +145,15 @@ pub(super) fn rows() -> Vec<Row> {
             JEPSEN,
         ),
         row(
+            "counter-impossible",
+            "impossible count",
+            "a final read of a counter is not the sum of the acknowledged additions and some of those with an unknown outcome",
+            "add 1 ok · add 5 times out · final read → 3",
+            &["counter"],
+            "a lost addition together with one that was applied twice; a merge that mixes the counts of nodes",
+            "Maelstrom's checker for pn-counter",
+        ),
+        row(
             "wrong-total",
             "wrong total",
             "the accounts in one read do not add up to the total",

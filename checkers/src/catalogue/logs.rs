@@ -25,6 +25,28 @@ pub(super) fn rows() -> Vec<Row> {
             "send 7 ok at 0, send 8 ok at 1 · poll from the start → 8@1",
             ELECTION,
         ),
+        Row {
+            excluded_by: vec!["resumable"],
+            source: "Maelstrom, the kafka workload",
+            ..row(
+                "offset-ahead",
+                "committed offset that nobody committed",
+                "a node listed a committed offset beyond all commits, so a consumer that resumes there skips messages",
+                "commit 3 ok · list committed offsets → 8",
+                "the end of the log is listed instead of the commit; the offsets of different logs are mixed up",
+            )
+        },
+        Row {
+            excluded_by: vec!["resumable"],
+            source: "Maelstrom, the kafka workload",
+            ..row(
+                "offset-forgotten",
+                "forgotten committed offset",
+                "a node listed an older committed offset, or none, long after it had acknowledged a commit",
+                "commit 3 ok on n1 · two seconds pass · list committed offsets on n1 → none",
+                "commits are acknowledged but not stored; only the first commit of a log is stored",
+            )
+        },
         row(
             "duplicate-message",
             "duplicate message in a log",

@@ -55,6 +55,14 @@ pub(super) fn rows() -> Vec<Row> {
             "a node skips or repeats an entry when it recovers; applying an entry is not deterministic",
         ),
         row(
+            "low-availability",
+            "too few successful calls",
+            "a smaller share of the calls succeeded than `run.availability` requires",
+            "partition {n1} | {n2 n3} · call on n1 · no answer",
+            "available",
+            "a node waits for other nodes before it answers; a node refuses calls while it knows no leader",
+        ),
+        row(
             "suspicious-log",
             "lead in a log",
             "the log of a process that kept running has a panic, a failed assertion or a digest mismatch; this fails a run only with `run.fail_on_leads`",

@@ -3,7 +3,7 @@
 //! In a long fork, one read sees the write to x but not the write to y, and another read sees y but not x. The first read shows
 //! that x was written before y, and the second read shows the opposite. Snapshot isolation and serializability forbid long forks.
 //! Parallel snapshot isolation allows them (Sovran, Power, Aguilera & Li, "Transactional Storage for Geo-Replicated Systems",
-//! SOSP 2011, section 3).
+//! SOSP 2011, section 3). The two reads contradict each other even if the history does not record the writes.
 //!
 //! **Sound** if each key is written once. **Complete** for forks of two writes. O(n·k²) for n reads of k keys. The checker
 //! follows Jepsen's `long-fork`.
@@ -11,7 +11,7 @@
 use hashbrown::HashMap;
 use history::{History, ops::Snapshot};
 
-use super::{Looks, key_of};
+use super::Looks;
 use crate::{
     Budget, Checker, Verdict,
     findings::{CERTAIN, Findings, Told},
@@ -38,7 +38,7 @@ impl Checker<Snapshot> for LongFork {
     fn check(&self, history: &History<Snapshot>, _: Budget) -> Verdict {
         let words = Words(history);
         let mut findings = Findings::new(history, "snapshot-isolation");
-        let looks = Looks::of(history);
+        let looks = Looks::of(history).with_unrecorded(history);
         // For each ordered pair of writes: the earliest read that sees the first write but not the second.
         let mut orders: HashMap<(usize, usize), usize, foldhash::fast::FixedState> =
             HashMap::default();
@@ -50,8 +50,10 @@ impl Checker<Snapshot> for LongFork {
                     let Some(before) = orders.get(&(*second, *first)).copied() else {
                         continue;
                     };
-                    findings.add("long-fork", &[*first, *second, before, at], || {
-                        let (x, y) = (key_of(history, *first), key_of(history, *second));
+                    let mut calls = vec![*first, *second, before, at];
+                    calls.retain(|call| *call < history.spans().len());
+                    findings.add("long-fork", &calls, || {
+                        let (x, y) = (looks.key_of(history, *first), looks.key_of(history, *second));
                         Told {
                             title: format!("long fork of {x} and {y}"),
                             explanation: format!(

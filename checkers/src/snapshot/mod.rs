@@ -8,7 +8,7 @@ mod causal_reverse;
 mod long_fork;
 mod sequential;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 pub use causal_reverse::CausalReverse;
 use history::{
@@ -36,6 +36,8 @@ struct Looks {
     all: Vec<Look>,
     writes: u64,
     left_out: u64,
+    /// The keys whose writes are not in the history. These writes get the positions after the last call.
+    unrecorded: Vec<Key>,
 }
 
 impl Looks {
@@ -77,6 +79,47 @@ impl Looks {
             all,
             writes: writers.values().filter(|w| w.len() == 1).count() as u64,
             left_out: writers.values().filter(|w| w.len() > 1).count() as u64,
+            unrecorded: Vec::new(),
+        }
+    }
+
+    /// Adds the keys in which a read found a value although the history has no write to them, as in an excerpt of a run.
+    fn with_unrecorded(mut self, history: &History<Snapshot>) -> Self {
+        let spans = history.spans();
+        let written = spans
+            .iter()
+            .filter_map(|span| match (&span.call, &span.outcome) {
+                (SnapshotCall::Write { key, .. }, Outcome::Ok(_) | Outcome::Info(_)) => Some(key),
+                _ => None,
+            });
+        let written: BTreeSet<&Key> = written.collect();
+        let seen = |at: usize| match (&spans[at].call, &spans[at].outcome) {
+            (SnapshotCall::Read(keys), Outcome::Ok(SnapshotReturn::Values(values))) => {
+                keys.iter().zip(values.as_slice())
+            }
+            _ => unreachable!("the position must be that of a successful read"),
+        };
+        let found = self.all.iter().flat_map(|look| seen(look.at));
+        let found = found.filter(|(key, value)| value.is_some() && !written.contains(key));
+        let found: BTreeSet<&Key> = found.map(|(key, _)| key).collect();
+        self.unrecorded = found.into_iter().cloned().collect();
+        for look in &mut self.all {
+            for (key, value) in seen(look.at) {
+                match (self.unrecorded.binary_search(key), value) {
+                    (Ok(i), Some(_)) => look.has.push(spans.len() + i),
+                    (Ok(i), None) => look.lacks.push(spans.len() + i),
+                    (Err(_), _) => {}
+                }
+            }
+        }
+        self
+    }
+
+    /// Returns the key of a write as text, even if the write is not in the history.
+    fn key_of(&self, history: &History<Snapshot>, write: usize) -> String {
+        match write.checked_sub(history.spans().len()) {
+            Some(i) => format!("key {}", self.unrecorded[i]),
+            None => key_of(history, write),
         }
     }
 

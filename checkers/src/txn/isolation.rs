@@ -365,12 +365,12 @@ impl Judgement {
         }
         for found in &self.found {
             let entry = found.anomaly.entry();
-            notes.push(format!(
-                "found {} ({}), which {} excludes",
+            notes.push(crate::NoteKind::Anomaly.note(&format!(
+                "{} ({}), which {} excludes",
                 entry.code,
                 entry.name,
                 list(entry.excluded_by, "or")
-            ));
+            )));
         }
         if !self.violated.is_empty() {
             notes.push(format!(

@@ -4,9 +4,14 @@
 //! A record is validated in one place only: in `Pairing`, which [`History::new`] and the readers of history files use. Code that
 //! has a [`History`] can assume that the history is valid.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::Arc,
+};
 
-use crate::{Event, Index, Moment, Nanos, NodeId, Nodes, Operation, Outcome, Process, Reason};
+use crate::{
+    Event, Index, Moment, Nanos, NodeId, Nodes, Operation, Outcome, Process, Reason, StandIns,
+};
 
 /// A call and its end.
 #[derive(Debug, Clone, PartialEq)]
@@ -91,8 +96,11 @@ impl Malformed {
 /// Calls and their ends, in the order in which the calls were made.
 #[derive(Debug, Clone, PartialEq)]
 pub struct History<O: Operation> {
+    stand_ins: Arc<StandIns>,
     spans: Vec<Span<O>>,
     nodes: Nodes,
+    /// The invocations of the calls that the record marks as final.
+    finals: BTreeSet<Index>,
 }
 
 impl<O: Operation> History<O> {
@@ -147,9 +155,29 @@ impl<O: Operation> History<O> {
         let calls: BTreeSet<&Index> = calls.iter().collect();
         let kept = self.spans.iter().filter(|s| calls.contains(&s.invoked));
         Self {
+            stand_ins: Arc::clone(&self.stand_ins),
             spans: kept.cloned().collect(),
             nodes: self.nodes.clone(),
+            finals: self.finals.clone(),
         }
+    }
+
+    /// Returns whether the record marks a call as final, as Maelstrom's does with `:final? true`. A final call is made after all
+    /// faults were healed and the system had time to recover.
+    pub fn is_final(&self, span: &Span<O>) -> bool {
+        self.finals.contains(&span.invoked)
+    }
+
+    /// Returns the same history with a table of the values that its integers stand in for.
+    #[must_use]
+    pub fn with_stand_ins(mut self, table: StandIns) -> Self {
+        self.stand_ins = Arc::new(table);
+        self
+    }
+
+    /// Returns the values that integers stand in for. A text about the history goes through this table before it is shown.
+    pub fn stand_ins(&self) -> &StandIns {
+        &self.stand_ins
     }
 
     /// Returns the names of the nodes.
@@ -173,6 +201,7 @@ pub(crate) struct Pairing<O: Operation> {
     last: Option<(Index, Nanos)>,
     /// The reason in the `Info` outcome of a call whose end was not seen. All such calls share this value.
     unseen: Reason,
+    finals: BTreeSet<Index>,
 }
 
 /// The state of a process.
@@ -195,6 +224,7 @@ impl<O: Operation> Default for Pairing<O> {
             sparse: BTreeMap::new(),
             last: None,
             unseen: Reason::new("no-completion"),
+            finals: BTreeSet::new(),
         }
     }
 }
@@ -204,6 +234,21 @@ impl<O: Operation> Pairing<O> {
     pub(crate) fn open(&self, process: Process) -> Option<&O::Call> {
         match self.state(process) {
             State::Open(at) => Some(&self.spans[at as usize].call),
+            State::Idle | State::Ended => None,
+        }
+    }
+
+    /// Marks the open call of a process as final, if the process has one.
+    pub(crate) fn mark_final(&mut self, process: Process) {
+        if let State::Open(at) = self.state(process) {
+            self.finals.insert(self.spans[at as usize].invoked);
+        }
+    }
+
+    /// Returns the time at which the open call of a process began.
+    pub(crate) fn began(&self, process: Process) -> Option<Nanos> {
+        match self.state(process) {
+            State::Open(at) => Some(self.spans[at as usize].start),
             State::Idle | State::Ended => None,
         }
     }
@@ -274,7 +319,9 @@ impl<O: Operation> Pairing<O> {
     pub(crate) fn finish(mut self, nodes: Nodes) -> History<O> {
         self.spans.shrink_to_fit();
         History {
+            stand_ins: Arc::default(),
             spans: self.spans,
+            finals: self.finals,
             nodes,
         }
     }

@@ -16,6 +16,7 @@ mod op;
 pub mod ops;
 mod reading;
 mod register;
+mod stand_ins;
 mod txn;
 
 pub use codec::{Codec, Fields};
@@ -25,4 +26,5 @@ pub use history::{History, Malformed, Span};
 pub use op::{CORRUPT_VALUE, Index, Key, Nanos, Operation, Outcome, Process, Reason};
 pub use reading::ClockReading;
 pub use register::{Register, RegisterCall, RegisterOp, RegisterReturn};
+pub use stand_ins::StandIns;
 pub use txn::{Reads, Seen, Txn, TxnCall, TxnOp, TxnReturn, TxnStep};

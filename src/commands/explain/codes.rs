@@ -1,5 +1,5 @@
 //! The texts that `schism explain CODE` prints. A code in this file names the result of a run (which may be an error), the
-//! result of a call, or the result of a fault. Codes that belong to a checker are explained elsewhere.
+//! result of a call, or the result of a fault. Codes that belong to a checker or to a target are explained there.
 
 /// A code with its meaning and its remedy.
 #[derive(Debug, Clone, Copy)]
@@ -168,69 +168,9 @@ pub(super) const CODES: &[Code] = &[
     ),
     of(
         CALL,
-        "malformed-answer",
-        "your program answered, but something in the answer is missing or does not follow the protocol",
-        "read the error's text in the report's table of errors: it contains your program's answer",
-    ),
-    of(
-        CALL,
-        "node-not-found",
-        "your program answered with error 1: it does not know a node with this name",
-        "look up the names of the nodes in `init`",
-    ),
-    of(
-        CALL,
-        "not-supported",
-        "your program answered with error 10: it does not support this request",
-        "add the request to the program",
-    ),
-    of(
-        CALL,
-        "temporarily-unavailable",
-        "a node was not running, or it answered with error 11, so the call did not take effect",
-        "this is normal while nodes are killed or cut off",
-    ),
-    of(
-        CALL,
-        "malformed-request",
-        "your program answered with error 12: it does not understand the request",
-        "find the request in nodes/n1/messages.jsonl, and compare it with what your program expects",
-    ),
-    of(
-        CALL,
         "crash",
         "the node exited before it answered, or it answered with error 13, so the call may have taken effect",
         "this is normal while nodes are killed; otherwise read what the program wrote to standard error",
-    ),
-    of(
-        CALL,
-        "abort",
-        "your program answered with error 14: it gave up, and the call did not take effect",
-        "nothing",
-    ),
-    of(
-        CALL,
-        "key-does-not-exist",
-        "your program answered with error 20: the key does not exist",
-        "nothing",
-    ),
-    of(
-        CALL,
-        "key-already-exists",
-        "your program answered with error 21: the key already exists",
-        "nothing",
-    ),
-    of(
-        CALL,
-        "txn-conflict",
-        "your program answered with error 30: the transaction conflicted with another one, and did not take effect",
-        "nothing",
-    ),
-    of(
-        CALL,
-        "unknown-code",
-        "your program answered with an error code that the protocol does not define, so the call may have taken effect",
-        "use one of the protocol's codes; no other code can state that a call had no effect",
     ),
     of(
         CALL,
@@ -259,48 +199,6 @@ pub(super) const CODES: &[Code] = &[
     ),
     of(
         CALL,
-        "perhaps-committed",
-        "nobody confirmed whether the transaction was committed or aborted",
-        "this is normal under faults",
-    ),
-    of(
-        CALL,
-        "in-flight",
-        "other consumers have received messages but not acknowledged them yet, so it is unknown whether the queue is empty",
-        "nothing: a later call asks again",
-    ),
-    of(
-        CALL,
-        "queue-full",
-        "the queue had no space for another message, so the call did not take effect",
-        "lower --rate, or give the queue more space",
-    ),
-    of(
-        CALL,
-        "pool-full",
-        "the node had no space for another payment, so the payment was not made",
-        "lower --rate",
-    ),
-    of(
-        CALL,
-        "nonce-taken",
-        "another payment of the same account already has this number, so this one was not made",
-        "nothing: nodes that share an account sometimes choose the same number",
-    ),
-    of(
-        CALL,
-        "locked",
-        "the node had not unlocked its account yet, so it made no payment",
-        "nothing: this is normal just after a start",
-    ),
-    of(
-        CALL,
-        "no-acknowledgement",
-        "the target did not confirm the call in time, so the call may have taken effect",
-        "this is normal while a node is down",
-    ),
-    of(
-        CALL,
         "not-held",
         "a client released a lock that it no longer held",
         "nothing: a system may take a lock back after some time",
@@ -325,87 +223,15 @@ pub(super) const CODES: &[Code] = &[
     ),
     of(
         CALL,
-        "rejected",
-        "the target refused the call, so it did not take effect",
-        "read the error's text in the report's table of errors",
-    ),
-    of(
-        CALL,
-        "set-changed",
-        "a set changed between two pages of one read, so the read has no result",
-        "nothing to do, unless most reads end this way: then use smaller sets",
-    ),
-    of(
-        CALL,
         "strange-answer",
         "schism's client does not recognize this answer from the target, so the call may have taken effect",
         "read the error's text in the report's table of errors",
     ),
     of(
         CALL,
-        "server-error",
-        "the target reported an error, but not whether the call took effect",
-        "read the target's log",
-    ),
-    of(
-        CALL,
-        "server-timeout",
-        "the target timed out waiting for its own cluster, so the call may have taken effect",
-        "this is normal without a majority",
-    ),
-    of(
-        CALL,
-        "no-leader",
-        "the target had no leader, so the call did not take effect",
-        "this is normal during an election",
-    ),
-    of(
-        CALL,
         "not-leader",
         "the node is not the leader, so the call did not take effect",
         "this is normal during an election",
-    ),
-    of(
-        CALL,
-        "too-many-requests",
-        "the target was overloaded, so the call did not take effect",
-        "lower --rate",
-    ),
-    of(
-        CALL,
-        "no-space",
-        "the target has no space left; the call may still have taken effect",
-        "give the target more space, or shorten the run",
-    ),
-    of(
-        CALL,
-        "bad-request",
-        "the target refused the call as malformed, so it did not take effect",
-        "report it as a bug in schism's client for this target",
-    ),
-    of(
-        CALL,
-        "permission-denied",
-        "the target denied permission, so the call did not take effect",
-        "check the target's access control",
-    ),
-    of(
-        CALL,
-        "not-sent",
-        "there was no connection, so the call was not sent and did not take effect",
-        "this is normal while a node is down",
-    ),
-    of(
-        CALL,
-        "proposal-dropped",
-        "the target dropped the call before deciding on it, so it did not take effect",
-        "this is normal during an election",
-    ),
-    of(
-        CALL,
-        "too-large",
-        "the target refused the call as too large, so it did not take effect",
-        "report it as a bug: no workload writes such large values",
     ),
     of(
         CALL,

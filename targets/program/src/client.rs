@@ -14,8 +14,9 @@ use tokio::{
 };
 
 use crate::{
+    errors::{lost, refused, wrong},
     layout::at_socket,
-    message::{Body, quoted, text_of},
+    message::{Body, text_of},
 };
 
 /// A client of one node.
@@ -97,54 +98,3 @@ impl Session for Client {
         (error.certainty, error.class)
     }
 }
-
-/// Returns the error for a malformed answer. `lacks` describes the answer that was expected. The call may still have taken effect.
-pub(crate) fn wrong(kind: &str, answer: &Body, lacks: &str) -> CallError {
-    let said = serde_json::to_string(answer).unwrap_or_default();
-    CallError {
-        certainty: Certainty::MayHaveHappened,
-        class: "malformed-answer",
-        text: format!("the answer to `{kind}` is not {lacks}: {}", quoted(&said)),
-    }
-}
-
-fn lost(text: String) -> CallError {
-    CallError {
-        certainty: Certainty::MayHaveHappened,
-        class: "lost",
-        text,
-    }
-}
-
-/// Converts a program's error reply to a `CallError`. Programs use the error codes of Maelstrom's protocol. Maelstrom's
-/// documentation says which codes prove that the call did not happen.
-fn refused(answer: &Body) -> CallError {
-    use Certainty::{DidNotHappen, MayHaveHappened};
-    let code = answer.get("code").and_then(Value::as_i64);
-    let (certainty, class) = match code {
-        Some(1) => (DidNotHappen, "node-not-found"),
-        Some(10) => (DidNotHappen, "not-supported"),
-        Some(11) => (DidNotHappen, "temporarily-unavailable"),
-        Some(12) => (DidNotHappen, "malformed-request"),
-        Some(14) => (DidNotHappen, "abort"),
-        Some(20) => (DidNotHappen, ABSENT),
-        Some(21) => (DidNotHappen, "key-already-exists"),
-        Some(22) => (DidNotHappen, MISMATCH),
-        Some(30) => (DidNotHappen, "txn-conflict"),
-        Some(0) => (MayHaveHappened, "timeout"),
-        Some(13) => (MayHaveHappened, "crash"),
-        // Any other code has no known meaning. This includes a code that is a string instead of a number.
-        _ => (MayHaveHappened, "unknown-code"),
-    };
-    let code = answer.get("code").unwrap_or(&Value::Null);
-    CallError {
-        certainty,
-        class,
-        text: format!("error {code}: {}", quoted(text_of(answer, "text"))),
-    }
-}
-
-/// The class of error 20: the key does not exist.
-pub(crate) const ABSENT: &str = "key-does-not-exist";
-/// The class of error 22: the key does not have the expected value.
-pub(crate) const MISMATCH: &str = "cas-mismatch";

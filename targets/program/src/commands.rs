@@ -203,17 +203,18 @@ impl Line {
         }
     }
 
-    /// Sends a command many times at once, and returns the number of answers.
+    /// Sends a command many times at once, and returns how often it succeeded.
     fn ask_many(&mut self, command: &str) -> Result<usize, String> {
         let all = format!("{command}\n").repeat(MANY);
         let sent = self.to.write_all(all.as_bytes());
         sent.map_err(|e| e.to_string())?;
         let deadline = Instant::now() + PATIENCE;
-        let hear = |_: &usize| {
+        let hear = |_| {
             let left = deadline.saturating_duration_since(Instant::now());
-            self.hear(left).is_ok()
+            self.hear(left).ok()
         };
-        Ok((0..MANY).take_while(hear).count())
+        let answers = (0..MANY).map_while(hear);
+        Ok(answers.filter(|answer| answer.get("ok").is_some()).count())
     }
 
     /// Watches a program that was just started until it is ready, or for a moment. Fails if it ends by itself in that time.

@@ -11,7 +11,7 @@ use std::{
 
 use serde::{Deserialize, Serialize};
 
-use crate::network::Usual;
+use crate::{Distribution, Shown, Topology, network::Usual};
 
 /// The contents of `cluster.json`.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -22,10 +22,15 @@ pub(crate) struct Layout {
     pub(crate) nodes: Vec<String>,
     /// The seed for all random decisions that the network and the services make.
     pub(crate) seed: u64,
-    /// The average time that a message between nodes takes. [`Usual`] explains this field and the next two fields.
+    /// The average time that a message between nodes takes. [`Usual`] explains this field and the next three fields.
     pub(crate) latency: Duration,
     pub(crate) loss: f64,
     pub(crate) duplicates: f64,
+    pub(crate) distribution: Distribution,
+    /// The neighbours that are suggested to the nodes.
+    pub(crate) topology: Topology,
+    /// What is shown while the run goes on.
+    pub(crate) shown: Vec<Shown>,
 }
 
 const FILE: &str = "cluster.json";
@@ -42,6 +47,7 @@ impl Layout {
     pub(crate) fn usual(&self) -> Usual {
         Usual {
             latency: self.latency,
+            distribution: self.distribution,
             loss: self.loss,
             duplicates: self.duplicates,
         }

@@ -19,6 +19,7 @@
 mod client;
 mod clients;
 mod commands;
+mod errors;
 mod layout;
 mod message;
 mod network;
@@ -26,11 +27,18 @@ mod process;
 mod product;
 mod router;
 mod services;
+mod shown;
 mod story;
 mod system;
+mod tally;
+mod topology;
 mod trace;
 
 pub use commands::node_main;
+pub use network::Distribution;
 pub use product::{Options, Product};
+pub use shown::Shown;
 pub use story::{Messages, Telling};
 pub use system::{Program, ProgramConfig};
+pub use tally::TALLY;
+pub use topology::Topology;

@@ -16,15 +16,48 @@ use std::{
 };
 
 use control::Slow;
+use serde::{Deserialize, Serialize};
 
 /// The name that stands for all clients in lists of peers.
 pub(crate) const CLIENTS: &str = "clients";
 
+/// The longest usual delay of a probe. However slow the network is, a probe must come back before its link counts as cut.
+const PROBE_DELAY: Duration = Duration::from_millis(150);
+
+/// How the delays of messages are spread around their average.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub enum Distribution {
+    /// Evenly between 0.5 and 1.5 times the average.
+    #[default]
+    Jitter,
+    /// Every message takes the same time.
+    Constant,
+    /// Evenly between zero and twice the average.
+    Uniform,
+    /// Exponentially: most messages are quick, and a few take several times the average.
+    Exponential,
+}
+
+impl Distribution {
+    /// Converts a random number from 0 to just below 1 into a multiple of the average.
+    fn factor(self, share: f64) -> f64 {
+        match self {
+            Self::Jitter => 0.5 + share,
+            Self::Constant => 1.0,
+            Self::Uniform => 2.0 * share,
+            Self::Exponential => (1.0 - share).ln().abs(),
+        }
+    }
+}
+
 /// The properties of the network while no fault changes it.
 #[derive(Debug, Clone, Copy, Default, PartialEq)]
 pub(crate) struct Usual {
-    /// The average time from sending to receiving. Each message takes between 0.5 and 1.5 times as long.
+    /// The average time from sending to receiving.
     pub(crate) latency: Duration,
+    /// How the times are spread around the average.
+    pub(crate) distribution: Distribution,
     /// The share of messages that are lost, in percent.
     pub(crate) loss: f64,
     /// The share of messages that arrive twice, in percent.
@@ -65,8 +98,18 @@ impl Network {
 
     /// Returns the delay of each copy of a message from one node to another. The result is empty if the message is lost.
     pub(crate) fn fate(&mut self, from: &str, to: &str) -> Vec<Duration> {
+        self.delays(from, to, Duration::MAX)
+    }
+
+    /// Returns the delay of a message that only tests a link, or `None` if it is lost.
+    pub(crate) fn fate_of_probe(&mut self, from: &str, to: &str) -> Option<Duration> {
+        self.delays(from, to, PROBE_DELAY).first().copied()
+    }
+
+    /// Returns the delay of each copy of a message. `longest` limits the usual delay, but not the delay that faults add.
+    fn delays(&mut self, from: &str, to: &str, longest: Duration) -> Vec<Duration> {
         let (seed, number) = self.next(from, to);
-        let mut late = self.late(seed, number);
+        let mut late = self.late(seed, number).min(longest);
         let effects = self.effects.iter().filter(|((node, _), _)| node == to);
         for (_, effect) in effects {
             let Some((seed, slow)) = effect.slow.get(from) else {
@@ -153,7 +196,8 @@ impl Network {
     }
 
     fn late(&self, seed: u64, number: u64) -> Duration {
-        self.usual.latency.mul_f64(0.5 + share(seed, 4 * number))
+        let factor = self.usual.distribution.factor(share(seed, 4 * number));
+        self.usual.latency.mul_f64(factor)
     }
 }
 
@@ -188,6 +232,7 @@ mod tests {
             latency: TEN,
             loss: 10.0,
             duplicates: 10.0,
+            ..Usual::default()
         };
         let fates_of_one = fates(1, usual);
         assert_eq!(fates_of_one, fates(1, usual));
@@ -208,6 +253,38 @@ mod tests {
         assert!(
             late.clone().any(|l| *l < TEN * 6 / 10) && late.clone().any(|l| *l > TEN * 14 / 10)
         );
+    }
+
+    #[test]
+    fn every_distribution_has_the_same_average_and_its_own_range() {
+        for (distribution, shortest, longest) in [
+            (Distribution::Constant, 10..=10, 10..=10),
+            (Distribution::Jitter, 5..=5, 14..=14),
+            (Distribution::Uniform, 0..=0, 19..=19),
+            (Distribution::Exponential, 0..=0, 40..=200),
+        ] {
+            let usual = Usual {
+                latency: TEN,
+                distribution,
+                ..Usual::default()
+            };
+            let mut all = fates(1, usual).concat();
+            all.sort();
+            let average = all.iter().sum::<Duration>() / 1000;
+            assert!(average.abs_diff(TEN) < TEN / 10, "{distribution:?}");
+            assert!(shortest.contains(&all[0].as_millis()), "{distribution:?}");
+            assert!(longest.contains(&all[999].as_millis()), "{distribution:?}");
+        }
+    }
+
+    #[test]
+    fn a_probe_comes_back_in_time_on_a_slow_network() {
+        let usual = Usual {
+            latency: Duration::from_secs(20),
+            ..Usual::default()
+        };
+        let late = Network::new(1, usual).fate_of_probe("n1", "n2");
+        assert!(late.is_some_and(|late| late * 2 < crate::router::PROBE));
     }
 
     #[test]

@@ -7,7 +7,7 @@ use std::{
     pin::Pin,
 };
 
-use kit::{AsClient, Node, Service};
+use kit::{AsClient, ErrorClass, Node, Service};
 use nemesis::Time;
 use serde::{Deserialize, Serialize};
 use workloads::{
@@ -15,9 +15,10 @@ use workloads::{
 };
 
 use crate::{
-    Program, ProgramConfig,
+    Distribution, Program, ProgramConfig, Shown, Topology,
     client::Client,
     clients::{Consumer, Gossip},
+    errors::ERRORS,
 };
 
 /// The options of the target.
@@ -34,6 +35,12 @@ pub struct Options {
     pub duplicates: f64,
     /// The number in the name of the first node: 1 for `n1`.
     pub first: u32,
+    /// How the times of messages are spread around `latency`.
+    pub latency_dist: Distribution,
+    /// The neighbours that the workload `broadcast` suggests to each node.
+    pub neighbours: Topology,
+    /// What is shown on standard error while the run goes on.
+    pub show: Vec<Shown>,
 }
 
 impl Default for Options {
@@ -44,6 +51,9 @@ impl Default for Options {
             loss: 0.0,
             duplicates: 0.0,
             first: 1,
+            latency_dist: Distribution::default(),
+            neighbours: Topology::default(),
+            show: Vec::new(),
         }
     }
 }
@@ -87,7 +97,21 @@ impl kit::Product for Product {
             "first",
             "the number of the first node: 0 if your program expects n0, as with Maelstrom's --node-count",
         ),
+        (
+            "latency_dist",
+            "how the times of messages are spread: jitter (0.5 to 1.5 times the average), constant, uniform or exponential",
+        ),
+        (
+            "neighbours",
+            "the topology that the workload broadcast suggests: grid, line, tree2, tree3, tree4 or total",
+        ),
+        (
+            "show",
+            "what to show during the run: a list of stderr (of the nodes), sent and received (messages)",
+        ),
     ];
+
+    const ERROR_CLASSES: &'static [ErrorClass] = ERRORS.classes;
 
     /// Returns a service that describes the target but cannot start anything.
     fn service(options: Options, nodes: Vec<Node>) -> Result<Service, String> {

@@ -33,15 +33,18 @@ use serde_json::{Value, json};
 pub(crate) use self::control::PROBE;
 use self::nodes::Member;
 use crate::{
+    Shown,
     layout::{Layout, at_socket},
     message::{Body, Message},
     network::{CLIENTS, Network},
     services::{self, Services},
+    tally::Tally,
     trace::{self, Fate, Trace},
 };
 
-/// The capacity of the queue of events. If the queue is full, senders block.
-const EVENTS: usize = 4096;
+/// The capacity of the queue of events. If the queue is full, senders block. The queue is short, because commands that inject and
+/// verify faults wait in it behind the messages of the programs.
+const EVENTS: usize = 64;
 /// The timeout for writing an answer to a client's socket.
 const TAKE: Duration = Duration::from_secs(1);
 /// The largest number of distinct mistakes that the router records. A mistake is, for example, a malformed message from a program.
@@ -120,14 +123,6 @@ impl Ord for UnderWay {
     }
 }
 
-/// Counts messages and requests. From these counts, the router calculates how many messages a call needs.
-#[derive(Debug, Default)]
-struct Counts {
-    between_nodes: u64,
-    to_services: u64,
-    requests: u64,
-}
-
 /// The state of the router.
 struct Router {
     dir: PathBuf,
@@ -146,7 +141,7 @@ struct Router {
     under_way: BinaryHeap<Reverse<UnderWay>>,
     serial: u64,
     trace: Trace,
-    counts: Counts,
+    tally: Tally,
     /// The mistakes of the programs. The number says how often each mistake was seen.
     complaints: Vec<(String, u64)>,
     events: SyncSender<Event>,
@@ -166,6 +161,7 @@ pub(crate) fn route(dir: &Path) -> io::Result<()> {
     });
     let opened = events.clone();
     std::thread::spawn(move || listen(&listener, &opened));
+    let trace = Trace::create(dir, &layout.shown)?;
     writeln!(io::stdout(), "ready")?;
     let mut router = Router {
         members: layout.nodes.iter().map(|name| Member::new(name)).collect(),
@@ -178,8 +174,8 @@ pub(crate) fn route(dir: &Path) -> io::Result<()> {
         topology: None,
         under_way: BinaryHeap::new(),
         serial: 0,
-        trace: Trace::create(dir)?,
-        counts: Counts::default(),
+        trace,
+        tally: Tally::default(),
         complaints: Vec::new(),
         events,
         layout,
@@ -309,7 +305,7 @@ impl Router {
             return self.answer(number, &refused);
         }
         connection.open.insert((node, asked));
-        self.counts.requests += 1;
+        self.tally.asked(&message, trace::now());
         self.send(CLIENTS, message);
     }
 
@@ -318,6 +314,8 @@ impl Router {
         let from = self.layout.nodes[node].clone();
         let dest = message.dest.as_str();
         if let Some(asked) = self.own.get(dest).copied() {
+            self.count(&message);
+            self.trace.show(Shown::Received, &message);
             return self.answered_us(asked, &message);
         }
         if self.position(dest).is_some() || services::NAMES.contains(&dest) {
@@ -342,15 +340,23 @@ impl Router {
         self.complain(node, &what);
     }
 
+    /// Counts a message that was just sent.
+    fn count(&mut self, message: &Message) {
+        self.tally.all += 1;
+        self.trace.show(Shown::Sent, message);
+    }
+
     /// Sends a message over the simulated network.
     fn send(&mut self, from: &str, message: Message) {
+        self.count(&message);
         let to = message.dest.clone();
         let is_service = |name: &str| services::NAMES.contains(&name);
+        let is_server = |name: &str| is_service(name) || self.position(name).is_some();
+        let between_servers = is_server(from) && is_server(&to);
+        self.tally.between_servers += u64::from(between_servers);
         let late = if is_service(from) || is_service(&to) {
-            self.counts.to_services += 1;
             vec![self.network.delay_to_service(from, &to)]
-        } else if self.position(from).is_some() && self.position(&to).is_some() && from != to {
-            self.counts.between_nodes += 1;
+        } else if between_servers && from != to {
             self.network.fate(from, &to)
         } else {
             vec![Duration::ZERO]
@@ -426,6 +432,8 @@ impl Router {
         if self.network.drops(CLIENTS, from) {
             return;
         }
+        self.tally.answered(message, trace::now());
+        self.trace.show(Shown::Received, message);
         let waits = |(_, c): &(&u64, &mut Connection)| c.name == message.dest;
         let Some((number, connection)) = self.connections.iter_mut().find(waits) else {
             return;

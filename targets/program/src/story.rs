@@ -1,13 +1,16 @@
-//! Uses the recorded messages of a run to explain how a value reached a node, or why the value never arrived.
+//! Reads what the network of a run has recorded. Uses the messages to explain how a value reached a node, or why the value never
+//! arrived.
 
 use std::{collections::BTreeSet, fs, path::Path};
 
+use checkers::offsets::Offsets;
 use history::{Nanos, fault::FaultSpan};
 use serde::Deserialize;
 use serde_json::{Map, Value};
 
 use crate::{
-    message::Body,
+    message::{Body, text_of},
+    tally::{TALLY, Tally},
     trace::{Fate, MESSAGES, Passed},
 };
 
@@ -16,7 +19,12 @@ use crate::{
 pub struct Messages {
     /// The beginning of the run, in nanoseconds since 1970.
     zero: i64,
+    /// All messages, or none. A part of them would make it seem as if the others had never been sent.
     all: Vec<Passed<Sent>>,
+    /// Whether only a part of the messages was kept.
+    cut: bool,
+    /// The counts. The runs of earlier releases lack them.
+    tally: Option<Tally>,
 }
 
 /// A message as it is recorded in the file `messages.jsonl`. The contents of that file are called the record.
@@ -45,25 +53,39 @@ pub struct Telling<'a> {
 }
 
 impl Messages {
-    /// Reads the recorded messages from the directory of a run, and skips lines that were not written completely. Messages are
-    /// recorded only in runs that test a user's own node program.
+    /// Reads the recorded messages from the directory of a run. Messages are recorded only in runs that test a user's own node
+    /// program.
     pub fn read(run: &Path, zero: i64) -> Self {
-        let nodes = fs::read_dir(run.join("nodes")).into_iter().flatten();
-        let files = nodes.flatten().map(|node| node.path().join(MESSAGES));
-        let texts = files.filter_map(|file| fs::read(file).ok());
-        let all = texts.flat_map(|text| {
-            let lines = text.split(|byte| *byte == b'\n');
-            let read = lines.filter_map(|line| serde_json::from_slice(line).ok());
-            read.collect::<Vec<_>>()
-        });
+        let file = |name: &str| {
+            let mut nodes = fs::read_dir(run.join("nodes")).ok()?.flatten();
+            nodes.find_map(|node| fs::read(node.path().join(name)).ok())
+        };
+        let tally: Option<Tally> = file(TALLY).and_then(|text| serde_json::from_slice(&text).ok());
+        let listed = tally.as_ref().map_or(0, |tally| tally.listed);
+        let all = file(MESSAGES).map(|text| whole(&text, zero, listed));
         Self {
             zero,
-            all: all.collect(),
+            cut: matches!(all, Some(None)),
+            all: all.flatten().unwrap_or_default(),
+            tally,
         }
     }
 
+    /// Returns the number of all messages that were sent, and the number of those that involve no client.
+    pub fn counts(&self) -> Option<(u64, u64)> {
+        let tally = self.tally.as_ref()?;
+        Some((tally.all, tally.between_servers))
+    }
+
+    /// Returns what clients and nodes have said about committed offsets, if they have said anything.
+    pub fn offsets(&self) -> Option<Offsets> {
+        let offsets = self.tally.as_ref()?.offsets(|time| self.at(time));
+        (!offsets.listings.is_empty()).then_some(offsets)
+    }
+
     /// Explains why a node did not have a value at the time `until`. If the node once got the value, the text says when and from
-    /// whom. Otherwise, it says why the value never arrived. Returns `None` if there is no record.
+    /// whom. Otherwise, it says why the value never arrived. If the record is incomplete, it says only that. Returns `None` if
+    /// there is no record.
     pub fn explain(
         &self,
         node: &str,
@@ -71,6 +93,10 @@ impl Messages {
         until: Nanos,
         faults: &[FaultSpan],
     ) -> Option<String> {
+        if self.cut {
+            let why = "Only a part of the messages was kept, so they cannot tell why; a shorter or slower run keeps them all.";
+            return Some(why.to_owned());
+        }
         if self.all.is_empty() {
             return None;
         }
@@ -170,13 +196,32 @@ impl Messages {
     }
 }
 
-/// Returns whether `value` occurs anywhere in a body. Ignores the fields `msg_id` and `in_reply_to`, which hold message IDs.
+/// Parses the record. Returns `None` if a part is missing: the beginning, which is left out when a long record is fetched, or any
+/// line that could not be written. The router has counted `listed` lines.
+fn whole(text: &[u8], zero: i64, listed: u64) -> Option<Vec<Passed<Sent>>> {
+    // The router may have been writing a later line when the record was fetched.
+    let lines = text.split_inclusive(|byte| *byte == b'\n');
+    let lines = lines.filter(|line| line.ends_with(b"\n"));
+    let all = lines.map(|line| serde_json::from_slice(line).ok());
+    let all: Vec<Passed<Sent>> = all.collect::<Option<_>>()?;
+    // The first message of all is an `init`, which is sent before the run's clock starts.
+    let first = all.first()?;
+    let begins = first.sent <= zero && text_of(&first.message.body, "type") == "init";
+    (begins && all.len() as u64 >= listed).then_some(all)
+}
+
+/// Returns whether `value` occurs anywhere in a body: as a number, as a string, or as the key of an object. Ignores the fields
+/// `msg_id` and `in_reply_to`, which hold message IDs.
 fn has(body: &Body, value: i64) -> bool {
     fn within(at: &Value, value: i64) -> bool {
         match at {
             Value::Number(n) => n.as_i64() == Some(value),
             Value::Array(all) => all.iter().any(|at| within(at, value)),
-            Value::Object(all) => all.values().any(|at| within(at, value)),
+            Value::String(text) => text.parse() == Ok(value),
+            Value::Object(all) => {
+                let mut all = all.iter();
+                all.any(|(key, at)| key.parse() == Ok(value) || within(at, value))
+            }
             _ => false,
         }
     }
@@ -199,8 +244,8 @@ mod tests {
             serde_json::from_value(line).expect("a line of the record")
         });
         Messages {
-            zero: 0,
             all: passed.collect(),
+            ..Messages::default()
         }
     }
 
@@ -233,6 +278,47 @@ mod tests {
             0,
             "the ID of a message must not count as a value"
         );
+    }
+
+    #[test]
+    fn nothing_is_concluded_from_a_part_of_the_record() {
+        let line = |sent: i64, dest: &str, body: Value| {
+            let message = json!({ "src": "n1", "dest": dest, "body": body });
+            let line =
+                json!({ "sent": sent, "ended": sent, "fate": "arrived", "message": message });
+            format!("{line}\n")
+        };
+        let init = |sent| line(sent, "n1", json!({ "type": "init" }));
+        let tell = line(200, "n3", json!({ "type": "tell", "seen": { "7": true } }));
+        let other = line(300, "n2", json!({ "type": "tell", "message": 8 }));
+        let read = |text: String, listed: Option<u64>| {
+            let run = tempfile::tempdir().expect("a directory");
+            let node = run.path().join("nodes/n1");
+            fs::create_dir_all(&node).expect("writable");
+            fs::write(node.join(MESSAGES), text).expect("writable");
+            if let Some(listed) = listed {
+                let mut tally = Tally::default();
+                tally.listed = listed;
+                tally.save(&node).expect("writable");
+            }
+            let messages = Messages::read(run.path(), 100);
+            let why = messages.explain("n3", 7, Nanos(u64::MAX), &[]);
+            (why.expect("a record"), messages.about(None).len())
+        };
+        for listed in [None, Some(3)] {
+            let (why, drawn) = read(format!("{}{tell}{other}{{", init(50)), listed);
+            assert!(why.starts_with("n3 forgot") && drawn == 3, "{why}");
+        }
+        for (text, listed) in [
+            (format!("{}{other}", &tell[9..]), None),
+            (other.clone(), None),
+            (format!("{}{other}", init(250)), None),
+            (format!("{}{}{other}", init(50), &tell[..9]), None),
+            (init(50), Some(3)),
+        ] {
+            let (why, drawn) = read(text, listed);
+            assert!(why.starts_with("Only a part") && drawn == 0, "{why}");
+        }
     }
 
     #[test]

@@ -17,10 +17,13 @@ use std::{
 use control::{Cluster, Command, Error, Measure, Net, Node, Peer, Processes, Slow, System};
 
 use crate::{
+    Options, Shown,
     commands::tell,
     layout::{Layout, node_dir},
     network::CLIENTS,
     process::STDERR,
+    shown::{Follower, SHOWN},
+    tally::TALLY,
     trace::MESSAGES,
 };
 
@@ -62,11 +65,18 @@ pub struct Program {
     /// The router, and the pipe that keeps it running: the router stops when the pipe is closed. `None` if this value came
     /// from `described` rather than from `launch`.
     router: Option<Mutex<(Child, Option<ChildStdin>)>>,
+    /// The thread that shows what the user wants to see during the run, if anything.
+    follower: Option<Follower>,
 }
 
 impl Program {
     /// Creates the cluster's directory and starts the router. Does not start the nodes' programs yet.
     pub fn launch(config: &ProgramConfig) -> io::Result<Self> {
+        Self::launch_with(config, &Options::default())
+    }
+
+    /// Does the same as [`launch`](Self::launch), and takes from `options` what `config` does not say.
+    pub fn launch_with(config: &ProgramConfig, options: &Options) -> io::Result<Self> {
         let ProgramConfig {
             dir, exe, nodes, ..
         } = config;
@@ -82,6 +92,9 @@ impl Program {
             latency: config.latency,
             loss: config.loss,
             duplicates: config.duplicates,
+            distribution: options.latency_dist,
+            topology: options.neighbours,
+            shown: options.show.clone(),
         };
         layout.save(&dir)?;
         for name in nodes {
@@ -90,9 +103,17 @@ impl Program {
         }
         let router = start_router(exe, &dir)?;
         let mut program = Self::described(&config.program, nodes.clone());
-        program.dir = dir;
         program.exe.clone_from(exe);
         program.router = Some(Mutex::new(router));
+        if !options.show.is_empty() {
+            let of_node = |name: &String| (format!("{name}: "), node_dir(&dir, name).join(STDERR));
+            let mut files = vec![(String::new(), dir.join(SHOWN))];
+            if options.show.contains(&Shown::Stderr) {
+                files.extend(nodes.iter().map(of_node));
+            }
+            program.follower = Some(Follower::start(files)?);
+        }
+        program.dir = dir;
         Ok(program)
     }
 
@@ -106,6 +127,7 @@ impl Program {
             words: program.join(" "),
             began: AtomicBool::new(false),
             router: None,
+            follower: None,
         }
     }
 
@@ -126,13 +148,6 @@ impl Program {
         Command::new(words.into_iter().chain(args.iter().copied()))
             .idempotent()
             .deadline(Duration::from_secs(15))
-    }
-
-    /// Sends a command to the router, and returns the lines of its answer.
-    fn lines(&self, command: &str) -> Vec<String> {
-        let lines = tell(&self.dir, command).ok();
-        let lines = lines.and_then(|lines| serde_json::from_value(lines).ok());
-        lines.unwrap_or_default()
     }
 
     fn tell(&self, node: &Node, command: &str) -> Result<serde_json::Value, Error> {
@@ -176,6 +191,7 @@ impl Drop for Program {
             drop(hold);
             let _ = child.wait();
         }
+        drop(self.follower.take());
     }
 }
 
@@ -244,17 +260,19 @@ impl System for Program {
         Some(self)
     }
     fn log_files(&self, node: &Node) -> Vec<String> {
-        let stderr = node_dir(&self.dir, &node.name).join(STDERR);
-        let messages = (*node == self.nodes[0]).then(|| self.dir.join(MESSAGES));
-        let all = [Some(stderr), messages].into_iter().flatten();
-        all.map(|file| file.to_string_lossy().into_owned())
-            .collect()
+        let mut all = vec![node_dir(&self.dir, &node.name).join(STDERR)];
+        if *node == self.nodes[0] {
+            // The router brings its files up to date. If it cannot, fetching them fails, and that is reported.
+            let _ = tell(&self.dir, "save");
+            all.extend([MESSAGES, TALLY].map(|name| self.dir.join(name)));
+        }
+        let all = all.iter().map(|file| file.to_string_lossy().into_owned());
+        all.collect()
     }
     fn complaints(&self) -> Vec<String> {
-        self.lines("complaints")
-    }
-    fn remarks(&self) -> Vec<String> {
-        self.lines("cost")
+        let lines = tell(&self.dir, "complaints").ok();
+        let lines = lines.and_then(|lines| serde_json::from_value(lines).ok());
+        lines.unwrap_or_default()
     }
 }
 

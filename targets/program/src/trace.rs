@@ -9,7 +9,7 @@ use std::{
 
 use serde::{Deserialize, Serialize};
 
-use crate::message::Message;
+use crate::{Shown, message::Message, shown::SHOWN};
 
 /// The name of the file that lists the messages. This whole list is called the record.
 pub(crate) const MESSAGES: &str = "messages.jsonl";
@@ -39,17 +39,46 @@ pub(crate) struct Passed<M> {
     pub(crate) message: M,
 }
 
-/// The writer of the record.
+/// The writer of the record, and of the messages that the user wants to see during the run.
 #[derive(Debug)]
-pub(crate) struct Trace(BufWriter<File>);
+pub(crate) struct Trace {
+    record: BufWriter<File>,
+    /// The number of lines that were added to the record.
+    pub(crate) lines: u64,
+    shown: BufWriter<File>,
+    wanted: Vec<Shown>,
+}
 
 impl Trace {
-    pub(crate) fn create(dir: &Path) -> io::Result<Self> {
-        File::create(dir.join(MESSAGES)).map(|file| Self(BufWriter::new(file)))
+    pub(crate) fn create(dir: &Path, wanted: &[Shown]) -> io::Result<Self> {
+        Ok(Self {
+            record: BufWriter::new(File::create(dir.join(MESSAGES))?),
+            lines: 0,
+            shown: BufWriter::new(File::create(dir.join(SHOWN))?),
+            wanted: wanted.to_vec(),
+        })
+    }
+
+    /// Shows that a message was sent or received, if the user wants to see that.
+    pub(crate) fn show(&mut self, event: Shown, message: &Message) {
+        if self.wanted.contains(&event) {
+            let Message { src, dest, body } = message;
+            let what = if event == Shown::Sent {
+                "sent"
+            } else {
+                "received"
+            };
+            let body = serde_json::to_string(body).unwrap_or_default();
+            let _ = writeln!(self.shown, "{what} {src} -> {dest} {body}");
+        }
     }
 
     /// Adds a message to the record. A full disk must not stop the network, so errors are ignored.
     pub(crate) fn add(&mut self, sent: i64, fate: Fate, message: &Message) {
+        if fate == Fate::Arrived {
+            self.show(Shown::Received, message);
+        }
+        self.lines += 1;
         let Message { src, dest, body } = message;
         let passed = Passed {
             sent,
@@ -58,12 +87,13 @@ impl Trace {
             message: serde_json::json!({ "src": src, "dest": dest, "body": body }),
         };
         if let Ok(line) = serde_json::to_string(&passed) {
-            let _ = writeln!(self.0, "{line}");
+            let _ = writeln!(self.record, "{line}");
         }
     }
 
     pub(crate) fn flush(&mut self) {
-        let _ = self.0.flush();
+        let _ = self.record.flush();
+        let _ = self.shown.flush();
     }
 }
 

@@ -2,6 +2,7 @@
 //! *form*.
 
 mod number;
+mod skip;
 mod text;
 
 use std::sync::Arc;
@@ -105,6 +106,11 @@ impl<'a> Scanner<'a> {
     /// Returns the number of bytes that were consumed.
     pub(crate) fn at(&self) -> usize {
         self.at
+    }
+
+    /// Returns whether this byte comes next.
+    pub(crate) fn is_at(&self, byte: u8) -> bool {
+        self.text.get(self.at) == Some(&byte)
     }
 
     /// Consumes one byte, which the caller has already inspected.

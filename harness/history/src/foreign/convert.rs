@@ -8,7 +8,8 @@
 //! - The order of events is the order of the text. If an index is missing or repeated, the event gets the next free one. If a
 //!   time is missing or runs backwards, the event gets the time of the event before it. (In Jepsen's histories, times can run
 //!   backwards, because an invocation records the time for which the call was scheduled.) However, the text is refused if its
-//!   indices decrease, or if the times of completions without an index decrease. Its lines are then clearly out of order.
+//!   indices decrease, or if it has no indices and a call ended before a call that the lines put wholly before it. Its lines are then
+//!   clearly out of order. Calls that overlap may record their completions in any order.
 //! - The meaning of a completed read of nil depends on the program that wrote the history: see [`Nil`].
 
 use std::{collections::BTreeMap, sync::Arc};
@@ -200,7 +201,7 @@ pub(super) struct Builder<O: Operation> {
     resumed: BTreeMap<Process, Process>,
     /// The most recent index that was read from the text, before any renumbering.
     written: Option<i64>,
-    /// The time of the most recent completion, as written in the text.
+    /// The latest time of a completion, as written in the text.
     completed: Option<i64>,
     /// A cache of the failure reasons that have an error class and no detail. Each is stored once.
     reasons: Vec<Reason>,
@@ -308,7 +309,14 @@ impl<O: Operation> Builder<O> {
         process: Process,
         moment: Moment<O>,
     ) -> Result<(), ForeignError> {
+        // The mark may be on either op of a call. The call is open before its completion, and after its invocation.
+        if op.is_final() {
+            self.pairing.mark_final(process);
+        }
         let added = self.add(&op.stamp(), process, moment);
+        if op.is_final() {
+            self.pairing.mark_final(process);
+        }
         added.map_err(|error| error.at(op.place))
     }
 
@@ -319,7 +327,7 @@ impl<O: Operation> Builder<O> {
         process: Process,
         moment: Moment<O>,
     ) -> Result<(), ForeignError> {
-        self.in_order(op)?;
+        self.in_order(op, process)?;
         let written = op.index.and_then(|n| u32::try_from(n).ok());
         let index = match (written, self.last) {
             (Some(index), None) => index,
@@ -355,19 +363,24 @@ impl<O: Operation> Builder<O> {
     }
 
     /// Refuses a text whose lines are not in the order of the events.
-    fn in_order(&mut self, op: &Stamp<'_>) -> Result<(), ForeignError> {
+    fn in_order(&mut self, op: &Stamp<'_>, process: Process) -> Result<(), ForeignError> {
         if let Some(index) = op.index.filter(|index| *index >= 0) {
             if let Some(last) = self.written.replace(index).filter(|last| *last > index) {
                 return Err(wrong(format!(
                     "this line has index {index}, but an earlier line has {last}: sort the lines by index, or put independent histories into separate files"
                 )));
             }
-        } else if let (Some(time), true) = (op.time.filter(|t| *t >= 0), op.kind != Kind::Invoke)
-            && let Some(last) = self.completed.replace(time).filter(|last| *last > time)
-        {
-            return Err(wrong(format!(
-                "this call ended at {time}, but a call on an earlier line ended later, at {last}: sort the lines by time, or leave the times out"
-            )));
+        } else if let (Some(time), true) = (op.time.filter(|t| *t >= 0), op.kind != Kind::Invoke) {
+            let last = self.completed.map_or(time, |last| last.max(time));
+            self.completed = Some(last);
+            // A thread reads the clock before it writes its line, so another thread can write a later time first. But a call cannot
+            // end before a time that was written above its invocation.
+            let before = |began: Nanos| time.unsigned_abs() < began.0;
+            if time < last && self.pairing.began(process).is_some_and(before) {
+                return Err(wrong(format!(
+                    "this call ended at {time}, but a call on an earlier line ended later, at {last}: sort the lines by time, or leave the times out"
+                )));
+            }
         }
         Ok(())
     }

@@ -18,16 +18,19 @@
 //!
 //! Memory: a reader holds one op and a buffer of [`BUFFER`] bytes. The buffer grows for a longer op, but never beyond about twice
 //! [`LONGEST`]. [`read_registers`] and [`read_transactions`] also hold several blocks for each CPU core. A block consists of
-//! about 256 KiB of text and the ops parsed from that text.
+//! about 256 KiB of text and the ops parsed from that text. A text without invocations, or with overlapping calls and no processes,
+//! is held whole.
 
 mod blocks;
 mod convert;
 mod edn;
 mod json;
+mod layout;
 mod log;
 mod plume;
 mod reader;
 mod register;
+mod repair;
 mod scan;
 mod sniff;
 mod straight;
@@ -150,7 +153,8 @@ pub struct Foreign {
     pub time: Option<i64>,
     /// The position of the op in the history, as the text states it.
     pub index: Option<i64>,
-    /// The error, if there was one.
+    /// The error, if there was one. An invocation or a success has no error, and has the keyword `:final?` here if it is marked
+    /// with `:final? true`.
     pub error: Option<Datum>,
     /// The node that was asked, if it was recorded.
     pub node: Option<Arc<str>>,
@@ -158,7 +162,15 @@ pub struct Foreign {
     pub place: Place,
 }
 
+/// The field that marks the final reads of a run.
+const FINAL: &str = "final?";
+
 impl Foreign {
+    /// Returns whether the op is marked with `:final? true`.
+    fn is_final(&self) -> bool {
+        matches!(&self.error, Some(Datum::Keyword(name)) if &**name == FINAL)
+    }
+
     /// Returns the two parts of a keyed value, `[k v]`, as `jepsen.independent` writes it.
     pub fn keyed(&self) -> Option<(&Datum, &Datum)> {
         match self.value.as_seq() {
@@ -180,6 +192,7 @@ struct Draft {
     index: Option<i64>,
     error: Option<Datum>,
     node: Option<Arc<str>>,
+    is_final: bool,
     from_start: bool,
     rebalanced: Datum,
 }
@@ -196,6 +209,8 @@ enum Field {
     Index,
     Error,
     Node,
+    /// Whether the call is one of the final reads.
+    Final,
     /// For a Kafka op that assigns logs to a consumer: whether each log is read from its start.
     FromStart,
     /// For a Kafka op that polls: the logs that the consumer gained or lost in a rebalance.
@@ -214,6 +229,7 @@ impl Field {
             b"index" => Self::Index,
             b"error" => Self::Error,
             b"node" => Self::Node,
+            b"final?" => Self::Final,
             b"seek-to-beginning?" => Self::FromStart,
             b"rebalance-log" => Self::Rebalanced,
             _ => return None,
@@ -256,6 +272,7 @@ impl Draft {
             Field::Index => self.index = datum.as_int(),
             Field::Node => self.node = datum.as_name().cloned(),
             Field::Error => self.error = Some(datum).filter(|datum| !datum.is_nil()),
+            Field::Final => self.is_final = datum == Datum::Bool(true),
             Field::FromStart => self.from_start = datum == Datum::Bool(true),
             Field::Rebalanced => self.rebalanced = datum,
         }
@@ -286,6 +303,9 @@ impl Draft {
 
     fn finish(mut self) -> Result<Foreign, String> {
         self.log();
+        if self.is_final && matches!(self.kind, Some(Kind::Invoke | Kind::Ok)) {
+            self.error = Some(Datum::keyword(FINAL));
+        }
         Ok(Foreign {
             kind: self.kind.ok_or("this op has no type")?,
             // Elle's sequential histories name no process. All their calls belong to one process.

@@ -1,9 +1,17 @@
 //! Reads the ops of a recorded history through a buffer, and keeps track of the position in the text. An *op* records the start
 //! or the end of a call.
 
-use std::io::{self, Read};
+use std::{
+    io::{self, Read},
+    sync::Arc,
+    vec,
+};
 
-use super::{Foreign, ForeignError, Format, Place, Sniffed, edn, json, log, plume, sniff};
+use super::{
+    Foreign, ForeignError, Format, Place, Sniffed, edn, json,
+    layout::{self, Layout},
+    log, plume, sniff,
+};
 use crate::{brief::brief, edn::Trouble};
 
 /// The number of bytes that are read at a time.
@@ -49,15 +57,25 @@ impl Notation {
         }
     }
 
+    /// Reads the beginning of a text. `last` says whether the text is complete. A transaction in Plume's format goes to `ended`.
+    pub(super) fn next(
+        &mut self,
+        text: &[u8],
+        last: bool,
+        ended: &mut Option<plume::Ended>,
+    ) -> Result<Step, Trouble> {
+        match self {
+            Self::Edn(ops) => ops.next(text, last),
+            Self::Json(ops) => ops.next(text, last),
+            Self::Log(ops) => ops.next(text, last),
+            Self::Plume(ops) => ops.next(text, last, ended),
+        }
+    }
+
     /// Reads the op at the beginning of a part of a text. Returns the offset at which the op begins, the number of bytes that
     /// were read, and the op. Returns `None` if the op does not end in this part, or if the part does not begin with an op.
     pub(super) fn whole(&mut self, text: &[u8]) -> Option<(usize, usize, Foreign)> {
-        let step = match self {
-            Self::Edn(ops) => ops.next(text, false),
-            Self::Json(ops) => ops.next(text, false),
-            Self::Log(_) | Self::Plume(_) => return None,
-        };
-        let step = step.ok()?;
+        let step = self.next(text, false, &mut None).ok()?;
         Some((step.begins, step.taken, step.op?))
     }
 }
@@ -78,6 +96,9 @@ pub struct Reader<R> {
     /// An op that is waiting to be returned. A transaction in Plume's format becomes two ops, its start and its end. `next` returns
     /// the start, and keeps the end here for its next call.
     ready: Option<Foreign>,
+    layout: Layout,
+    /// The ops that have not been returned yet, if the whole text was read and repaired.
+    repaired: Option<vec::IntoIter<Foreign>>,
     done: bool,
 }
 
@@ -91,6 +112,8 @@ pub fn open<R: Read>(mut input: R) -> Result<(Sniffed, Reader<R>), ForeignError>
     }
     let sniffed = sniff(&buffer)?;
     let mut reader = Reader::new(sniffed.format, input);
+    reader.layout = Layout::of(&buffer, &reader.notation);
+    reader.one_by_one |= reader.layout.renames() || reader.layout.repair.is_some();
     reader.buffer = buffer;
     reader.last = last;
     Ok((sniffed, reader))
@@ -119,8 +142,28 @@ impl<R: Read> Reader<R> {
             place: Place { line: 1, column: 1 },
             one_by_one: matches!(format, Format::Log | Format::Plume),
             ready: None,
+            layout: Layout::default(),
+            repaired: None,
             done: false,
         }
+    }
+
+    /// Returns notes for the user on the ways in which the text departs from Jepsen's conventions, and on how it is read.
+    pub fn remarks(&self) -> Vec<String> {
+        self.layout.remarks()
+    }
+
+    /// Returns the names of the ignored fields that may hold the keys of the calls.
+    pub fn possible_keys(&self) -> &[Arc<str>] {
+        &self.layout.possible_keys
+    }
+
+    /// Returns a reader that takes the key of each call from the field with this name. Call it before the first op is read.
+    #[must_use]
+    pub fn keyed_by(mut self, field: &str) -> Self {
+        self.layout.key = Some(field.into());
+        self.one_by_one = true;
+        self
     }
 
     fn step(&mut self) -> Result<Option<Foreign>, ForeignError> {
@@ -140,16 +183,26 @@ impl<R: Read> Reader<R> {
 
     /// Returns the next op, or the next transaction if the notation does not write transactions as ops.
     pub(super) fn pull(&mut self) -> Result<Pulled, ForeignError> {
+        let Some(repair) = self.layout.repair else {
+            return self.parse();
+        };
+        if self.repaired.is_none() {
+            let mut ops = Vec::new();
+            while let Pulled::Op(op) = self.parse()? {
+                ops.push(op);
+            }
+            self.repaired = Some(repair.apply(ops)?.into_iter());
+        }
+        let op = self.repaired.as_mut().and_then(Iterator::next);
+        Ok(op.map_or(Pulled::Nothing, Pulled::Op))
+    }
+
+    /// Parses the next op or transaction.
+    fn parse(&mut self) -> Result<Pulled, ForeignError> {
         loop {
             let text = &self.buffer[self.at..];
-            let (last, mut ended) = (self.last, None);
-            let step = match &mut self.notation {
-                Notation::Edn(ops) => ops.next(text, last),
-                Notation::Json(ops) => ops.next(text, last),
-                Notation::Log(ops) => ops.next(text, last),
-                Notation::Plume(ops) => ops.next(text, last, &mut ended),
-            };
-            match step {
+            let mut ended = None;
+            match self.notation.next(text, self.last, &mut ended) {
                 Ok(Step { taken, begins, op }) => {
                     self.advance(begins);
                     let place = self.place;
@@ -157,7 +210,12 @@ impl<R: Read> Reader<R> {
                     if let Some(ended) = ended {
                         return Ok(Pulled::Txn(ended, place));
                     }
-                    if let Some(op) = op {
+                    if let Some(mut op) = op {
+                        if self.layout.renames() {
+                            let written = &self.buffer[self.at - (taken - begins)..self.at];
+                            let fields = layout::fields(written, &self.notation);
+                            self.layout.rename(&mut op, &fields);
+                        }
                         return Ok(Pulled::Op(Foreign { place, ..op }));
                     }
                     if taken > 0 {

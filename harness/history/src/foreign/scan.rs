@@ -405,7 +405,7 @@ impl<'a> Scan<'a> {
             Field::Node => op.node = Some(names.get(self.name()?)?),
             Field::Error if self.nil() => op.error = None,
             Field::Error => op.error = Some(names.get(self.name()?)?),
-            Field::FromStart | Field::Rebalanced => return None,
+            Field::Final | Field::FromStart | Field::Rebalanced => return None,
         }
         Some(())
     }

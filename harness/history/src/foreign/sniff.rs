@@ -46,6 +46,11 @@ pub fn sniff(head: &[u8]) -> Result<Sniffed, ForeignError> {
             "Plume's text: a first line \"r KEY VALUE\", \"w KEY VALUE\" or \"r(KEY,VALUE,SESSION,TRANSACTION)\"",
         );
     }
+    // The lines of a log can begin with a time in brackets.
+    let bracketed = first.starts_with(b"[") && !first.contains(&b'{') && log::is_of_jepsen(first);
+    if bracketed {
+        return found(Format::Log, "Jepsen's log: some of its lines are ops");
+    }
     let mut structure = head[offset_of(head, first)..]
         .iter()
         .copied()
@@ -56,6 +61,9 @@ pub fn sniff(head: &[u8]) -> Result<Sniffed, ForeignError> {
         }
         (Some(b'['), Some(b']'), None) => found(Format::Edn, "EDN: an empty vector"),
         (Some(b'{'), Some(b'"'), _) => found(Format::Json, "JSON: an object per op"),
+        (Some(b'['), Some(b'0'..=b'9' | b':'), _) => {
+            found(Format::Edn, "Jepsen's EDN: a vector per op")
+        }
         (Some(b'[' | b'('), _, _) => {
             found(Format::Edn, "Jepsen's EDN: one vector or list of op maps")
         }
@@ -65,7 +73,9 @@ pub fn sniff(head: &[u8]) -> Result<Sniffed, ForeignError> {
             Format::Log,
             "Jepsen's log or history.txt: lines with process, type, f and value",
         ),
-        _ if lines.by_ref().any(|line| log::is_op(line, &mut names)) => {
+        _ if log::is_of_jepsen(first)
+            || lines.any(|line| log::is_of_jepsen(line) || log::is_op(line, &mut names)) =>
+        {
             found(Format::Log, "Jepsen's log: some of its lines are ops")
         }
         _ => Err(ForeignError::Unrecognized(format!(

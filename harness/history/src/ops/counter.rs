@@ -1,5 +1,6 @@
 //! Counters: clients add to a counter and read it. The calls have the same names as in Jepsen's workload `counter`. Amounts
-//! may be negative, so the calls also cover Maelstrom's workload `pn-counter`.
+//! may be negative, so the calls also cover Maelstrom's workload `pn-counter`. Other tests call an addition `increment` or
+//! `decrement`, whose amount is 1 unless it is given.
 
 use serde_json::value::RawValue;
 
@@ -67,8 +68,12 @@ impl Codec for Counter {
         key: Option<Key>,
         value: Option<&RawValue>,
     ) -> Result<CounterCall, String> {
+        let amount = || Ok::<i64, String>(parse_or_nothing(f, value)?.unwrap_or(1));
         let op = match f {
             "add" => CounterOp::Add(parse(f, value)?),
+            "increment" | "incr" | "inc" => CounterOp::Add(amount()?),
+            // Some tests record the amount of a decrement with its sign.
+            "decrement" | "decr" | "dec" => CounterOp::Add(-amount()?.saturating_abs()),
             "read" => CounterOp::Read,
             other => return Err(unknown("a counter", other, "add and read")),
         };
@@ -106,7 +111,10 @@ impl Codec for Counter {
                 Ok((_, sum)) => Ok(CounterReturn::Value(sum)),
                 Err(_) => parse_or_nothing::<i64>("add", value).map(|_| CounterReturn::Done),
             },
-            CounterOp::Read => Self::decode_return(call, value),
+            // A counter that does not exist yet reads as nil.
+            CounterOp::Read => Ok(CounterReturn::Value(
+                parse_or_nothing("read", value)?.unwrap_or(0),
+            )),
         }
     }
 

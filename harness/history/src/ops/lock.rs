@@ -1,7 +1,7 @@
 //! The calls of the lock workload and their results: clients acquire and release locks. A client holds a lock from the moment
 //! its `acquire` call returns until it sends its `release` call.
 
-use serde_json::value::RawValue;
+use serde_json::{Value, value::RawValue};
 
 use super::json::{parse_or_nothing, unknown};
 use crate::{Codec, Fields, Key, Operation};
@@ -79,6 +79,23 @@ impl Codec for Lock {
             }
             LockOp::Release => Ok(LockReturn::Done),
         }
+    }
+
+    /// Takes the token from a number, or from the field `fence` or `token` of a map. Hazelcast's tests write the fence 0 if there is
+    /// none. Any other value, such as the id of the call, is not a token.
+    fn decode_repeating(call: &LockCall, value: Option<&RawValue>) -> Result<LockReturn, String> {
+        if call.op == LockOp::Release {
+            return Ok(LockReturn::Done);
+        }
+        let token = match parse_or_nothing("acquire", value)? {
+            Some(Value::Object(fields)) => {
+                let token = fields.get("fence").or(fields.get("token"));
+                token.and_then(Value::as_i64).filter(|token| *token > 0)
+            }
+            Some(Value::Number(_)) => return Self::decode_return(call, value),
+            _ => None,
+        };
+        Ok(token.map_or(LockReturn::Done, LockReturn::Token))
     }
 
     fn key(call: &LockCall) -> Option<&Key> {

@@ -112,6 +112,18 @@ impl Codec for Protected {
         }
     }
 
+    fn decode_repeating(
+        call: &ProtectedCall,
+        value: Option<&RawValue>,
+    ) -> Result<ProtectedReturn, String> {
+        match call {
+            ProtectedCall::Lock(call) => {
+                Lock::decode_repeating(call, value).map(ProtectedReturn::Lock)
+            }
+            _ => Self::decode_return(call, value),
+        }
+    }
+
     fn key(call: &ProtectedCall) -> Option<&Key> {
         match call {
             ProtectedCall::Lock(call) => call.key.as_ref(),

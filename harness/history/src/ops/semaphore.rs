@@ -1,9 +1,9 @@
 //! The calls of the semaphore workload: clients acquire and release permits. If a call gives no number of permits, the number
 //! is 1, as in Jepsen.
 
-use serde_json::value::RawValue;
+use serde_json::{Value, value::RawValue};
 
-use super::json::{parse_or_nothing, unknown};
+use super::json::{parse, parse_or_nothing, unknown};
 use crate::{Codec, Fields, Key, Operation};
 
 /// Independent semaphores. At first, all permits are available.
@@ -56,7 +56,15 @@ impl Codec for Semaphore {
         key: Option<Key>,
         value: Option<&RawValue>,
     ) -> Result<SemaphoreCall, String> {
-        let permits = || Ok::<_, String>(parse_or_nothing(f, value)?.unwrap_or(1));
+        // A string or a map identifies the call or the client, as in Hazelcast's tests.
+        let permits = || match parse_or_nothing(f, value)? {
+            None | Some(Value::String(_)) => Ok(1),
+            Some(Value::Object(fields)) => fields.get("permits").map_or(Ok(1), |permits| {
+                serde_json::from_value(permits.clone())
+                    .map_err(|_| format!("{f} cannot have {permits} permits"))
+            }),
+            Some(_) => parse::<u32>(f, value),
+        };
         let op = match f {
             "acquire" => SemaphoreOp::Acquire(permits()?),
             "release" => SemaphoreOp::Release(permits()?),

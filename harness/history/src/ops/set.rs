@@ -1,5 +1,5 @@
 //! The calls and answers of grow-only sets: clients add an element, or read the whole set. The calls have the same names as in
-//! Jepsen's workloads `set` and `set-full`.
+//! Jepsen's workloads `set` and `set-full`. Maelstrom's `broadcast` is another name of `add`.
 
 use serde_json::value::RawValue;
 
@@ -64,7 +64,7 @@ impl Codec for Set {
 
     fn decode_call(f: &str, key: Option<Key>, value: Option<&RawValue>) -> Result<SetCall, String> {
         let op = match f {
-            "add" => SetOp::Add(parse(f, value)?),
+            "add" | "broadcast" => SetOp::Add(parse(f, value)?),
             "read" => SetOp::Read,
             other => return Err(unknown("a set", other, "add and read")),
         };
@@ -75,6 +75,14 @@ impl Codec for Set {
         match call.op {
             SetOp::Add(_) => Ok(SetReturn::Done),
             SetOp::Read => Ok(SetReturn::Elements(parse("read", value)?)),
+        }
+    }
+
+    /// Takes a read of nil for a read of the empty set, as Jepsen does.
+    fn decode_repeating(call: &SetCall, value: Option<&RawValue>) -> Result<SetReturn, String> {
+        match (call.op, value) {
+            (SetOp::Read, None) => Ok(SetReturn::Elements(Vec::new())),
+            _ => Self::decode_return(call, value),
         }
     }
 

@@ -47,11 +47,11 @@ impl Codec for UniqueIds {
         _: &UniqueIdsCall,
         value: Option<&RawValue>,
     ) -> Result<UniqueIdsReturn, String> {
-        let id = parse("generate", value);
-        // Maps and lists, such as [1, "n1"], are also valid ids. They are compared by their JSON text.
-        let whole = value.filter(|value| value.get().starts_with(['[', '{']));
-        let whole = whole.map(|value| Key::Text(value.get().into()));
-        Ok(UniqueIdsReturn(whole.map_or(id, Ok)?))
+        // Any other value than null, such as 0.25 or [1, "n1"], is also a valid id. It is compared by its JSON text.
+        let other = value.map(RawValue::get).filter(|text| *text != "null");
+        let id = parse("generate", value)
+            .or_else(|error| other.map(|text| Key::Text(text.into())).ok_or(error));
+        id.map(UniqueIdsReturn)
     }
 
     fn key(_: &UniqueIdsCall) -> Option<&Key> {

@@ -6,7 +6,10 @@ use kit::{Broadcast, CallError, Certainty, Key, Session, Set};
 use serde_json::json;
 
 use super::elements;
-use crate::client::{Client, wrong};
+use crate::{
+    client::Client,
+    errors::{REFUSED, TIMEOUT, wrong},
+};
 
 /// The longest time that all nodes may take to learn their neighbours.
 const INTRODUCING: Duration = Duration::from_secs(10);
@@ -56,7 +59,7 @@ impl Broadcast for Gossip {
                 let states = serde_json::from_value::<Vec<(String, String)>>(health);
                 let states = states.expect("schism's own router answers in this format");
                 if let Some((_, why)) = states.iter().find(|(state, _)| state == "broken") {
-                    return Err(CallError::unsent("refused", why.clone()));
+                    return Err(CallError::unsent(REFUSED, why.clone()));
                 }
                 if states.iter().all(|(state, _)| state == "ready") {
                     return Ok(());
@@ -67,7 +70,7 @@ impl Broadcast for Gossip {
         let answered = tokio::time::timeout(INTRODUCING, introduced).await;
         answered.unwrap_or_else(|_| {
             Err(CallError::unsent(
-                "timeout",
+                TIMEOUT,
                 "a node has not answered the `topology` message",
             ))
         })

@@ -7,10 +7,7 @@ use kit::{CallError, Certainty, Key, Log, Session};
 use serde_json::{Map, Value, json};
 
 use super::{integer, stored};
-use crate::{
-    client::{Client, wrong},
-    message::Body,
-};
+use crate::{client::Client, errors::wrong, message::Body};
 
 /// A client that remembers its position in each log.
 #[derive(Debug)]
@@ -53,18 +50,19 @@ impl Log for Consumer {
     }
 
     async fn assign(&mut self, logs: &[Key], from_start: bool) -> Result<(), CallError> {
+        // The router notes the committed offsets for their checker. The client does not resume at them: all consumers share them,
+        // and this one must not skip what the others have read.
+        let keys: Vec<String> = logs.iter().map(ToString::to_string).collect();
+        let list = json!({ "type": "list_committed_offsets", "keys": keys });
+        let answer = self.client.ask(list).await?;
+        let offsets = answer.get("offsets").and_then(Value::as_object);
+        let is_offset = |offset: &Value| offset.is_null() || integer(offset).is_some();
+        if !offsets.is_some_and(|offsets| offsets.values().all(is_offset)) {
+            let whole = "a `list_committed_offsets_ok` whose `offsets` maps keys to integers";
+            return Err(wrong("list_committed_offsets", &answer, whole));
+        }
         if from_start {
             self.next.retain(|log, _| !logs.contains(log));
-        } else {
-            // Ask for the committed offsets, but check only the form of the answer. The right values are unknown, because all
-            // consumers share the committed offsets and overwrite each other's commits.
-            let keys: Vec<String> = logs.iter().map(ToString::to_string).collect();
-            let list = json!({ "type": "list_committed_offsets", "keys": keys });
-            let answer = self.client.ask(list).await?;
-            if !answer.get("offsets").is_some_and(Value::is_object) {
-                let whole = "a `list_committed_offsets_ok` with `offsets`";
-                return Err(wrong("list_committed_offsets", &answer, whole));
-            }
         }
         self.assigned = logs.to_vec();
         Ok(())

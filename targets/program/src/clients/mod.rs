@@ -24,7 +24,7 @@ fn json_of(key: &Key) -> Value {
 }
 
 /// Converts a JSON value to an integer. Accepts `3.0`, too, because programs in JavaScript may write integers like this.
-fn integer(value: &Value) -> Option<i64> {
+pub(crate) fn integer(value: &Value) -> Option<i64> {
     let whole = |f: f64| (f.fract() == 0.0 && f.abs() < 9e15).then_some(f as i64);
     value.as_i64().or_else(|| value.as_f64().and_then(whole))
 }

@@ -5,7 +5,7 @@ use kit::{CallError, Counter, Echo, Key, Set, UniqueIds};
 use serde_json::{Value, json};
 
 use super::{elements, stored};
-use crate::client::{Client, wrong};
+use crate::{client::Client, errors::wrong};
 
 impl Echo for Client {
     async fn echo(&mut self, text: &str) -> Result<String, CallError> {

@@ -4,7 +4,10 @@ use kit::{CallError, Key, Registers};
 use serde_json::json;
 
 use super::{json_of, stored};
-use crate::client::{ABSENT, Client, MISMATCH, wrong};
+use crate::{
+    client::Client,
+    errors::{ABSENT, MISMATCH, wrong},
+};
 
 impl Registers for Client {
     async fn read(&mut self, key: &Key) -> Result<Option<i64>, CallError> {

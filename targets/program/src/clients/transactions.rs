@@ -5,7 +5,7 @@ use kit::{CallError, Key, Seen, Transactions, TxnOp, TxnReturn, TxnStep};
 use serde_json::{Value, json};
 
 use super::{all_stored, json_of, stored};
-use crate::client::{Client, wrong};
+use crate::{client::Client, errors::wrong};
 
 /// The value that a step of a transaction read, according to the answer.
 enum Read {

@@ -12,7 +12,7 @@ use crate::process::State;
 
 impl Router {
     /// Carries out a command and returns its answer. `of` identifies the connection that sent the command. Returns `None` if
-    /// the command is `reaches`, which is answered later, when its test message has come back.
+    /// the command is `reaches`, which is answered later, when its test message has come back or was dropped.
     pub(super) fn obey(&mut self, of: u64, line: &str) -> Option<Value> {
         let words: Vec<&str> = line.split_whitespace().collect();
         let result = match words[..] {
@@ -42,9 +42,13 @@ impl Router {
                 return Ok(json!(health));
             }
             ["complaints"] => return Ok(self.complaints().into()),
-            ["cost"] => return Ok(self.cost().into()),
+            ["save"] => {
+                self.trace.flush();
+                self.tally.listed = self.trace.lines;
+                return done(self.tally.save(&self.dir));
+            }
             ["topology"] => {
-                self.tell_neighbours(grid(&self.layout.nodes));
+                self.tell_neighbours(self.layout.topology.of(&self.layout.nodes));
                 return Ok(Value::Null);
             }
             _ => {}
@@ -102,14 +106,15 @@ impl Router {
     /// Tests a link with a message from one node to another. The message can be delayed or lost like any other. `back` is true
     /// if the message is on its way back. `of` identifies the connection that waits for the result.
     fn probe(&mut self, of: u64, back: bool, from: &str, to: &str) {
-        if let Some(late) = self.network.fate(from, to).first() {
-            self.post(*late, from, to, Load::Probe { of, back });
+        match self.network.fate_of_probe(from, to) {
+            Some(late) => self.post(late, from, to, Load::Probe { of, back }),
+            None => self.answer(of, &json!({ "error": "the network lost the probe" })),
         }
     }
 
     pub(super) fn probed(&mut self, of: u64, back: bool, from: &str, to: &str) {
         match (self.network.drops(from, to), back) {
-            (true, _) => {}
+            (true, _) => self.answer(of, &json!({ "error": "a cut dropped the probe" })),
             (false, false) => self.probe(of, true, to, from),
             (false, true) => self.answer(of, &json!({ "ok": null })),
         }
@@ -123,45 +128,6 @@ impl Router {
         });
         complaints.collect()
     }
-
-    /// Describes how many messages a call needs on average.
-    fn cost(&self) -> Vec<String> {
-        let super::Counts {
-            between_nodes,
-            to_services,
-            requests,
-        } = self.counts;
-        if requests == 0 {
-            return Vec::new();
-        }
-        let per_call = |n: u64| n as f64 / requests as f64;
-        let between = per_call(between_nodes);
-        let mut cost = format!("{between:.1} messages between nodes per call");
-        if to_services > 0 {
-            let more = per_call(to_services);
-            cost.push_str(&format!(", and {more:.1} to and from services"));
-        }
-        vec![cost]
-    }
-}
-
-/// Returns the neighbours of each node on a grid, which is Maelstrom's default topology.
-fn grid(nodes: &[String]) -> Value {
-    let side = (1..).find(|side| side * side >= nodes.len()).unwrap_or(1);
-    let neighbours = |at: usize| {
-        let (row, column) = (at / side, at % side);
-        let places = [
-            (row > 0).then(|| at - side),
-            (column > 0).then(|| at - 1),
-            (column + 1 < side).then(|| at + 1),
-            Some(at + side),
-        ];
-        let there = places.into_iter().flatten().filter_map(|at| nodes.get(at));
-        there.cloned().collect::<Vec<_>>()
-    };
-    let all = nodes.iter().enumerate();
-    all.map(|(at, node)| (node.clone(), Value::from(neighbours(at))))
-        .collect()
 }
 
 /// Parses a peer with its delay, jitter and loss, such as `n2=40,10,0`.
@@ -179,32 +145,6 @@ fn slow(word: &str) -> Result<(String, Slow), String> {
     parsed().ok_or_else(|| format!("expected FROM=DELAY,JITTER,LOSS, but got {word:?}"))
 }
 
-/// The longest time that schism waits for the answer to a message that tests a link.
-pub(crate) const PROBE: Duration = Duration::from_secs(1);
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn the_grid_is_connected_and_symmetric() {
-        for count in 1..=9 {
-            let nodes: Vec<String> = (1..=count).map(|n| format!("n{n}")).collect();
-            let grid = grid(&nodes);
-            let mut reached = vec!["n1".to_owned()];
-            let mut at = 0;
-            while let Some(node) = reached.get(at).cloned() {
-                for next in grid[&node].as_array().expect("neighbours") {
-                    let next = next.as_str().expect("a name").to_owned();
-                    let back = grid[&next].as_array().expect("neighbours");
-                    assert!(back.iter().any(|b| *b == node), "{grid}");
-                    if !reached.contains(&next) {
-                        reached.push(next);
-                    }
-                }
-                at += 1;
-            }
-            assert_eq!(reached.len(), count, "{grid}");
-        }
-    }
-}
+/// The longest time that schism waits for the answer to a message that tests a link. The router also answers if the message
+/// was dropped, so only a busy router needs this long.
+pub(crate) const PROBE: Duration = Duration::from_secs(4);
