@@ -47,10 +47,13 @@ pub struct ConvergingBounds;
 
 impl ConvergingBounds {
     /// Returns whether a history comes from a test that judges only the final reads, as Maelstrom's tests of counters do. Such a
-    /// history marks its final reads, unless its format has neither marks nor times.
+    /// history marks its final reads, unless its format has neither marks nor times. Then the amounts tell: Maelstrom adds random
+    /// ones, and Jepsen's tests, in which every read must be current, add 1.
     pub fn suits(history: &History<Counter>) -> bool {
         let marked = history.spans().iter().any(|span| history.is_final(span));
-        (marked || !has_times(history)) && FinalReads::of(history, is_read).is_some()
+        let mut ops = history.spans().iter().map(|span| span.call.op);
+        let varied = ops.any(|op| !matches!(op, CounterOp::Read | CounterOp::Add(1)));
+        (marked || varied && !has_times(history)) && FinalReads::of(history, is_read).is_some()
     }
 }
 

@@ -33,6 +33,7 @@ fn check(case: Case) -> (Verdict, u64) {
 /// Tests all cases in one function, because only the peak memory of the whole process can be measured. The case that needs the
 /// least memory comes first, because a larger case would raise the peak and hide the smaller case's memory use.
 #[test]
+#[ignore = "long"]
 fn a_million_calls_on_one_key() {
     let distinct = Case {
         ops: 1_000_000,

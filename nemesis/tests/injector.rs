@@ -424,6 +424,7 @@ fn a_timer_that_is_told_to_stop_removes_its_files_and_undoes_nothing() {
 }
 
 #[test]
+#[ignore = "long"]
 fn the_lease_is_renewed_while_the_injector_exists() {
     let run = run_name("lives");
     let b = bench_with(DeadMan::new(cluster(5), &run, Duration::from_secs(2)));

@@ -102,6 +102,9 @@ impl Hints {
     /// Chooses the workload: the first one that the folder names and the history fits, or else the one that the history shows.
     pub(crate) fn workload(&mut self, history: &Path) -> Result<&'static Subject, Failure> {
         let shape = Shape::of(history)?;
+        if let Some(model) = self.kind_of_lock(&shape)? {
+            return Ok(model);
+        }
         let fitting = self.workloads.iter().find(|w| w.subject.may_be(&shape));
         if let Some(Named {
             subject,
@@ -125,6 +128,27 @@ impl Hints {
             _ => self.assume(why),
         }
         Ok(subject)
+    }
+
+    /// Returns the model for a test that has the calls of a lock, but whose name says that the lock may be held more than once.
+    fn kind_of_lock(&mut self, shape: &Shape) -> Result<Option<&'static Subject>, Failure> {
+        if !shape.has("acquire") || !shape.is_among(&["acquire", "release"]) {
+            return Ok(None);
+        }
+        let set = self.settings.option("workload").join(" ");
+        let name = words(&format!("{set} {}", self.names.join(" ")).to_lowercase());
+        if name.contains(" semaphore ") {
+            return Err(Failure::usage(
+                "the test is one of a semaphore, and the number of its permits is not known; give --model semaphore --initial PERMITS",
+            ));
+        }
+        if !name.contains(" reentrant ") || name.contains(" non reentrant ") {
+            return Ok(None);
+        }
+        self.warn(
+            "the test is one of a reentrant lock, so it is judged as reentrant-mutex, which ignores fencing tokens (--model)".to_owned(),
+        );
+        Ok(subject::all().find(|model| model.name == "reentrant-mutex"))
     }
 
     fn names_it(&self, subject: &Subject) -> bool {

@@ -30,6 +30,16 @@ const SHORT: [(&str, Level); 10] = [
     ("Strong-1SR", StrictSerializable),
 ];
 
+/// The beginnings of the names of YugabyteDB's workloads, such as `si.append-table`, with the levels that they stand for.
+const YUGABYTE: [(&str, &str); 6] = [
+    ("si.append", "SI"),
+    ("si.geo.append", "SI"),
+    ("append-si", "SI"),
+    ("rc.append", "RC"),
+    ("rc.geo.append", "RC"),
+    ("append-rc", "RC"),
+];
+
 /// What a folder says about the level.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) struct Found {
@@ -69,7 +79,13 @@ fn in_name(subject: &Subject, name: &str) -> Option<Found> {
     };
     let enclosed = name.split('(').skip(1);
     let mut enclosed = enclosed.filter_map(|rest| Some(rest.split_once(')')?.0));
-    enclosed.find_map(found).or_else(|| {
+    let of_yugabyte = |part: &str| {
+        let begins = |start: &str| format!("{part}-").starts_with(&format!("{start}-"));
+        let (_, level) = YUGABYTE.into_iter().find(|(start, _)| begins(start))?;
+        found(level)
+    };
+    let prefixed = || name.split([' ', '_', '/']).find_map(of_yugabyte);
+    enclosed.find_map(found).or_else(prefixed).or_else(|| {
         let all = Level::ALL.map(Level::name).into_iter();
         let all = all
             .chain(SHORT.map(|(short, _)| short))

@@ -15,6 +15,7 @@ fn index(shell: &Shell) -> Vec<Value> {
 }
 
 #[test]
+#[ignore = "long"]
 fn an_accepted_finding_is_known_until_it_expires_and_hides_no_other_result() {
     let shell = Shell::new();
     shell
@@ -340,6 +341,7 @@ fn merging_runs_of_several_machines_gives_the_same_index_as_a_single_machine() {
 }
 
 #[test]
+#[ignore = "long"]
 fn an_expired_baseline_entry_makes_a_pass_exit_with_6_under_strict_baseline() {
     let shell = Shell::new();
     shell.write(

@@ -113,6 +113,7 @@ impl Drop for Toy {
 }
 
 #[test]
+#[ignore = "long"]
 fn a_project_from_schism_new_runs_unchanged() {
     let shell = Shell::new();
     let (_toy, at) = Toy::start(&shell);

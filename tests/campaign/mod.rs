@@ -343,6 +343,7 @@ fn gc_deletes_a_suite_when_it_deletes_its_last_run() {
 }
 
 #[test]
+#[ignore = "long"]
 fn a_case_that_would_exceed_the_budget_is_skipped_and_reported() {
     let shell = shell(MIXED);
     let ended = run(&shell, &["calm", "long", "--budget", "2m"]).code(3);

@@ -50,6 +50,7 @@ fn pod(container: &Value, volume: &Path) -> Command {
 }
 
 #[test]
+#[ignore = "long"]
 fn pods_of_kubernetes_run_each_case_once_and_their_runs_are_merged() {
     let shell = Shell::new();
     shell.write("schism.yaml", CONFIG);

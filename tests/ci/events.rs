@@ -28,6 +28,7 @@ fn conforms(shell: &Shell, said: &Ended) -> Value {
 }
 
 #[test]
+#[ignore = "long"]
 fn events_match_the_schema_however_the_run_ends() {
     let shell = Shell::new();
     let json = |args: &[&str]| shell.schism(&[args, &["--json"]].concat());

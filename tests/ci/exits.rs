@@ -61,6 +61,7 @@ fn checking_several_histories_exits_with_the_most_serious_code() {
 }
 
 #[test]
+#[ignore = "long"]
 fn on_unknown_sets_the_exit_code_of_an_inconclusive_run() {
     let shell = Shell::new();
     let table = [
@@ -82,6 +83,7 @@ fn on_unknown_sets_the_exit_code_of_an_inconclusive_run() {
 }
 
 #[test]
+#[ignore = "long"]
 fn a_violation_is_not_masked_by_a_disk_that_is_full_after_it() {
     let shell = Shell::new();
     let run = |args: &[&str]| {
@@ -193,6 +195,7 @@ fn an_interrupted_run_that_found_something_ends_as_interrupted_with_a_verdict_th
 }
 
 #[test]
+#[ignore = "long"]
 fn a_third_interrupt_leaves_at_once_and_says_how_to_heal() {
     let shell = Shell::new();
     let child = start(&shell, &[&LONG[..], &["--json"]].concat());

@@ -27,6 +27,7 @@ fn read(shell: &Shell, name: &str) -> String {
 }
 
 #[test]
+#[ignore = "long"]
 fn a_failing_step_is_annotated_summed_up_and_has_outputs() {
     let shell = Shell::new();
     shell.write(

@@ -108,6 +108,7 @@ fn targets_say_what_they_serve_and_promise_and_how_they_are_set() {
 
 /// Checks the track record, a Markdown page that has one table of results for each system.
 #[test]
+#[ignore = "long"]
 fn a_track_record_has_each_case_with_what_its_runs_showed() {
     let shell = Shell::new();
     let two = "

@@ -149,6 +149,17 @@ fn a_counter_without_final_reads_must_always_be_current() {
 }
 
 #[test]
+fn a_counter_of_jepsen_may_end_with_reads_in_every_notation() {
+    let ending = "0 read -> 2; 1 read -> 2; 2 read -> 2";
+    for write in [edn, txt] {
+        for (seen, code) in [(1, 0), (0, 1)] {
+            let run = format!("0 add 1; 2 read -> {seen}; 1 add 1; {ending}");
+            check(&write(&run), "").code(code);
+        }
+    }
+}
+
+#[test]
 fn a_copy_of_a_maelstrom_counter_is_checked_at_the_same_level() {
     let shell = Shell::new();
     shell.write("h.edn", &edn(&maelstrom("add", "0", ["3"; 3])));

@@ -292,6 +292,35 @@ fn a_counter_of_maelstrom_may_lag() {
 }
 
 #[test]
+fn the_workloads_of_yugabyte_name_their_levels() {
+    let files = [("history.edn", &*edn(SKEW))];
+    for (name, code) in [
+        ("yb_2.9_ysql_si.append-table_nemesis_kill", 0),
+        ("yb_2.9_ysql_append-rc", 0),
+        ("yb_2.9_ysql_sz.append", 1),
+        ("db append-single", 1),
+    ] {
+        check(name, &files, &[]).code(code);
+    }
+}
+
+#[test]
+fn the_name_says_whether_a_lock_may_be_held_twice() {
+    let twice = |second| edn(&[0, second].map(|by| (by, "acquire", "nil", "nil")));
+    let (by_one, by_two) = (twice(0), twice(1));
+    let by_one = [("history.edn", &*by_one)];
+    let by_two = [("history.edn", &*by_two)];
+    check("db reentrant-lock", &by_one, &[]).code(0);
+    check("db reentrant-lock", &by_two, &[]).code(1);
+    check("db non-reentrant-lock", &by_one, &[]).code(1);
+    check("db semaphore", &by_two, &[])
+        .code(2)
+        .says("--initial PERMITS");
+    let permits = ["--model", "semaphore", "--initial", "2"];
+    check("db semaphore", &by_two, &permits).code(0);
+}
+
+#[test]
 fn a_workload_that_contradicts_the_history_yields() {
     let said = check("g-counter", &[("history.edn", &edn(FRESH))], &[]);
     said.code(0)

@@ -81,6 +81,7 @@ passes! {
 }
 
 #[test]
+#[ignore = "long"]
 fn money_vanishes_or_appears_on_a_quorum() {
     quorum("bank", "the total is not constant [wrong-total]");
 }

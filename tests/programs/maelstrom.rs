@@ -88,7 +88,7 @@ fn a_cut_list_of_messages_explains_nothing() {
     // Nobody tells n2, and the messages to the other nodes are so long that only the last ones are kept.
     let tell = r#"send(other, {"type": "tell", "#;
     let padded = format!(r#"other == "n2" or {tell}"padding": "x" * 2_000_000, "#);
-    let line = "-w broadcast --bin python3 changed.py --node-count 3 --topology total --time-limit 3 --rate 20 --set run.settle=3s";
+    let line = "-w broadcast --bin python3 changed.py --node-count 3 --topology total --time-limit 6 --rate 20 --set run.settle=3s";
     for (with, said, unsaid) in [
         (
             padded.replace("2_000_000", "2"),

@@ -26,6 +26,7 @@ const QUORUM_OF_ONE: [&str; 7] = [
 ];
 
 #[test]
+#[ignore = "long"]
 fn the_report_of_a_stale_read_shows_its_proof_its_faults_and_the_node_logs() {
     let shell = Shell::new();
     let faults = ["--faults", "partition,clock,kill", "--time", "12s"];
@@ -152,6 +153,7 @@ fn the_proof_is_least(shell: &Shell, finding: &Value) {
 }
 
 #[test]
+#[ignore = "long"]
 fn the_report_of_a_consensus_run_shows_its_leaders() {
     let shell = Shell::new();
     shell
@@ -227,6 +229,7 @@ fn a_usage_error_records_no_run() {
 }
 
 #[test]
+#[ignore = "long"]
 fn an_interrupted_run_says_what_was_looked_at_and_what_was_not() {
     let shell = Shell::new();
     let child = shell

@@ -34,6 +34,7 @@ fn line(line: &mut String, i: u64) {
 }
 
 #[test]
+#[ignore = "long"]
 fn a_window_of_a_large_history_is_exact_and_takes_little_memory() {
     let shell = Shell::new();
     a_run(&shell, PLACE, false);

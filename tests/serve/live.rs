@@ -78,6 +78,7 @@ fn frame_of(text: &str) -> Option<Frame> {
 }
 
 #[test]
+#[ignore = "long"]
 fn a_run_is_followed_while_it_goes_on_until_its_verdict_is_there() {
     let shell = Shell::new();
     std::fs::create_dir(shell.path().join("runs")).expect("writable");

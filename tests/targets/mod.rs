@@ -83,7 +83,7 @@ fn a_database_described_by_an_adapter_passes_under_faults_and_leaves_nothing_beh
     );
     let gone = ["run", "gone.yaml", "--lab", "1", "--faults", "none"];
     shell
-        .judged(&gone)
+        .schism(&gone)
         .code(4)
         .says("there is no no-such-db on this node");
     root::assert_nothing_left(shell.path());

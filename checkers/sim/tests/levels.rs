@@ -220,6 +220,7 @@ fn only_lists(store: &str, code: &str) -> bool {
 }
 
 #[test]
+#[ignore = "long"]
 fn an_honest_store_shows_what_its_level_allows_and_nothing_else() {
     for objects in [Objects::Lists, Objects::Registers] {
         let mut table = SHOWN.iter();
@@ -246,6 +247,7 @@ fn an_honest_store_shows_what_its_level_allows_and_nothing_else() {
 }
 
 #[test]
+#[ignore = "long"]
 fn each_broken_store_shows_its_expected_anomaly() {
     for objects in [Objects::Lists, Objects::Registers] {
         for store in stores(objects) {

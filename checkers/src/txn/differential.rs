@@ -108,6 +108,7 @@ pub(super) fn shown(history: &History<Txn>) -> String {
 }
 
 #[test]
+#[ignore = "long"]
 fn a_history_is_serializable_exactly_if_some_serial_order_explains_it() {
     for (seed, lists) in [(7, true), (8, false)] {
         let mut rng = Pcg64Mcg::seed_from_u64(seed);

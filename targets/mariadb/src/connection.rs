@@ -9,7 +9,7 @@ use mysql_async::{
 
 use crate::{
     Options,
-    errors::{ACCESS_DENIED, NEEDS_TLS, of_login, words},
+    errors::{ACCESS_DENIED, NEEDS_TLS, is_of_network, of_login, words},
 };
 
 /// The time within which a server must accept a connection.
@@ -129,7 +129,7 @@ impl Access {
             (Error::Driver(DriverError::NoClientSslFlagFromServer), _) => {
                 "; use --set target.tls=off if you trust the network path to the server"
             }
-            (Error::Io(IoError::Tls(_)), Tls::Verified { ca: None }) => {
+            (Error::Io(IoError::Tls(_)), Tls::Verified { ca: None }) if !is_of_network(error) => {
                 "; if it has its own certificate authority, use --set target.ca=FILE"
             }
             _ => "",

@@ -4,6 +4,8 @@
 //! does so if the connection is lost. If `COMMIT` or an autocommitted statement fails, `ROWS` says whether the transaction
 //! may have taken effect.
 
+use std::{error::Error as _, io, iter::successors};
+
 use Certainty::{DidNotHappen, MayHaveHappened};
 use kit::{CallError, Certainty, ConnectError, ErrorClass, ErrorRow, ErrorTable, NO_CONNECTION};
 use mysql_async::{DriverError, Error, IoError};
@@ -120,10 +122,16 @@ pub(crate) const NEEDS_TLS: u16 = 3159;
 pub(crate) fn of_login(error: &Error) -> ConnectError {
     let permanent = match error {
         Error::Server(server) => ACCESS_DENIED.contains(&server.code) || server.code == NEEDS_TLS,
-        Error::Io(IoError::Tls(_)) | Error::Driver(DriverError::NoClientSslFlagFromServer) => true,
+        Error::Io(IoError::Tls(_)) => !is_of_network(error),
+        Error::Driver(DriverError::NoClientSslFlagFromServer) => true,
         _ => false,
     };
     ConnectError::new(permanent, words(error))
+}
+
+/// Returns whether the connection itself failed, as when it is reset during the TLS handshake.
+pub(crate) fn is_of_network(error: &Error) -> bool {
+    successors(error.source(), |&cause| cause.source()).any(|cause| cause.is::<io::Error>())
 }
 
 /// Converts the error of a statement that came before the commit. Whatever the error is, the transaction is not committed.

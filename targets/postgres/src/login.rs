@@ -44,7 +44,8 @@ impl Attempt {
                 true => "; use --set target.ca=FILE to trust its certificate authority",
                 false => "",
             };
-            (true, advice)
+            // Without an error of TLS itself, the connection under it was reset or closed, as by a server that restarts.
+            (handshake.ssl_error().is_some(), advice)
         } else if error.source().is_none() || causes().any(|cause| cause.is::<io::Error>()) {
             (false, "")
         } else {
@@ -132,6 +133,12 @@ mod tests {
             assert_eq!(error.permanent, permanent, "{error}");
         }
         assert!(!connect(Tls::Off, Vec::new()).permanent);
+    }
+
+    #[test]
+    fn a_connection_that_ends_during_the_tls_handshake_is_transient() {
+        let error = connect(Tls::Unverified, b"S".to_vec());
+        assert!(!error.permanent, "{error}");
     }
 
     #[test]

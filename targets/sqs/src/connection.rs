@@ -120,7 +120,8 @@ impl Access {
                 true => "; use --set target.ca=FILE to trust its certificate authority",
                 false => "",
             };
-            ConnectError::permanent(format!("TLS: {why}{help}"))
+            // Without an error of TLS itself, the connection under it was reset or closed.
+            ConnectError::new(e.ssl_error().is_some(), format!("TLS: {why}{help}"))
         })?;
         drive(stream).await
     }

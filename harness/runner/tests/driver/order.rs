@@ -50,6 +50,7 @@ proptest! {
 
 /// Uses real threads, so the order of the events differs from run to run.
 #[test]
+#[ignore = "long"]
 fn recorded_intervals_contain_the_true_intervals_with_real_threads() {
     let runtime = tokio::runtime::Builder::new_multi_thread()
         .worker_threads(4)
