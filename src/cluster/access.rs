@@ -3,7 +3,7 @@
 //! `cluster.json` contains no secrets, but says where to find them.
 
 use std::{
-    collections::BTreeSet,
+    collections::{BTreeMap, BTreeSet},
     net::{ToSocketAddrs, UdpSocket},
     path::{Path, PathBuf},
     sync::Arc,
@@ -13,7 +13,7 @@ use control::{Auth, Cluster, Container, Endpoint, HostKeys, Local, Node, Passwor
 use serde::{Deserialize, Serialize};
 
 use crate::{
-    cluster::ssh_config::Host,
+    cluster::{known_hosts::KnownHosts, ssh_config::Host},
     config::{ClusterConfig, LoginConfig, Secret, SshConfig, nodes::NodeSpec},
     exit::Failure,
 };
@@ -161,16 +161,27 @@ impl Access {
                 let home = home.unwrap_or_default();
                 let mut endpoints = Vec::new();
                 let mut hosts = Vec::new();
+                let mut trusted = BTreeMap::new();
                 for (place, spec) in nodes.iter().enumerate() {
-                    let known = Host::of(&spec.host, &home);
+                    let known = Host::of(&spec.host, &home)?;
                     let address = known.address.clone().unwrap_or_else(|| spec.host.clone());
                     let port = spec.port.or(known.port).unwrap_or(22);
                     hosts.push((address.clone(), port));
                     let node = Node::new(name_of(place, spec), address);
-                    endpoints.push(endpoint(node, spec, ssh, known, &home)?.port(port));
+                    let files = known_hosts(ssh, &known, &home)?;
+                    let to = endpoint(node, spec, ssh, known, files.keys(), &home)?;
+                    endpoints.push(to.port(port));
+                    trusted.insert(name_of(place, spec), files);
                 }
-                let control = own_addresses(&hosts);
-                Ok(connect_all(endpoints, control))
+                let mut reached = connect_all(endpoints, own_addresses(&hosts));
+                for failure in &mut reached.failures {
+                    if let control::Error::HostKey { node, reason } = failure
+                        && let Some(files) = trusted.get(node.as_str())
+                    {
+                        *reason = files.advise(reason);
+                    }
+                }
+                Ok(reached)
             }
         }
     }
@@ -186,20 +197,32 @@ fn lab_endpoint(to: lab::SshAccess) -> Endpoint {
         .auth(vec![key])
 }
 
+/// Returns the files of trusted host keys for a host: only the one that the user gave to schism, or else all that `ssh` reads.
+fn known_hosts(ssh: &SshConfig, host: &Host, home: &Path) -> Result<KnownHosts, Failure> {
+    if let Some(file) = &ssh.known_hosts {
+        return KnownHosts::of(vec![files::home(file.clone())], Vec::new());
+    }
+    let usual = |first: PathBuf| {
+        let mut second = first.clone();
+        second.as_mut_os_string().push("2");
+        vec![first, second]
+    };
+    let (own, global) = (host.known_hosts.clone(), host.global_known_hosts.clone());
+    KnownHosts::of(
+        own.unwrap_or_else(|| usual(home.join(".ssh/known_hosts"))),
+        global.unwrap_or_else(|| usual("/etc/ssh/ssh_known_hosts".into())),
+    )
+}
+
 /// Returns the way to log in to a node. The user's settings for schism take precedence over `~/.ssh/config`.
 fn endpoint(
     node: Node,
     spec: &NodeSpec,
     ssh: &SshConfig,
     host: Host,
+    host_keys: HostKeys,
     home: &Path,
 ) -> Result<Endpoint, Failure> {
-    let known = ssh
-        .known_hosts
-        .clone()
-        .or(host.known_hosts)
-        .map(files::home);
-    let known = known.unwrap_or_else(|| home.join(".ssh/known_hosts"));
     let user = spec
         .user
         .clone()
@@ -239,7 +262,7 @@ fn endpoint(
     }
     auth.extend(secret(&ssh.password)?.map(Auth::Password));
     let sudo = secret(&ssh.sudo_password)?;
-    Ok(Endpoint::new(node, user, HostKeys::Known(known))
+    Ok(Endpoint::new(node, user, host_keys)
         .auth(auth)
         .key_name(host.key_name)
         .proxy(host.proxy)

@@ -1,6 +1,7 @@
 //! The nodes of a run: how to reach them, what they lack, and the data that a run leaves on them.
 
 pub(crate) mod access;
+mod known_hosts;
 pub(crate) mod namespaces;
 pub(crate) mod needs;
 pub(crate) mod ssh_config;

@@ -1,6 +1,6 @@
 //! Reads the details of a container, as `docker inspect` prints them, and finds the address at which clients reach it.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use serde::Deserialize;
 
@@ -16,6 +16,8 @@ pub(super) struct Found {
     pub(super) state: State,
     /// The number of times that the restart policy has started the container.
     pub(super) restart_count: u64,
+    path: String,
+    args: Option<Vec<String>>,
     config: Settings,
     host_config: HostConfig,
     network_settings: Networking,
@@ -29,11 +31,15 @@ pub(super) struct State {
     pub(super) status: String,
     /// The time of the last start.
     pub(super) started_at: String,
+    /// The exit code, if the container has ended.
+    pub(super) exit_code: i64,
 }
 
 #[derive(Debug, Clone, Default, Deserialize)]
 #[serde(rename_all = "PascalCase", default)]
 struct Settings {
+    image: String,
+    exposed_ports: Option<BTreeMap<String, serde_json::Value>>,
     labels: Option<BTreeMap<String, String>>,
 }
 
@@ -41,6 +47,7 @@ struct Settings {
 #[serde(rename_all = "PascalCase", default)]
 struct HostConfig {
     network_mode: String,
+    port_bindings: Option<BTreeMap<String, serde_json::Value>>,
 }
 
 #[derive(Debug, Clone, Default, Deserialize)]
@@ -104,6 +111,43 @@ impl Found {
         Some(self.config.labels.as_ref()?.get(name)?)
     }
 
+    /// Returns the name of the container's Compose service, or else the name of the container.
+    pub(super) fn service(&self) -> &str {
+        self.label("com.docker.compose.service")
+            .unwrap_or(self.name())
+    }
+
+    /// Returns the node name of the container: the name of its Compose service (`db`, or `db-2` for a second replica), or else
+    /// the name of the container.
+    pub(super) fn node_name(&self) -> String {
+        let label = |name: &str| self.label(&format!("com.docker.compose.{name}"));
+        match (label("service"), label("container-number")) {
+            (Some(service), Some(number)) if number != "1" => format!("{service}-{number}"),
+            _ => self.service().to_owned(),
+        }
+    }
+
+    /// Returns the name of the container's image, without a tag or digest.
+    pub(super) fn image(&self) -> &str {
+        let image = self.config.image.split('@').next().unwrap_or_default();
+        match image.rsplit_once(':') {
+            Some((name, tag)) if !tag.contains('/') && name != "sha256" => name,
+            _ => image,
+        }
+    }
+
+    /// Returns the program of the container, and its first argument unless that is an option. If the program is a script that
+    /// wraps others, the argument names the real one.
+    pub(super) fn program(&self) -> (&str, Option<&str>) {
+        let first = self.args.iter().flatten().next().map(String::as_str);
+        (&self.path, first.filter(|word| !word.starts_with('-')))
+    }
+
+    /// Returns whether the container has started and not ended.
+    pub(super) fn runs(&self) -> bool {
+        ["running", "paused", "restarting"].contains(&self.state.status.as_str())
+    }
+
     /// Returns whether the container shares the network of its host or of another container.
     pub(super) fn shares_network(&self) -> bool {
         let mode = &self.host_config.network_mode;
@@ -131,28 +175,33 @@ impl Found {
         self.published().any(|(inside, _)| inside == port)
     }
 
-    /// Returns the port at which the container serves clients, and where it publishes this port. `usual` is the standard
-    /// client port of the system under test. If the container publishes a single port, clients use that port, even if it differs
-    /// from `usual`.
-    fn serving(&self, usual: u16) -> Result<(u16, Option<&Published>), String> {
-        let all: Vec<(u16, &Published)> = self.published().collect();
-        let found = all.iter().find(|(inside, _)| *inside == usual);
-        Ok(match (found, &all[..]) {
-            (Some((inside, outside)), _) | (None, [(inside, outside)]) => (*inside, Some(*outside)),
-            (None, []) => (usual, None),
-            (None, several) => {
-                let ports: Vec<_> = several.iter().map(|(port, _)| port.to_string()).collect();
-                return Err(format!(
-                    "it publishes ports {}, but not {usual}, the usual client port",
-                    ports.join(", ")
-                ));
-            }
-        })
+    /// Returns the TCP ports inside the container that it publishes.
+    pub(super) fn published_ports(&self) -> BTreeSet<u16> {
+        self.published().map(|(inside, _)| inside).collect()
+    }
+
+    /// Returns the TCP ports that the container or its image declares, whether published or not.
+    pub(super) fn exposed_ports(&self) -> BTreeSet<u16> {
+        let exposed = self.config.exposed_ports.iter().flatten();
+        let exposed = exposed.filter_map(|(port, _)| port.strip_suffix("/tcp")?.parse().ok());
+        exposed.chain(self.published_ports()).collect()
+    }
+
+    /// Returns whether the container publishes any port while it runs.
+    pub(super) fn binds_ports(&self) -> bool {
+        let mut bindings = self.host_config.port_bindings.iter().flatten();
+        bindings.next().is_some()
+    }
+
+    /// Returns where the container publishes the port `inside`.
+    fn outside(&self, inside: u16) -> Option<&Published> {
+        let found = self.published().find(|(port, _)| *port == inside);
+        found.map(|(_, outside)| outside)
     }
 
     /// Finds the place where clients on another machine reach the system. `host` is the address of the container's machine.
-    pub(super) fn door_at(&self, host: &str, usual: u16) -> Result<Door, String> {
-        let (inside, outside) = self.serving(usual)?;
+    pub(super) fn door_at(&self, host: &str, inside: u16) -> Result<Door, String> {
+        let outside = self.outside(inside);
         let door = outside.and_then(|outside| outside.door(Some(host), inside));
         door.ok_or_else(|| {
             format!("it does not publish port {inside} to other machines; publish it, or run schism on {host}")
@@ -165,8 +214,8 @@ impl Found {
     /// stays the same when the container restarts. If the port is published only on loopback, clients use the container's own
     /// address. Loopback is avoided because it leads through a proxy of the container engine, which accepts connections even
     /// when the container is cut off from the network.
-    pub(super) fn door(&self, usual: u16) -> Result<Door, String> {
-        let (inside, outside) = self.serving(usual)?;
+    pub(super) fn door(&self, inside: u16) -> Result<Door, String> {
+        let outside = self.outside(inside);
         if let Some(door) = outside.and_then(|at| at.door(self.gateways().next(), inside)) {
             return Ok(door);
         }
@@ -174,7 +223,7 @@ impl Found {
         let mut addresses = networks.map(|(_, network)| &network.address);
         let own = addresses.find(|address| !address.is_empty());
         let host = own.cloned().ok_or_else(|| {
-            format!("it publishes no port and has no address; add `ports: [\"{usual}\"]` to it")
+            format!("it publishes no port and has no address; add `ports: [\"{inside}\"]` to it")
         })?;
         Ok(Door {
             host,
@@ -187,6 +236,7 @@ impl Found {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::containers::members::Choice;
 
     /// Returns a container as Docker 20.10 describes it, without the fields that schism does not read.
     fn found(ports: &str) -> Found {
@@ -201,7 +251,9 @@ mod tests {
     }
 
     fn door(ports: &str) -> Result<(String, u16, u16), String> {
-        let door = found(ports).door(2379)?;
+        let choice = Choice::named(vec![found(ports)]);
+        let found = &choice.members[0];
+        let door = found.door(choice.port(found, 2379)?)?;
         Ok((door.host, door.port, door.inside))
     }
 
@@ -217,11 +269,5 @@ mod tests {
         assert_eq!(door(other), at("10.0.0.9", 4001, 4001));
         assert_eq!(door("{}"), at("172.18.0.3", 2379, 2379));
         assert_eq!(found("{}").name(), "lab_n1_1");
-    }
-
-    #[test]
-    fn one_port_of_several_is_not_guessed() {
-        let two = r#"{ "80/tcp": [{ "HostIp": "", "HostPort": "80" }], "81/tcp": [{ "HostIp": "", "HostPort": "81" }] }"#;
-        assert!(door(two).unwrap_err().contains("80, 81, but not 2379"));
     }
 }

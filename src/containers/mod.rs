@@ -4,6 +4,7 @@
 mod engine;
 mod inspect;
 mod machine;
+mod members;
 pub(crate) mod pods;
 mod project;
 mod system;
@@ -16,6 +17,7 @@ pub(crate) use self::project::Started;
 use self::{
     inspect::{Door, Found},
     machine::Machine,
+    members::Choice,
     pods::Pods,
     system::{Contained, Engines, Housing},
 };
@@ -98,23 +100,17 @@ pub(crate) fn guard_password(config: &Config) -> Result<(), Failure> {
 /// Finds the containers that a configuration names. `usual` is the port at which the system usually serves clients.
 pub(crate) fn find(cluster: &ClusterConfig, usual: u16, ui: &Ui) -> Result<Nodes, Failure> {
     let machine = Machine::of(cluster)?;
-    let (engine, found, started) = match &cluster.compose {
+    let (engine, choice, started) = match &cluster.compose {
         Some(file) => {
             let engine = engine::find(&machine, "docker")?;
-            let (mut all, started) = project::find(&machine, &engine, file, ui)?;
-            all.sort_by_key(named);
-            // A Compose file may have other services besides the system. So if any containers publish the system's usual
-            // port, only those containers become nodes.
-            if all.iter().any(|found| found.publishes(usual)) {
-                all.retain(|found| found.publishes(usual));
-            }
-            (engine, all, started)
+            let (choice, started) = project::members(&machine, &engine, file, usual, ui)?;
+            (engine, choice, started)
         }
         None => {
             let engine = engine::find(&machine, engine_of(cluster))?;
             let wanted = [&cluster.docker[..], &cluster.podman].concat();
             let found = engine::inspect(&machine, &engine, &wanted)?;
-            (engine, found, None)
+            (engine, Choice::named(found), None)
         }
     };
     let mut nodes = Nodes {
@@ -128,9 +124,9 @@ pub(crate) fn find(cluster: &ClusterConfig, usual: u16, ui: &Ui) -> Result<Nodes
         Machine::Here => BTreeSet::new(),
         Machine::Host { clients, .. } => clients.iter().cloned().collect(),
     };
-    for found in &found {
-        let name = named(found);
-        let Door { host, port, inside } = usable(&machine, found, usual)
+    for found in &choice.members {
+        let name = found.node_name();
+        let Door { host, port, inside } = usable(&machine, &choice, found, usual)
             .map_err(|why| Failure::usage(format!("the container {}: {why}", found.name())))?;
         ui.note(&format!(
             "{name} is the container {}, which listens on {host}:{port}",
@@ -160,19 +156,8 @@ pub(crate) fn find(cluster: &ClusterConfig, usual: u16, ui: &Ui) -> Result<Nodes
     Ok(nodes)
 }
 
-/// Returns the node name of a container: the name of its Compose service (`db`, or `db-2` for a second replica), or else the name
-/// of the container.
-fn named(found: &Found) -> String {
-    let label = |name: &str| found.label(&format!("com.docker.compose.{name}"));
-    match (label("service"), label("container-number")) {
-        (Some(service), Some("1") | None) => service.to_owned(),
-        (Some(service), Some(number)) => format!("{service}-{number}"),
-        (None, _) => found.name().to_owned(),
-    }
-}
-
 /// Returns the host and port at which clients reach a container. An error says why the container cannot be a node.
-fn usable(machine: &Machine, found: &Found, usual: u16) -> Result<Door, String> {
+fn usable(machine: &Machine, choice: &Choice, found: &Found, usual: u16) -> Result<Door, String> {
     if found.state.status != "running" {
         return Err(format!(
             "it is not running ({}); start it first",
@@ -185,8 +170,9 @@ fn usable(machine: &Machine, found: &Found, usual: u16) -> Result<Door, String> 
                 .to_owned(),
         );
     }
+    let port = choice.port(found, usual)?;
     match machine {
-        Machine::Here => found.door(usual),
-        Machine::Host { remote, .. } => found.door_at(&remote.node().address, usual),
+        Machine::Here => found.door(port),
+        Machine::Host { remote, .. } => found.door_at(&remote.node().address, port),
     }
 }

@@ -4,17 +4,20 @@
 use std::{
     collections::{BTreeMap, BTreeSet},
     path::{Path, PathBuf},
-    time::Duration,
+    time::{Duration, Instant},
 };
 
 use control::{Command, Engine};
 use serde::Deserialize;
 
-use super::{engine, inspect::Found, machine::Machine};
+use super::{engine, inspect::Found, machine::Machine, members::Choice};
 use crate::{exit::Failure, output::ui::Ui};
 
 /// The time within which all containers must start or stop.
 const PATIENCE: Duration = Duration::from_secs(180);
+
+/// The time that a container which may be a set-up container gets to end, after schism has started it.
+const SETTING_UP: Duration = Duration::from_secs(10);
 
 /// A guard for the Compose containers that schism started for a run. Dropping the guard stops the containers.
 pub(crate) struct Started {
@@ -32,21 +35,59 @@ impl Drop for Started {
     }
 }
 
-/// The containers of a Compose file. If schism started them for the run, the second field is the guard that stops them.
-pub(super) type Project = (Vec<Found>, Option<Started>);
-
-/// Finds the containers of a Compose file. Starts all of them if none is running.
-pub(super) fn find(
+/// Finds the members of the system among the containers of a Compose file, and says which they are. If schism started the
+/// containers for the run, also returns the guard that stops them. `usual` is the system's usual client port.
+pub(super) fn members(
     machine: &Machine,
     engine: &Engine,
     file: &Path,
+    usual: u16,
     ui: &Ui,
-) -> Result<Project, Failure> {
+) -> Result<(Choice, Option<Started>), Failure> {
+    let (mut all, started) = find(machine, engine, file, ui)?;
+    let until = Instant::now() + SETTING_UP;
+    let choice = loop {
+        all.sort_by_key(Found::node_name);
+        let choice = Choice::among(&all, usual);
+        let settled = choice.as_ref().is_ok_and(|choice| !choice.has_outsider());
+        if settled || started.is_none() || Instant::now() >= until {
+            break choice;
+        }
+        std::thread::sleep(Duration::from_millis(500));
+        let ids: Vec<String> = all.into_iter().map(|found| found.id).collect();
+        all = engine::inspect(machine, engine, &ids)?;
+    };
+    let choice = choice.map_err(|doubt| {
+        let first = match started {
+            Some(_) => "start the containers yourself, and ",
+            None => "",
+        };
+        Failure::usage(format!(
+            "cannot tell which containers of {} are the members of the system; {first}name the members with --docker \
+             instead of --compose. The candidates:{}",
+            file.display(),
+            doubt.candidates()
+        ))
+    })?;
+    if !choice.others.is_empty() {
+        let names: Vec<String> = choice.members.iter().map(Found::node_name).collect();
+        ui.note(&format!(
+            "the nodes are {}; left out: {}; to choose other containers, use --docker",
+            names.join(", "),
+            choice.others.join(", ")
+        ));
+    }
+    Ok((choice, started))
+}
+
+/// The containers of a Compose file. If schism started them for the run, the second field is the guard that stops them.
+type Project = (Vec<Found>, Option<Started>);
+
+/// Finds the containers of a Compose file. Starts all of them if none is running.
+fn find(machine: &Machine, engine: &Engine, file: &Path, ui: &Ui) -> Result<Project, Failure> {
     let file = machine.resolve(file)?.map_err(Failure::usage)?;
     let there = of(machine, engine, &file)?;
-    let runs =
-        |found: &Found| ["running", "paused", "restarting"].contains(&found.state.status.as_str());
-    if there.iter().any(runs) {
+    if there.iter().any(Found::runs) {
         return Ok((there, None));
     }
     let compose = engine::compose(machine, &file)?;

@@ -92,7 +92,9 @@ fn in_name(subject: &Subject, name: &str) -> Option<Found> {
             .chain(["strong-serializable"]);
         // These words mean many things.
         let all = all.filter(|word| !["causal", "S"].contains(word));
-        let name = words(name);
+        // In `2.0-RC`, the letters mean a release candidate.
+        let versions = (0..10).map(|digit| format!("{digit}-RC"));
+        let name = words(&versions.fold(name.to_owned(), |name, rc| name.replace(&rc, "")));
         let all = all.filter(|word| name.contains(&words(word)));
         found(all.max_by_key(|word| word.len())?).map(requested)
     })
@@ -173,6 +175,7 @@ mod tests {
                 Some(StrongSessionSerializable),
             ),
             ("db 1.0-rc append (kill) causal", None),
+            ("db 2.0-RC append", None),
         ] {
             let found = in_name(subject(), name).and_then(|found| found.level);
             assert_eq!(found, level.map(Level::name), "{name}");

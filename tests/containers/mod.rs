@@ -9,6 +9,7 @@
 //! The scripts in `live/` test Podman, an engine on an SSH host, and a real Kubernetes cluster. `.ci/containers` runs them.
 
 mod kept;
+mod members;
 mod pod_runs;
 mod pods;
 mod remote;
@@ -39,6 +40,9 @@ fn inside_the_private_engine() {
     let members = Members::new();
     timed("strikes", || {
         strikes::every_fault_hits_its_container_alone_and_heals(&members)
+    });
+    timed("members", || {
+        members::the_members_are_found_behind_a_proxy(&members)
     });
     members.does("docker-compose", &["up", "-d"]);
     timed("stale", || {
