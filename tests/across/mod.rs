@@ -365,6 +365,6 @@ fn an_expired_baseline_entry_makes_a_pass_exit_with_6_under_strict_baseline() {
         .says("expired on 2026-01-01")
         .says("accept --remove");
     shell
-        .schism(&[&run[..], &["--strict-baseline"]].concat())
+        .judged(&[&run[..], &["--strict-baseline"]].concat())
         .code(6);
 }

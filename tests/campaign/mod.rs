@@ -268,8 +268,7 @@ fn a_suite_exits_with_the_code_of_its_worst_case() {
         (&["gone", "silent"], 4),
         (&["refused", "loose", "silent"], 1),
     ] {
-        let ended = run(&shell, cases);
-        assert_eq!(ended.code, Some(code), "{cases:?}\n{}", ended.err);
+        let ended = run(&shell, cases).code(code);
         // The worst results are at the end of the output, next to the prompt of the shell.
         let words = |line: &str| {
             line.split_whitespace()

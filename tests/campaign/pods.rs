@@ -60,8 +60,7 @@ fn pods_of_kubernetes_run_each_case_once_and_their_runs_are_merged() {
     for pod_of in 0..4 {
         let mut pod = pod(&shard, &volume);
         pod.env("JOB_COMPLETION_INDEX", pod_of.to_string());
-        let ended = pod.output().expect("the shell starts");
-        assert_eq!(ended.status.code(), Some(0), "{ended:?}");
+        crate::support::ended(pod.output().expect("the shell starts")).code(0);
     }
     let ended = pod(&container("schism-merge"), &volume)
         .output()

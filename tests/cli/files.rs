@@ -229,7 +229,7 @@ fn names_that_are_not_utf8_break_nothing() {
         command
     };
     let run = [
-        "run", "embedded", "--nodes", "3", "--faults", "none", "--time", "1s", "--json",
+        "run", "embedded", "--nodes", "3", "--faults", "none", "--time", "3s", "--json",
     ];
     let said = ended(here(&run).output().expect("it starts"));
     let last = said.out.lines().last().unwrap_or_default().to_owned();

@@ -51,7 +51,7 @@ fn quorum(workload: &str, words: &str) {
     let said = shell
         .schism(&[&args[..], &["--faults", "partition", "--time", "8s"]].concat())
         .code(1);
-    said.says(words).says("are enough to prove it");
+    said.says(words).says("enough to prove it");
     let Value::Array(found) = &verdict(&shell)["findings"] else {
         panic!("no findings");
     };
@@ -159,7 +159,10 @@ fn fail_fast_stops_at_a_violation_and_repro_reproduces_it() {
         )
         .code(1);
     said.says("✗ violation at ");
+    // The run may also have overdrawn an account. `repro` then names both kinds of violation.
     shell
         .schism(&["repro", "latest-fail", "--tries", "2"])
-        .says("reproduced: wrong-total");
+        .code(1)
+        .says("reproduced: ")
+        .says("wrong-total in ");
 }

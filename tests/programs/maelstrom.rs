@@ -36,7 +36,7 @@ fn a_test_has_no_faults_and_its_nodes_begin_at_n0() {
     std::os::unix::fs::symlink(built, shell.path().join("node")).expect("a link");
     test(
         &shell,
-        "-w echo --bin node --node-count 2 --time-limit 1 --log-net-send",
+        "-w echo --bin node --node-count 2 --time-limit 2 --rate 20 --log-net-send",
     )
     .code(0)
     .says("echo × none")
@@ -85,9 +85,12 @@ fn messages_and_stable_latency_are_measured() {
 #[test]
 #[ignore = "needs python3"]
 fn a_cut_list_of_messages_explains_nothing() {
-    // Nobody tells n2, and the messages to the other nodes are so long that only the last ones are kept.
-    let tell = r#"send(other, {"type": "tell", "#;
-    let padded = format!(r#"other == "n2" or {tell}"padding": "x" * 2_000_000, "#);
+    // Nobody tells n2. When n0 learns its eighth value, it sends n1 more than the 16 MiB of messages that a run keeps. It sends
+    // them all at once, so their size does not depend on how many calls a slow machine makes.
+    let tell = "for other in set(neighbours) - {sender}:";
+    let padded = r#"for _ in range(9 if me == "n0" and len(messages) == 8 else 0):
+            send("n1", {"type": "tell", "message": body["message"], "padding": "x" * 2_000_000})
+        for other in set(neighbours) - {sender, "n2"}:"#;
     let line = "-w broadcast --bin python3 changed.py --node-count 3 --topology total --time-limit 6 --rate 20 --set run.settle=3s";
     for (with, said, unsaid) in [
         (
@@ -96,7 +99,7 @@ fn a_cut_list_of_messages_explains_nothing() {
             "Only a part",
         ),
         (
-            padded,
+            padded.to_owned(),
             "Only a part of the messages was kept",
             "No node ever sent",
         ),

@@ -85,7 +85,7 @@ fn a_configuration_means_what_it_meant() {
         assert!(shown.out.contains(part), "{part} is not in\n{}", shown.out);
     }
     shell
-        .schism(&["run"])
+        .judged(&["run"])
         .code(0)
         .says("PASS")
         .says("register × kill × embedded");
@@ -127,7 +127,7 @@ fn flags_mean_what_they_meant() {
         "--progress",
         "none",
     ];
-    let said = shell.schism(&args).code(0);
+    let said = shell.judged(&args).code(0);
     let last = said.out.lines().last().expect("a last line");
     let last: serde_json::Value = serde_json::from_str(last).expect("JSON");
     assert_eq!(last["verdict"], "pass", "{last}");

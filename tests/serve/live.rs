@@ -11,7 +11,7 @@ use serde_json::Value;
 use super::{
     PLACE, RUN,
     server::{PATIENCE, Server, a_run},
-    support::{Shell, eventually},
+    support::{Shell, ended, eventually},
 };
 
 /// One message of a stream of events.
@@ -84,7 +84,7 @@ fn a_run_is_followed_while_it_goes_on_until_its_verdict_is_there() {
     std::fs::create_dir(shell.path().join("runs")).expect("writable");
     let server = Server::start(&shell);
     assert!(server.get("/").text().contains("No runs in progress"));
-    let mut run = shell
+    let run = shell
         .command(&["run", "embedded", "--faults", "partition", "--time", "7s"])
         .stdout(Stdio::null())
         .stderr(Stdio::null())
@@ -106,10 +106,8 @@ fn a_run_is_followed_while_it_goes_on_until_its_verdict_is_there() {
     assert_eq!(page.status, 200);
     let path = format!("/live/{id}/events");
     let frames = read_until(&server, &path, None, |_| false);
-    assert!(
-        run.wait().expect("a child").success(),
-        "the run passes while its events are streamed"
-    );
+    // The run passes while its events are streamed.
+    ended(run.wait_with_output().expect("a child")).code(0);
 
     let of = |event: &str| {
         frames

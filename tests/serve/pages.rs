@@ -10,7 +10,7 @@ use super::{
     PLACE, RUN, attacks,
     chromium::{Browser, browser},
     server::{PATIENCE, Server, a_run},
-    support::{Shell, eventually},
+    support::{Shell, ended, eventually},
 };
 
 /// Checks that the browser has reported no error, and has sent requests only to `server`.
@@ -58,7 +58,7 @@ fn all_pages_work_and_contact_no_other_server() {
     std::fs::create_dir(shell.path().join("runs")).expect("writable");
     let server = Server::start(&shell);
     let url = |path: &str| format!("http://{}{path}", server.at);
-    let mut run = shell
+    let run = shell
         .command(&["run", "embedded", "--faults", "partition", "--time", "15s"])
         .stdout(Stdio::null())
         .stderr(Stdio::null())
@@ -80,7 +80,7 @@ fn all_pages_work_and_contact_no_other_server() {
     browser.until("document.getElementById('faults').childElementCount > 0");
     keep(&mut browser, "live");
     browser.until("document.body.dataset.over");
-    assert!(run.wait().expect("a child").success());
+    ended(run.wait_with_output().expect("a child")).code(0);
     let verdict = browser.eval("document.getElementById('verdict').textContent");
     assert_eq!(verdict, json!("✓ pass: no violation found"));
     quiet(&browser, &server, "the live page");

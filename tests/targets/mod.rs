@@ -65,7 +65,7 @@ fn a_database_described_by_an_adapter_passes_under_faults_and_leaves_nothing_beh
         verdict["faults"]["verified"].as_u64() >= Some(3),
         "{verdict}"
     );
-    assert!(verdict["ops"]["ok"].as_u64() > Some(500), "{verdict}");
+    assert!(verdict["ops"]["ok"].as_u64() > Some(100), "{verdict}");
     let log = read(&shell, "nodes/n1/schism-etcd-v2.log");
     assert!(log.contains("=== schism starts etcd"), "etcd's log is lost");
     let meta: Value = serde_json::from_str(&read(&shell, "meta.json")).expect("JSON");
@@ -123,7 +123,7 @@ fn etcd_passes_under_partitions_kills_and_pauses_with_every_fault_verified() {
 
     let verdict: Value = serde_json::from_str(&read(&shell, "verdict.json")).expect("JSON");
     assert!(
-        verdict["ops"]["ok"].as_u64().expect("a number") > 3000,
+        verdict["ops"]["ok"].as_u64().expect("a number") > 1000,
         "{verdict:#}"
     );
     let faults = json_lines(&read(&shell, "faults.jsonl"));

@@ -63,12 +63,13 @@ fn an_external_crate_adds_a_database_and_a_workload() {
         .code(1)
         .says("ticket-out-of-order");
     args.extend(["--set", "target.durable=true"]);
-    // While the only server is down, no client can read. So the verdict may be `unknown`, but only for lack of reads during the
-    // fault.
-    let durable = run(&args).says("tickets pass");
-    if durable.code != Some(0) {
-        durable.code(3).says("no-reads-during-fault");
-    }
+    // While the only server is down, no client can read. So the verdict may be `unknown`, but only for lack of calls during or
+    // around the fault.
+    let durable = run(&args);
+    let said = format!("{}{}", durable.out, durable.err);
+    let unread = said.contains("no-reads-during-fault") || said.contains("no-calls-around-outage");
+    let code = if unread { 3 } else { 0 };
+    durable.code(code).says("tickets pass");
     run(&[
         "run",
         "dispenser",

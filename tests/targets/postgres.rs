@@ -76,7 +76,8 @@ fn a_primary_with_standbys_passes_under_faults_and_standbys_are_behind() {
         "--set",
         "target.standby_reads=true",
     ];
-    run(&shell, &standbys).code(1).says("stale read");
+    // A standby that is behind may first show a stale read or a read inversion.
+    run(&shell, &standbys).code(1).says("not linearizable");
     root::assert_nothing_left(shell.path());
 }
 

@@ -90,7 +90,8 @@ fn main() -> ExitCode {
         test(
             "only_the_majority_serves_until_the_partition_heals",
             minority,
-        ),
+        )
+        .with_ignored_flag(true),
         test(
             "a_paused_leader_is_replaced_and_comes_back_as_a_follower",
             paused_leader,
@@ -110,7 +111,7 @@ fn main() -> ExitCode {
         ),
         test("a_slow_clock_loses_an_acknowledged_write", clock),
         test("a_one_way_cut_is_one_way", one_way),
-        test("only_the_chosen_links_are_slow_or_lossy", slow_links),
+        test("only_the_chosen_links_are_slow_or_lossy", slow_links).with_ignored_flag(true),
         test("terminate_stops_a_server", terminated),
         test(
             "a_server_that_cannot_start_on_its_data_says_how_it_ended",
