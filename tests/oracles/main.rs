@@ -79,7 +79,8 @@ fn targets() -> Vec<String> {
     let targets: Vec<Value> =
         serde_json::from_slice(&list.expect("schism starts").stdout).expect("a list of targets");
     assert!(!targets.is_empty(), "schism lists no targets");
-    let names = targets.iter().map(|one| one["target"].as_str());
+    let built = targets.iter().filter(|one| one["built"] == true);
+    let names = built.map(|one| one["target"].as_str());
     names.map(|name| name.expect("a name").to_owned()).collect()
 }
 
