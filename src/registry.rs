@@ -5,7 +5,7 @@ use std::{path::Path, sync::OnceLock};
 
 use adapter::AdapterFile;
 use control::Node;
-use kit::{ErrorClass, Product, Servers, Service};
+use kit::{Deployment, ErrorClass, Product, Release, Servers, Service, Software};
 use serde::de::DeserializeOwned;
 use serde_yaml::{Mapping, Value};
 
@@ -77,6 +77,7 @@ struct ErasedProduct {
     default_options: Mapping,
     descriptions: &'static [(&'static str, &'static str)],
     run_defaults: &'static [(&'static str, &'static str)],
+    software: Option<&'static Software>,
     error_classes: &'static [ErrorClass],
 }
 
@@ -97,10 +98,10 @@ pub(crate) struct RegisteredTarget {
 impl RegisteredTarget {
     /// Describes a system that runs on the nodes of a cluster.
     pub(crate) fn of<P: Product>() -> Self {
-        let default_options = match serde_yaml::to_value(P::Options::default()) {
-            Ok(Value::Mapping(options)) => options,
-            _ => Mapping::new(),
-        };
+        let mut default_options = defaults::<P::Options>();
+        if P::SOFTWARE.is_some() {
+            default_options.extend(defaults::<Deployment>());
+        }
         let mut keys = vec!["adapter"];
         for name in default_options.keys().filter_map(Value::as_str) {
             // Serde's errors about unknown keys need names that are `'static`.
@@ -115,13 +116,39 @@ impl RegisteredTarget {
             about: P::ABOUT,
             keys,
             product: Some(ErasedProduct {
-                service: |options, nodes| P::service(read(options)?, nodes),
-                attached: |options, servers| P::attached(read(options)?, servers),
+                service: |options, nodes| match P::SOFTWARE {
+                    Some(software) => P::deployed(
+                        read(options)?,
+                        Release::new(software, read(options)?)?,
+                        nodes,
+                    ),
+                    None => P::service(read(options)?, nodes),
+                },
+                attached: |options, servers| {
+                    let mut chosen = defaults::<Deployment>()
+                        .into_iter()
+                        .filter(|_| P::SOFTWARE.is_some());
+                    match chosen
+                        .find(|(name, default)| options.get(name).is_some_and(|set| set != default))
+                    {
+                        Some((name, _)) => Err(format!(
+                            "{}: cannot be set for a server that is already running",
+                            name.as_str().unwrap_or_default()
+                        )),
+                        None => P::attached_as(read(options)?, servers, None),
+                    }
+                },
                 variant: |options| P::variant(&read(options).ok()?),
-                check: |options| read::<P::Options>(options).map(drop),
+                check: |options| {
+                    if P::SOFTWARE.is_some() {
+                        read::<Deployment>(options)?;
+                    }
+                    read::<P::Options>(options).map(drop)
+                },
                 default_options,
                 descriptions: P::OPTIONS,
                 run_defaults: P::DEFAULTS,
+                software: P::SOFTWARE,
                 error_classes: P::ERROR_CLASSES,
             }),
         }
@@ -156,9 +183,14 @@ impl RegisteredTarget {
     pub(crate) fn described(&self) -> Vec<(String, Value, &'static str)> {
         let nodes = [(NODES, "the number of nodes")];
         let own = self.product.as_ref().map_or(&[][..], |p| p.descriptions);
+        let shared = self.software().map_or(&[][..], |_| Deployment::OPTIONS);
         let describe = |(name, default): (Value, Value)| {
             let name = name.as_str()?;
-            let about = own.iter().chain(&nodes).find(|(known, _)| *known == name);
+            let about = shared
+                .iter()
+                .chain(own)
+                .chain(&nodes)
+                .find(|(known, _)| *known == name);
             Some((name.to_owned(), default, about.map_or("", |known| known.1)))
         };
         let options = self.default_options().into_iter();
@@ -188,6 +220,18 @@ impl RegisteredTarget {
     ) -> Option<Result<Service, Failure>> {
         let service = (self.product.as_ref()?.service)(&self.own(options), nodes);
         Some(service.map_err(|why| self.refusal(&why)))
+    }
+
+    /// Returns the target's server, if users can choose its release and its settings.
+    pub(crate) fn software(&self) -> Option<&'static Software> {
+        self.product.as_ref()?.software
+    }
+
+    /// Returns the release and the settings that these options choose, if the target has such options.
+    pub(crate) fn release(&self, options: &Mapping) -> Option<Result<Release, Failure>> {
+        let software = self.software()?;
+        let release = read(&self.own(options)).and_then(|chosen| Release::new(software, chosen));
+        Some(release.map_err(|why| self.refusal(&why)))
     }
 
     /// Creates the system with these options for servers that are already running.
@@ -233,6 +277,13 @@ impl RegisteredTarget {
 
     fn refusal(&self, why: &str) -> Failure {
         Failure::usage(format!("target: {}: {why}", self.name))
+    }
+}
+
+fn defaults<T: Default + serde::Serialize>() -> Mapping {
+    match serde_yaml::to_value(T::default()) {
+        Ok(Value::Mapping(options)) => options,
+        _ => Mapping::new(),
     }
 }
 

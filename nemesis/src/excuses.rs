@@ -53,7 +53,7 @@ impl FaultSpec {
             | Self::Power(_)
             | Self::LoseUnsynced(_)
             | Self::Membership(_) => Ends::UntilHealed,
-            Self::RollingRestart(_) | Self::Maintenance(_) => Ends::WhileApplied,
+            Self::RollingRestart(_) | Self::Upgrade(_) | Self::Maintenance(_) => Ends::WhileApplied,
             Self::Corrupt(corrupt) if corrupt.restart => Ends::WhileApplied,
             _ => Ends::Never,
         }
@@ -92,6 +92,7 @@ impl FaultSpec {
             | Self::Freeze(_)
             | Self::CrashLoop(_)
             | Self::RollingRestart(_)
+            | Self::Upgrade(_)
             | Self::Power(_)
             | Self::LoseUnsynced(_)
             | Self::WrongClock(_)

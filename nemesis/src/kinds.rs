@@ -11,7 +11,7 @@ use crate::{
     faults::{
         Corrupt, Cpu, CrashLoop, Descriptors, Disk, Fill, Freeze, Kill, LoseUnsynced, Maintenance,
         Membership, Memory, MoveLeader, Packets, Partition, Pause, Power, ReadOnly, RollingRestart,
-        Terminate, Wan, WrongClock,
+        Terminate, Upgrade, Wan, WrongClock,
     },
     plan::{About, Fault},
 };
@@ -137,6 +137,8 @@ faults! {
     Wan = "wan",
     /// There is no free space for data.
     Fill = "fill",
+    /// Nodes change to another release.
+    Upgrade = "upgrade",
 }
 
 impl Kind {

@@ -41,9 +41,10 @@ pub use duration::{BadTime, Time, TimeRange};
 pub use environments::Environments;
 pub use excuses::{Allowance, Lasts};
 pub use faults::{
-    ClockMeans, Corrupt, Cpu, CrashLoop, Damage, Descriptors, Disk, Fill, Freeze, How, Kill,
-    LoseUnsynced, Maintenance, Membership, Memory, MoveLeader, Packets, Partition, Pause, Power,
-    Preset, ReadOnly, RollingRestart, Survive, Terminate, Trouble, Wan, Wrong, WrongClock,
+    ClockMeans, Corrupt, Cpu, CrashLoop, Damage, Descriptors, Direction, Disk, Fill, Freeze, How,
+    Kill, LoseUnsynced, Maintenance, Membership, Memory, MoveLeader, Pace, Packets, Partition,
+    Pause, Power, Preset, ReadOnly, RollingRestart, Survive, Terminate, Trouble, Upgrade, Wan,
+    Wrong, WrongClock,
 };
 pub use inject::{
     CallsSoFar, Circumstance, Clock, HealReport, Injector, Left, Life, Limits, OnSighting, OnStep,

@@ -180,6 +180,30 @@ impl System for Db {
     fn membership(&self) -> Option<&dyn Membership> {
         Some(self)
     }
+    fn upgrades(&self) -> Option<&dyn control::Upgrades> {
+        Some(&TwoReleases)
+    }
+}
+
+struct TwoReleases;
+
+impl control::Upgrades for TwoReleases {
+    fn names(&self) -> [String; 2] {
+        ["1".into(), "2".into()]
+    }
+    fn reversible(&self) -> bool {
+        true
+    }
+    fn gap(&self) -> std::time::Duration {
+        std::time::Duration::ZERO
+    }
+    fn select(&self, _: &Node, _: bool) -> Command {
+        Command::new(["true"]).root()
+    }
+    fn survey(&self, _: &Cluster) {}
+    fn is_upgraded(&self, _: &Node) -> bool {
+        false
+    }
 }
 
 /// Returns different ways to request a fault of this kind. All of them affect `n2`.
@@ -201,6 +225,7 @@ fn ways(kind: Kind) -> &'static [&'static str] {
         | Kind::Fill => &["{ at: [[n2]] }", "{ at: leader }"],
         Kind::CrashLoop => &["{ at: [[n2]] }", "{ at: [[n2]], up: 1s, down: 1s }"],
         Kind::RollingRestart => &["{ at: [[n2]] }", "{ at: [[n2]], gap: 1s }"],
+        Kind::Upgrade => &["{ at: [[n2]] }", "{ at: [[n2]], how: at-once }"],
         Kind::Cpu => &["{ at: [[n2]] }", "{ at: all, threads: 1 }"],
         Kind::Memory => &["{ at: [[n2]] }", "{ at: all, megabytes: 64 }"],
         Kind::Descriptors => &["{ at: [[n2]] }", "{ at: leader, spare: 3 }"],

@@ -133,8 +133,7 @@ impl Layers {
                 continue;
             }
             let path = path.to_ascii_lowercase().replace("__", ".");
-            let value = serde_yaml::from_str(&text).unwrap_or(Value::String(text));
-            self.set(&path, value, Origin::Variable(name))?;
+            self.set(&path, typed(&path, &text), Origin::Variable(name))?;
         }
         Ok(())
     }
@@ -232,9 +231,11 @@ impl Layers {
                     "--set {said}: expected NAME=VALUE, such as target.mode=quorum"
                 ))
             })?;
-            let read = serde_yaml::from_str(value);
-            let value = read.unwrap_or_else(|_| Value::from(value));
-            self.set(path.trim(), value, Origin::Flag("--set"))?;
+            self.set(
+                path.trim(),
+                typed(path.trim(), value),
+                Origin::Flag("--set"),
+            )?;
         }
         // These flags are settings of the workload. They come last, because `--set` may choose another workload.
         let WorkloadName(workload) = self.config()?.workload;
@@ -281,7 +282,14 @@ impl Layers {
 
     /// Sets a single value.
     pub(crate) fn set(&mut self, path: &str, value: Value, origin: Origin) -> Result<(), Failure> {
-        let tree = path.rsplit('.').fold(value, |value, key| {
+        // The name of a server's setting may have dots of its own.
+        let depth = if path.starts_with(SETTING) {
+            3
+        } else {
+            usize::MAX
+        };
+        let keys = Vec::from_iter(path.splitn(depth, '.'));
+        let tree = keys.into_iter().rfold(value, |value, key| {
             Value::Mapping(Mapping::from_iter([(Value::from(key), value)]))
         });
         let mut checked = tree.clone();
@@ -396,6 +404,20 @@ impl Layers {
                 }
             }
         }
+    }
+}
+
+/// The beginning of the path of a server's setting.
+const SETTING: &str = "target.settings.";
+
+/// Reads a value that the user has typed. It is YAML, except for versions and the settings of a server: `15.20` is not `15.2`.
+fn typed(path: &str, text: &str) -> Value {
+    let verbatim =
+        matches!(path, "target.version" | "target.upgrade_to") || path.starts_with(SETTING);
+    match serde_yaml::from_str(text) {
+        Ok(quoted @ Value::String(_)) if text.starts_with(['"', '\'']) => quoted,
+        Ok(value) if !verbatim => value,
+        _ => text.into(),
     }
 }
 

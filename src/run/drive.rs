@@ -126,6 +126,9 @@ pub(crate) fn run(ready: Ready, ui: &Arc<Ui>) -> Result<Concluded, Failure> {
     for remark in system.remarks() {
         ui.note(&remark);
     }
+    if system.upgrades().is_some() {
+        meta.target_version = system.version(&cluster).ok().or(meta.target_version);
+    }
     meta.phases = driven.phases;
     meta.ended = driven.ended;
     meta.interrupted = stop.is_stopped() || driven.failure.is_some();

@@ -4,7 +4,7 @@
 //! ```text
 //! order ─► provision ─► refuse ─► start ─► drive ─► heal ─► judge ─► seal
 //! ```
-//! `order` describes the requested run. `provision` creates or finds the nodes, and `refuse` rejects workloads and faults that cannot
+//! `order` describes the requested run. `releases` fetches the server, `provision` creates or finds the nodes, and `refuse` rejects workloads and faults that cannot
 //! work with the target. `start` starts the system, `drive` runs the workload and the faults, and `heal` undoes the faults.
 //! `watch` records what happens to the nodes meanwhile. `judge` checks the records, and `seal` writes the verdict of a run that ended early.
 //!
@@ -18,6 +18,7 @@ mod nemesis;
 mod order;
 pub(crate) mod provision;
 pub(crate) mod refuse;
+mod releases;
 mod seal;
 mod silence;
 mod start;
@@ -71,7 +72,7 @@ pub(crate) struct Done {
 }
 
 /// Executes all steps of a run, and prints the summary.
-pub(crate) fn execute(order: Order, terminal: &Terminal) -> Result<Done, Failure> {
+pub(crate) fn execute(mut order: Order, terminal: &Terminal) -> Result<Done, Failure> {
     let ui = Arc::new(Ui::new(
         terminal,
         order.progress,
@@ -86,9 +87,10 @@ pub(crate) fn execute(order: Order, terminal: &Terminal) -> Result<Done, Failure
     );
     ci.fold("schism run", terminal);
     let began = Instant::now();
+    let fetched = releases::fetch(&mut order, &ui);
     let intended = Intended::of(&order);
-    let result =
-        bug_report::caught(|| attempt(order, terminal, &ui, &intended)).and_then(|result| result);
+    let attempted = || fetched.and_then(|()| attempt(order, terminal, &ui, &intended));
+    let result = bug_report::caught(attempted).and_then(|result| result);
     ui.settle();
     match &result {
         Ok(done) => {

@@ -7,7 +7,7 @@ use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
 use serde::{Deserialize, Serialize};
 
-use crate::{Command, Error, Excuse, Node, Remote, Replicas};
+use crate::{Command, Error, Excuse, Node, Remote, Replicas, Upgrades};
 
 /// The nodes of a run, with a way to reach each of them.
 #[derive(Clone)]
@@ -86,7 +86,8 @@ impl Cluster {
 pub trait System: Send + Sync {
     /// Returns the name of the system, such as `etcd`.
     fn name(&self) -> &str;
-    /// Returns the version of the system. Some systems report it only while they run.
+    /// Returns the version of the system. Some systems report it only while they run. A system with
+    /// [`upgrades`](Self::upgrades) is asked again at the end of a run.
     fn version(&self, cluster: &Cluster) -> Result<String, Error>;
     /// Returns the program whose presence on a node shows that the system is installed there; `None` if no single program does.
     fn server(&self) -> Option<&str> {
@@ -134,6 +135,10 @@ pub trait System: Send + Sync {
     }
     /// Returns the capability to remove and add members while the system serves, if the system has it.
     fn membership(&self) -> Option<&dyn Membership> {
+        None
+    }
+    /// Returns the capability to move nodes to another release, if the run has one.
+    fn upgrades(&self) -> Option<&dyn Upgrades> {
         None
     }
     /// Returns the capability to compare the nodes' copies of the data, if the system has a digest or a local read.

@@ -13,6 +13,7 @@ mod quote;
 mod remote;
 mod ssh;
 mod sudo;
+mod upgrades;
 
 pub use capability::{
     Administration, Chore, Clocks, Cluster, DataFiles, Manner, Measure, Membership, Net, Peer,
@@ -29,3 +30,4 @@ pub use node::Node;
 pub use quote::{Unquotable, quote};
 pub use remote::{Error, Remote, RemoteExt};
 pub use ssh::{Auth, Endpoint, HostKeys, Password, Ssh};
+pub use upgrades::Upgrades;

@@ -52,6 +52,7 @@ mod broadcast;
 mod counter;
 mod echo;
 mod election;
+mod encryption;
 mod error;
 mod error_table;
 pub mod http;
@@ -63,6 +64,7 @@ mod nodes;
 mod product;
 mod queue;
 mod register;
+mod release;
 mod released;
 mod rows;
 mod server_each;
@@ -82,6 +84,9 @@ pub use control::{Digest, Excuse, Excused, Node, Replicas};
 pub use counter::Counter;
 pub use echo::Echo;
 pub use election::Election;
+#[cfg(feature = "tls")]
+pub use encryption::handshake;
+pub use encryption::{Attaching, ClientCertificate, Encryption};
 pub use error::{CallError, ConnectError};
 pub use error_table::{COMMON_CLASSES, ErrorClass, ErrorRow, ErrorTable, UNLISTED};
 pub use history::{CORRUPT_VALUE, Key, Seen, TxnCall, TxnOp, TxnReturn, TxnStep, ops::JobState};
@@ -93,6 +98,7 @@ pub use nodes::{QUIETLY, Unhealthy, all_run, await_all_healthy, await_healthy, c
 pub use product::Product;
 pub use queue::Queue;
 pub use register::{Register, Registers};
+pub use release::{Deployment, FetchError, Release, Software, Source, Tiny, Version, Way};
 #[doc(hidden)]
 pub use released::{Attachment, Opening, Speaks, Via};
 pub use rows::{Groups, Snapshot, TimestampedRows};

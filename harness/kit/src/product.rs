@@ -3,7 +3,7 @@
 use control::Node;
 use serde::{Serialize, de::DeserializeOwned};
 
-use crate::{ErrorClass, Servers, Service};
+use crate::{Attaching, ClientCertificate, ErrorClass, Release, Servers, Service, Software};
 
 /// A system that `schism run NAME` starts on the nodes of a cluster.
 pub trait Product: Send + Sync + 'static {
@@ -32,6 +32,19 @@ pub trait Product: Send + Sync + 'static {
     /// empty `nodes`, to find out which workloads the system serves.
     fn service(options: Self::Options, nodes: Vec<Node>) -> Result<Service, String>;
 
+    /// The server, if users can choose its release and its settings. The target then has the options of
+    /// [`Deployment`](crate::Deployment) beside its own, and schism calls [`deployed`](Self::deployed) instead of `service`.
+    const SOFTWARE: Option<&'static Software> = None;
+
+    /// Returns a `Service` like [`service`](Self::service), for the release and the settings that the user chose.
+    fn deployed(
+        options: Self::Options,
+        _release: Release,
+        nodes: Vec<Node>,
+    ) -> Result<Service, String> {
+        Self::service(options, nodes)
+    }
+
     /// Whether schism can test servers of this system that other people run: `--at HOST:PORT`.
     const ATTACHES: bool = false;
 
@@ -39,6 +52,24 @@ pub trait Product: Send + Sync + 'static {
     /// it removes the data of the run, and does nothing else. An error describes what is wrong with the options.
     fn attached(_options: Self::Options, _servers: Servers) -> Result<Service, String> {
         Err(format!("{} does not support --at", Self::NAME))
+    }
+
+    /// The URLs and the kinds of login that `--at` accepts.
+    const ATTACHING: Attaching = Attaching::PLAIN;
+
+    /// Returns a `Service` like [`attached`](Self::attached), whose clients may show a certificate. Schism calls this function.
+    fn attached_as(
+        options: Self::Options,
+        servers: Servers,
+        certificate: Option<ClientCertificate>,
+    ) -> Result<Service, String> {
+        match certificate {
+            None => Self::attached(options, servers),
+            Some(_) => Err(format!(
+                "cert: the clients of {} cannot show a certificate",
+                Self::NAME
+            )),
+        }
     }
 
     /// Returns a suffix for the name of the run if these options change what the system promises. An example is `serializable`

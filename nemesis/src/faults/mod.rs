@@ -32,6 +32,7 @@ mod rolling_restart;
 mod shapes;
 mod shaping;
 mod terminate;
+mod upgrade;
 mod wan;
 
 pub use clock::{Means as ClockMeans, Wrong, WrongClock};
@@ -56,4 +57,5 @@ pub use read_only::ReadOnly;
 pub use regions::Preset;
 pub use rolling_restart::RollingRestart;
 pub use terminate::Terminate;
+pub use upgrade::{Direction, Pace, Upgrade};
 pub use wan::Wan;

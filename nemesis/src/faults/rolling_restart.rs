@@ -18,14 +18,15 @@ use crate::{
 };
 
 /// Waits for the node's turn, restarts the process there, and records its old process ID. Arguments:
-/// `MARK WAIT DOWN PID_FILE STOP START`. `MARK` identifies the fault, and names the file that records the ID. `WAIT` is the number
-/// of seconds until the node's turn, and `DOWN` is the number of seconds for which the process stays down. `STOP` and `START` are
-/// shell commands.
+/// `MARK WAIT DOWN PID_FILE STOP START MEANWHILE`. `MARK` identifies the fault, and names the file that records the ID. `WAIT` is the number
+/// of seconds until the node's turn, and `DOWN` is the number of seconds for which the process stays down. `STOP`, `START` and
+/// `MEANWHILE`, which runs between them, are shell commands.
 const RESTART: &str = r#"
 dir=/run/schism/restarts
 sleep "$2"
 before=$(cat "$4") || { echo "there is no process to restart" >&2; exit 1; }
 sh -c "$5" || exit 1
+sh -c "$7" || exit 1
 sleep "$3"
 sh -c "$6" || exit 1
 mkdir -p "$dir" && echo "$before" >"$dir/$1"
@@ -103,7 +104,12 @@ impl Fault for RollingRestart {
         let act = |node: &Node| {
             let wait = gap * turn;
             turn += 1;
-            restart(view, processes, node, seed, wait, down)
+            let restart = Restart {
+                wait,
+                down,
+                meanwhile: None,
+            };
+            restart.action(view, processes, node, seed)
         };
         process::each(Kind::RollingRestart, "restart", self.at(), view, seed, act)
     }
@@ -112,48 +118,65 @@ impl Fault for RollingRestart {
     }
 }
 
-fn restart(
-    view: &View<'_>,
-    processes: &dyn Processes,
-    node: &Node,
-    seed: u64,
-    wait: Duration,
-    down: Duration,
-) -> Result<Action, Skip> {
-    let pid_file = processes
-        .pid_file(node)
-        .ok_or_else(|| Skip(format!("the process of {node} has no pid file")))?;
-    let stop = processes
-        .terminate(node)
-        .unwrap_or_else(|| processes.kill(node));
-    let (start, state) = (processes.start(node), processes.state(node));
-    let root = same_login(&[&stop, &start, &state])?;
-    let mark = mark(view, node, seed);
-    let script = |script: &str, args: Vec<String>| Command {
-        root,
-        ..Command::script(script, [vec![mark.clone()], args].concat())
-    };
-    let seconds = |time: Duration| time.as_secs_f64().to_string();
-    let lines = [line(&stop)?, line(&start)?, line(&state)?];
-    let [stop_line, start_line, state_line] = lines;
-    let words = vec![
-        seconds(wait),
-        seconds(down),
-        pid_file.clone(),
-        stop_line,
-        start_line.clone(),
-    ];
-    let probe = Probe {
-        ask: Ask::On {
+/// The restart of one node.
+pub(super) struct Restart {
+    /// The time until the node's turn.
+    pub(super) wait: Duration,
+    /// The time for which the process stays down.
+    pub(super) down: Duration,
+    /// A command to run while the process is down.
+    pub(super) meanwhile: Option<Command>,
+}
+
+impl Restart {
+    pub(super) fn action(
+        self,
+        view: &View<'_>,
+        processes: &dyn Processes,
+        node: &Node,
+        seed: u64,
+    ) -> Result<Action, Skip> {
+        let Self {
+            wait,
+            down,
+            meanwhile,
+        } = self;
+        let pid_file = processes
+            .pid_file(node)
+            .ok_or_else(|| Skip(format!("the process of {node} has no pid file")))?;
+        let stop = processes
+            .terminate(node)
+            .unwrap_or_else(|| processes.kill(node));
+        let (start, state) = (processes.start(node), processes.state(node));
+        let root = same_login(&[&stop, &start, &state])?;
+        let mark = mark(view, node, seed);
+        let script = |script: &str, args: Vec<String>| Command {
+            root,
+            ..Command::script(script, [vec![mark.clone()], args].concat())
+        };
+        let seconds = |time: Duration| time.as_secs_f64().to_string();
+        let lines = [line(&stop)?, line(&start)?, line(&state)?];
+        let [stop_line, start_line, state_line] = lines;
+        let words = vec![
+            seconds(wait),
+            seconds(down),
+            pid_file.clone(),
+            stop_line,
+            start_line.clone(),
+            meanwhile.as_ref().map_or(Ok(":".to_owned()), line)?,
+        ];
+        let probe = Probe {
+            ask: Ask::On {
+                node: node.name.clone(),
+                command: script(LOOK, vec![pid_file, state_line]).idempotent(),
+            },
+            ..process::state(processes, node, Expect::Prints("restarted".into()))
+        };
+        Ok(Action {
             node: node.name.clone(),
-            command: script(LOOK, vec![pid_file, state_line]).idempotent(),
-        },
-        ..process::state(processes, node, Expect::Prints("restarted".into()))
-    };
-    Ok(Action {
-        node: node.name.clone(),
-        apply: script(RESTART, words).deadline(wait + down + stop.deadline + start.deadline),
-        undo: script(UNDO, vec![start_line, ENDED_AT_ONCE.to_string()]).idempotent(),
-        probe,
-    })
+            apply: script(RESTART, words).deadline(wait + down + stop.deadline + start.deadline),
+            undo: script(UNDO, vec![start_line, ENDED_AT_ONCE.to_string()]).idempotent(),
+            probe,
+        })
+    }
 }

@@ -36,6 +36,9 @@ impl Injector {
         } else {
             Leaders::NotAsked
         };
+        if let (FaultSpec::Upgrade(_), Some(upgrades)) = (spec, self.system.upgrades()) {
+            upgrades.survey(&self.cluster);
+        }
         let client_port = |node: &control::Node| self.system.client_port(node);
         let mut state = self.registry.lock();
         if state.closed() {
