@@ -30,6 +30,7 @@ mod plan;
 mod preflight;
 mod recorded;
 mod schedule;
+mod search;
 mod spec;
 mod unfit;
 mod upload;
@@ -64,5 +65,6 @@ pub use plan::{
 pub use preflight::{Capabilities, Case, Faketime, PROBE_PORT, Prepared, Refusal, preflight};
 pub use recorded::script;
 pub use schedule::{Arrangement, BadSchedule, Line, Quiet, Schedule, ScheduleSpec};
+pub use search::{Coverage, Covered, Episode, Search, Tries};
 pub use spec::{BadSpec, Faults, TrackSpec};
 pub use upload::Uploads;

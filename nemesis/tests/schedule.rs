@@ -443,7 +443,7 @@ fn invalid_schedules_are_refused_with_advice() {
         ),
         (
             "{ mix: even, script: [] }",
-            "mix and script cannot be combined: use only one of mix, sequence and script",
+            "mix and script cannot be combined: use only one of mix, sequence, script and search",
         ),
         ("{ every: 5s }", "`every` belongs to mix"),
         ("{ repeat: true }", "`repeat` belongs to sequence"),

@@ -5,6 +5,7 @@
 //! schedule: overlapping                             # the default: every fault on its own track
 //! schedule: one-at-a-time                           # the same, but only one fault is in force at a time
 //! schedule: mix                                     # one after the other, chosen at random from `faults:`
+//! schedule: search                                  # short episodes, with faults at the least-tried moments
 //! schedule: { mix: { partition: 3, kill: 1 }, every: 10s, for: 3s..5s }
 //! schedule:
 //!   sequence:
@@ -21,7 +22,7 @@
 //!     - { on: 1000 ok, inject: kill, for: 2s }      # after 1000 successful calls
 //! ```
 //!
-//! Every schedule except `script` also accepts `quiet`, which defines fault-free periods (see [`Quiet`]). If the schedule names a
+//! Every schedule except `script` and `search` also accepts `quiet`, which defines fault-free periods (see [`Quiet`]). If the schedule names a
 //! fault but gives it no options, the fault gets its options from `faults:`.
 
 use std::{collections::BTreeMap, time::Duration};
@@ -34,7 +35,7 @@ use super::{
     quiet::Quiet,
     track::{Shot, Source, Step, Track},
 };
-use crate::{Among, BadSpec, FaultSpec, Faults, Kind, Time, TimeRange, TrackSpec, Trigger};
+use crate::{Among, BadSpec, FaultSpec, Faults, Kind, Search, Time, TimeRange, TrackSpec, Trigger};
 
 /// The value of `schedule:`.
 #[derive(Debug, Clone, Default, PartialEq)]
@@ -71,6 +72,8 @@ pub enum Arrangement {
     },
     /// Faults come at exact times, or when an event happens.
     Script(Vec<Line>),
+    /// Faults come in short episodes, at the moments that were tried least.
+    Search(Search),
 }
 
 /// A line of a sequence or a script.
@@ -129,7 +132,7 @@ pub enum BadSchedule {
     #[error("the weights of a mix are all zero, or there are no faults to mix")]
     NoWeight,
     /// There is more than one arrangement.
-    #[error("{0} and {1} cannot be combined: use only one of mix, sequence and script")]
+    #[error("{0} and {1} cannot be combined: use only one of mix, sequence, script and search")]
     Both(&'static str, &'static str),
     /// A key belongs to another arrangement.
     #[error("`{0}` belongs to {1}")]
@@ -143,6 +146,9 @@ pub enum BadSchedule {
     /// Quiet times are not allowed in a script, which has exact times.
     #[error("a script has exact times, so it cannot be combined with `quiet`")]
     QuietScript,
+    /// The options of a search are invalid.
+    #[error("search: {0}")]
+    Search(String),
     /// A line is invalid.
     #[error("line {line} of the {part}: {why}")]
     Line {
@@ -207,6 +213,11 @@ impl ScheduleSpec {
                 }
             }
             Arrangement::Sequence { .. } => self.program(faults, run, 0).map(drop),
+            Arrangement::Search(_) if !self.quiet.is_none() => Err(BadSchedule::Search(
+                "it waits for the system after each episode, and cannot be combined with `quiet`"
+                    .to_owned(),
+            )),
+            Arrangement::Search(search) => search.check().map_err(BadSchedule::Search),
             Arrangement::Script(_) if !self.quiet.is_none() => Err(BadSchedule::QuietScript),
             Arrangement::Script(_) => self.program(faults, run, 0).map(drop),
         }
@@ -220,7 +231,9 @@ impl ScheduleSpec {
         seed: u64,
     ) -> Result<Vec<Track>, BadSchedule> {
         match &self.arrangement {
-            Arrangement::Overlapping | Arrangement::OneAtATime => Ok(Vec::new()),
+            Arrangement::Overlapping | Arrangement::OneAtATime | Arrangement::Search(_) => {
+                Ok(Vec::new())
+            }
             Arrangement::Mix {
                 weights,
                 every,
@@ -483,8 +496,15 @@ struct Written {
     sequence: Option<Vec<Line>>,
     repeat: Option<bool>,
     script: Option<Vec<Line>>,
+    #[serde(default, deserialize_with = "read_search")]
+    search: Option<Search>,
     #[serde(default)]
     quiet: Quiet,
+}
+
+/// Reads the options of a search. The key alone asks for a search with the default options.
+fn read_search<'de, D: Deserializer<'de>>(from: D) -> Result<Option<Search>, D::Error> {
+    Ok(Some(Option::deserialize(from)?.unwrap_or_default()))
 }
 
 #[derive(Deserialize, Clone, Copy)]
@@ -493,6 +513,7 @@ enum Word {
     Overlapping,
     OneAtATime,
     Mix,
+    Search,
 }
 
 #[derive(Deserialize)]
@@ -518,6 +539,7 @@ impl Written {
             ("mix", self.mix.is_some()),
             ("sequence", self.sequence.is_some()),
             ("script", self.script.is_some()),
+            ("search", self.search.is_some()),
         ];
         let mut said = parts
             .iter()
@@ -538,6 +560,9 @@ impl Written {
         if self.repeat.is_some() && self.sequence.is_none() {
             return Err(BadSchedule::Misplaced("repeat", "sequence"));
         }
+        if let Some(search) = self.search.take() {
+            return Ok(Arrangement::Search(search));
+        }
         let mix = |weights, said: &Self| Arrangement::Mix {
             weights,
             every: said.every,
@@ -556,6 +581,7 @@ impl Written {
                     None | Some(Word::Overlapping) => Arrangement::Overlapping,
                     Some(Word::OneAtATime) => Arrangement::OneAtATime,
                     Some(Word::Mix) => mix(BTreeMap::new(), self),
+                    Some(Word::Search) => Arrangement::Search(Search::default()),
                 },
             },
         )
@@ -568,7 +594,7 @@ impl<'de> Deserialize<'de> for ScheduleSpec {
         impl<'de> de::Visitor<'de> for Visitor {
             type Value = ScheduleSpec;
             fn expecting(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-                f.write_str("a schedule: overlapping, one-at-a-time, mix, or a map with mix, sequence or script")
+                f.write_str("a schedule: overlapping, one-at-a-time, mix, search, or a map with mix, sequence, script or search")
             }
             fn visit_str<E: de::Error>(self, word: &str) -> Result<ScheduleSpec, E> {
                 let word = Word::deserialize(de::value::StrDeserializer::new(word))?;
@@ -580,6 +606,7 @@ impl<'de> Deserialize<'de> for ScheduleSpec {
                     sequence: None,
                     repeat: None,
                     script: None,
+                    search: None,
                     quiet: Quiet::default(),
                 })
             }

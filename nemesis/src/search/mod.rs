@@ -1,0 +1,50 @@
+//! The schedule `search`: many short episodes on a living cluster, with faults at the moments that were tried least.
+
+mod coverage;
+
+use std::path::PathBuf;
+
+use serde::Deserialize;
+
+pub use self::coverage::{Coverage, Covered, Episode, Tries};
+
+/// The options of `schedule: search`.
+#[derive(Debug, Clone, PartialEq, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+#[non_exhaustive]
+pub struct Search {
+    /// A file with the [`Coverage`] of earlier searches. It is only read, and need not exist.
+    pub memory: Option<PathBuf>,
+    /// The share of episodes whose faults wait for no moment.
+    pub blind: f64,
+    /// The moments at which no fault strikes.
+    pub avoid: Vec<String>,
+}
+
+impl Default for Search {
+    fn default() -> Self {
+        Self {
+            memory: None,
+            blind: 0.2,
+            avoid: Vec::new(),
+        }
+    }
+}
+
+impl Search {
+    /// Reads the memory.
+    pub(crate) fn remembered(&self) -> Result<Coverage, String> {
+        let Some(path) = &self.memory else {
+            return Ok(Coverage::default());
+        };
+        Coverage::read(path).map_err(|e| format!("cannot read `memory` {}: {e}", path.display()))
+    }
+
+    /// Checks the options.
+    pub(crate) fn check(&self) -> Result<(), String> {
+        match (0.0..=1.0).contains(&self.blind) {
+            true => self.remembered().map(drop),
+            false => Err("`blind` is a share: write a number from 0 to 1".to_owned()),
+        }
+    }
+}
