@@ -243,6 +243,13 @@ impl<O: Codec> Coverage<O> {
         ] {
             evidence.counts.push((what.to_owned(), n));
         }
+        if let Some(fault) = self.faults.iter().find(|f| f.was_not_reached()) {
+            let what = format!(
+                "{} was not injected, because that moment was not reached",
+                fault.label()
+            );
+            return Err(("no-faults", what));
+        }
         if injected == 0 {
             return Err((
                 "no-faults",

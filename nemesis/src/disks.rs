@@ -8,7 +8,7 @@
 use control::{Cluster, Command, DataFiles, Node, Processes, RemoteExt, System};
 
 use crate::{
-    Capabilities, DeadMan, Faults, Kind, Ledger,
+    Capabilities, DeadMan, Faults, Kind, Ledger, Sight,
     faults::on_node::{chain, line, same_login},
 };
 
@@ -37,6 +37,25 @@ impl Disks {
         cluster: &Cluster,
         system: &dyn System,
         capabilities: &Capabilities,
+        run: (&str, &Ledger, &DeadMan),
+    ) -> Result<Self, String> {
+        Self::mount_for(
+            &Sight::default(),
+            faults,
+            cluster,
+            system,
+            capabilities,
+            run,
+        )
+    }
+
+    /// Works like [`Disks::mount`], and also mounts the filesystems if the run watches file operations.
+    pub fn mount_for(
+        sight: &Sight,
+        faults: &Faults,
+        cluster: &Cluster,
+        system: &dyn System,
+        capabilities: &Capabilities,
         (run, ledger, deadman): (&str, &Ledger, &DeadMan),
     ) -> Result<Self, String> {
         let mut disks = Self {
@@ -44,7 +63,7 @@ impl Disks {
             unmounts: Vec::new(),
         };
         let needed = |kind| matches!(kind, Kind::Disk | Kind::LoseUnsynced);
-        if !faults.0.iter().any(|track| needed(track.fault.kind())) {
+        if !sight.files && !faults.0.iter().any(|track| needed(track.fault.kind())) {
             return Ok(disks);
         }
         let (Some(data), Some(processes)) = (system.data_files(), system.processes()) else {

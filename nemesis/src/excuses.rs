@@ -79,7 +79,7 @@ impl FaultSpec {
             Self::Membership(_) => exit("a member may stop when it is removed"),
             Self::Corrupt(_) => damage("a node may stop, or refuse to start, on damaged files"),
             Self::Disk(disk) => match seed.map(|seed| disk.drawn(seed).0) {
-                Some(Trouble::Slow) => Vec::new(),
+                Some(Trouble::Slow | Trouble::Stall) => Vec::new(),
                 Some(Trouble::EioSync) if disk.drops_unsynced() => {
                     damage("a node may stop, or refuse to start, after its disk has dropped writes")
                 }

@@ -9,6 +9,8 @@
 //! these commands to a timer on the node, and the timer runs them if schism dies (`deadman`). Then `inject` applies the fault
 //! and probes its effect. Later it heals the fault and probes again.
 //!
+//! A fault can wait for something that a node does (`moment`, `sight`). `search` discovers such moments, and strikes at each.
+//!
 //! `preflight` refuses impossible faults before anything is deployed. `recorded` turns the faults of a run into a script for
 //! the next run.
 
@@ -23,6 +25,7 @@ mod faults;
 mod inject;
 mod kinds;
 mod ledger;
+mod moment;
 mod net;
 mod order;
 mod overlap;
@@ -31,6 +34,7 @@ mod preflight;
 mod recorded;
 mod schedule;
 mod search;
+mod sight;
 mod spec;
 mod unfit;
 mod upload;
@@ -53,11 +57,12 @@ pub use inject::{
 };
 pub use kinds::{FaultSpec, Kind};
 pub use ledger::{Ledger, LedgerError, Owed};
+pub use moment::Cue;
 pub use net::{
     Addresses, BadRate, Distribution, Effect, Filter, Layer, Means, NoFilter, PacketFilter, Rate,
     Shaper, detect,
 };
-pub use order::{Among, Awaited, Carried, Nemesis, Order, Trigger};
+pub use order::{Ambush, Among, Awaited, Carried, Nemesis, Order, Trigger};
 pub use overlap::Sole;
 pub use plan::{
     About, Action, Ask, CLIENTS, Expect, Fault, Leaders, Plan, Probe, Role, Skip, View,
@@ -65,6 +70,7 @@ pub use plan::{
 pub use preflight::{Capabilities, Case, Faketime, PROBE_PORT, Prepared, Refusal, preflight};
 pub use recorded::script;
 pub use schedule::{Arrangement, BadSchedule, Line, Quiet, Schedule, ScheduleSpec};
-pub use search::{Coverage, Covered, Episode, Search, Tries};
+pub use search::{Coverage, Covered, Ending, Episode, Search, Stage, Tries};
+pub use sight::Sight;
 pub use spec::{BadSpec, Faults, TrackSpec};
 pub use upload::Uploads;

@@ -9,12 +9,13 @@ use std::{
     collections::{BTreeMap, BTreeSet},
     fmt,
     str::FromStr,
+    time::Duration,
 };
 
-use history::{Operation, fault::FaultId};
+use history::{Nanos, Operation, fault::FaultId};
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de};
 
-use crate::FaultSpec;
+use crate::{Cue, FaultSpec, Kind};
 
 /// The nemesis, as an operation type.
 #[derive(Debug, Clone, PartialEq)]
@@ -50,6 +51,20 @@ pub enum Order {
         /// The effects of the other faults that were in force in the earlier run.
         among: Among,
     },
+    /// Inject a fault whose moment has come. The ledger records such a fault in this form, so that a later run can wait for the
+    /// same moment.
+    At {
+        /// The number of the fault, unique in this run.
+        fault: FaultId,
+        /// The kind of the fault, its possible targets and its options.
+        spec: FaultSpec,
+        /// The seed for all choices that `spec` leaves open.
+        seed: u64,
+        /// The wait for the moment.
+        ambush: Box<Ambush>,
+        /// The time at which the wait began.
+        armed: Nanos,
+    },
     /// Wait briefly for an event. If the event does not happen, the order fails and can be repeated.
     Watch {
         /// The number of the fault that will follow.
@@ -70,6 +85,7 @@ impl Order {
         match self {
             Self::Inject { fault, .. }
             | Self::Repeat { fault, .. }
+            | Self::At { fault, .. }
             | Self::Watch { fault, .. }
             | Self::Heal { fault } => *fault,
         }
@@ -115,9 +131,33 @@ pub enum Awaited {
         /// Whether only successful calls count.
         ok: bool,
     },
+    /// A node has reached a moment.
+    Moment(Box<Ambush>),
 }
 
-/// An event in a run that triggers a fault: `leader-change`, `1000 ops`, `1000 ok`.
+/// A fault's wait for a moment.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Ambush {
+    pub(crate) cue: Cue,
+    pub(crate) kind: Kind,
+    /// Whether the disk stops at the moment until the fault is applied.
+    pub(crate) hold: bool,
+    /// The time from the moment to the fault.
+    pub(crate) after: Duration,
+}
+
+impl Ambush {
+    pub(crate) fn new(cue: &Cue, fault: &FaultSpec, after: Duration) -> Self {
+        Self {
+            cue: cue.clone(),
+            kind: fault.kind(),
+            hold: cue.file.is_some() && after.is_zero() && fault.strikes_held_disk(),
+            after,
+        }
+    }
+}
+
+/// An event in a run that triggers a fault: `leader-change`, `1000 ops`, `1000 ok`, or a moment.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Trigger {
     /// The leader has changed.
@@ -129,6 +169,18 @@ pub enum Trigger {
         /// Whether only successful calls count.
         ok: bool,
     },
+    /// A node has reached a moment.
+    Moment(&'static Cue),
+}
+
+impl Trigger {
+    /// Returns the moment, if the event is one.
+    pub fn cue(self) -> Option<&'static Cue> {
+        match self {
+            Self::Moment(cue) => Some(cue),
+            Self::LeaderChange | Self::Ops { .. } => None,
+        }
+    }
 }
 
 impl FromStr for Trigger {
@@ -161,21 +213,38 @@ impl fmt::Display for Trigger {
             Self::LeaderChange => f.write_str("leader-change"),
             Self::Ops { count, ok: false } => write!(f, "{count} ops"),
             Self::Ops { count, ok: true } => write!(f, "{count} ok"),
+            Self::Moment(cue) => cue.fmt(f),
         }
     }
 }
 
 impl Serialize for Trigger {
     fn serialize<S: Serializer>(&self, to: S) -> Result<S::Ok, S::Error> {
-        to.collect_str(self)
+        match self {
+            Self::Moment(cue) => cue.serialize(to),
+            _ => to.collect_str(self),
+        }
     }
 }
 
 impl<'de> Deserialize<'de> for Trigger {
     fn deserialize<D: Deserializer<'de>>(from: D) -> Result<Self, D::Error> {
-        String::deserialize(from)?
-            .parse()
-            .map_err(de::Error::custom)
+        struct Visitor;
+        impl<'de> de::Visitor<'de> for Visitor {
+            type Value = Trigger;
+            fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+                f.write_str("an event such as leader-change, or a moment such as { file: \"*.tmp\", op: rename }")
+            }
+            fn visit_str<E: de::Error>(self, text: &str) -> Result<Trigger, E> {
+                text.parse().map_err(E::custom)
+            }
+            fn visit_map<A: de::MapAccess<'de>>(self, map: A) -> Result<Trigger, A::Error> {
+                let cue = Cue::deserialize(de::value::MapAccessDeserializer::new(map))?;
+                cue.check().map_err(de::Error::custom)?;
+                Ok(Trigger::Moment(cue.kept()))
+            }
+        }
+        from.deserialize_any(Visitor)
     }
 }
 
@@ -199,4 +268,8 @@ pub enum Carried {
     Leads(Vec<String>),
     /// The event has happened: this number of calls has ended.
     Ops(u64),
+    /// The event has happened: this node has reached the moment.
+    Reached(String),
+    /// The moment did not come in time, and the fault no longer waits for it.
+    NotReached,
 }

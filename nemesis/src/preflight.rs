@@ -81,25 +81,15 @@ pub fn preflight(
     let mut possible = Vec::new();
     let mut capabilities = Capabilities::default();
     for track in &faults.0 {
-        let mut case = Case {
-            kind: track.fault.kind(),
+        let check = |case: &mut Case<'_>| track.fault.fault().check(case);
+        let against = Case::examine(
+            track.fault.kind(),
             cluster,
             system,
-            capabilities: &mut capabilities,
+            &mut capabilities,
             exe,
-            refused: Vec::new(),
-        };
-        match case.strikes_machine() {
-            true => case.refuse(
-                "it would affect the whole machine that hosts the containers",
-                format!(
-                    "use {}, or nodes that are not containers",
-                    words(IN_CONTAINERS)
-                ),
-            ),
-            false => track.fault.fault().check(&mut case),
-        }
-        let against = case.refused;
+            &check,
+        );
         if against.is_empty() {
             possible.push(track.clone());
         }
@@ -151,6 +141,36 @@ pub struct Case<'a> {
 }
 
 impl Case<'_> {
+    /// Runs the check of a fault of this kind, and returns its refusals.
+    pub(crate) fn examine(
+        kind: Kind,
+        cluster: &Cluster,
+        system: &dyn System,
+        capabilities: &mut Capabilities,
+        exe: &Path,
+        check: &dyn Fn(&mut Case<'_>),
+    ) -> Vec<Refusal> {
+        let mut case = Case {
+            kind,
+            cluster,
+            system,
+            capabilities,
+            exe,
+            refused: Vec::new(),
+        };
+        match case.strikes_machine() {
+            true => case.refuse(
+                "it would affect the whole machine that hosts the containers",
+                format!(
+                    "use {}, or nodes that are not containers",
+                    words(IN_CONTAINERS)
+                ),
+            ),
+            false => check(&mut case),
+        }
+        case.refused
+    }
+
     /// Returns whether this fault would reach beyond a node's container and affect the whole host.
     fn strikes_machine(&self) -> bool {
         let container = |node: &Node| self.cluster.remote(&node.name).container().is_some();

@@ -2,6 +2,8 @@
 //! durations. To *plan* a fault is to choose its nodes and commands. The new run plans each fault again, with the fault's old
 //! random seed. The new plan also takes into account the other faults that were active at that moment of the old run.
 //!
+//! A fault that struck at a moment waits for that moment again, from the time at which it began to wait in the old run.
+//!
 //! The old plan of a fault cannot be used again, because its commands contain addresses, ports and directories of the old
 //! cluster. A new plan is therefore made from the old *order*, which is the request to inject the fault. The order contains
 //! everything that the old plan depended on, except which node was the leader. So a fault that was aimed at the leader affects
@@ -14,7 +16,10 @@ use history::{
     fault::{FaultEvent, FaultId, FaultStep},
 };
 
-use crate::{Among, LedgerError, Line, Order, Time, TimeRange, ledger::planned_in};
+use crate::{Among, Cue, LedgerError, Line, Order, Time, TimeRange, Trigger, ledger::planned_in};
+
+/// How much longer a repeated fault waits for its moment than it did in the old run.
+const LONGER: Duration = Duration::from_secs(6);
 
 /// Returns the script that repeats the faults in this ledger (a run's journal of faults). `steps` are the fault events of the
 /// same run. A fault that was never healed lasts until the end of the run.
@@ -27,7 +32,18 @@ pub fn script(ledger: &Path, steps: &[FaultEvent]) -> Result<Vec<Line>, LedgerEr
     };
     let mut lines: Vec<Line> = Vec::new();
     for (order, plan) in planned_in(ledger)? {
+        let mut waited = None;
         let (fault, spec, seed, among) = match order {
+            Order::At {
+                fault,
+                spec,
+                seed,
+                ambush,
+                armed,
+            } => {
+                waited = Some((ambush, Nanos(armed.0 - armed.0 % 1_000_000)));
+                (fault, spec, seed, Among::default())
+            }
             Order::Repeat {
                 fault,
                 spec,
@@ -43,7 +59,26 @@ pub fn script(ledger: &Path, steps: &[FaultEvent]) -> Result<Vec<Line>, LedgerEr
         };
         let healed = when(fault, FaultStep::Heal);
         lines.push(Line {
-            at: Some(Time(at.since(Nanos(0)))),
+            at: Some(Time(
+                waited
+                    .as_ref()
+                    .map_or(at, |(_, armed)| *armed)
+                    .since(Nanos(0)),
+            )),
+            after: waited
+                .as_ref()
+                .map(|(ambush, _)| Time(ambush.after))
+                .filter(|after| !after.0.is_zero()),
+            on: waited.map(|(ambush, armed)| {
+                let within = Some(Time(at.since(armed) + LONGER));
+                Trigger::Moment(
+                    Cue {
+                        within,
+                        ..ambush.cue
+                    }
+                    .kept(),
+                )
+            }),
             lasting: healed.map(|healed| {
                 let lasting = healed.since(at).max(Duration::from_millis(1));
                 TimeRange::exactly(lasting)

@@ -130,7 +130,7 @@ pub(crate) struct RunArgs {
     /// Order of the faults; a configuration file offers more control.
     #[arg(
         long,
-        value_name = "overlapping|one-at-a-time|mix",
+        value_name = "overlapping|one-at-a-time|mix|search",
         help_heading = "Faults"
     )]
     pub(crate) schedule: Option<String>,

@@ -9,7 +9,7 @@ use std::{
 };
 
 use history::{Nanos, fault::FaultEvent};
-use nemesis::{Arrangement, Line, Time};
+use nemesis::{Arrangement, Line, Time, Trigger};
 use reports::Report;
 use runner::store::{META, RunDir};
 use serde_yaml::Value;
@@ -27,6 +27,10 @@ use crate::{
 
 /// The origin that is recorded for each configuration value that `schism shrink` sets.
 const SHRINK: Origin = Origin::Flag("schism shrink");
+/// The origin that is recorded for each value that comes from the record of the repeated run.
+const RECORD: Origin = Origin::Flag("the run's record");
+/// How long a repeated run goes on after the last thing that it must do.
+const MARGIN: Duration = Duration::from_secs(1);
 
 /// A run to be repeated.
 #[derive(Clone)]
@@ -153,7 +157,27 @@ impl Replay {
         };
         // Keep only the faults that began before the planned end of the run, because no line of a script may begin later.
         let within = |line: &Line| line.at.is_some_and(|at| at < config.run.time);
-        replay.set_script(lines.into_iter().filter(within).collect())?;
+        let lines: Vec<Line> = lines.into_iter().filter(within).collect();
+        let mut time = config.run.time.0;
+        // A search ends at the first broken node, often long before its planned end.
+        if let (Arrangement::Search(_), Some(worked)) =
+            (&config.schedule.arrangement, meta.phases.workload)
+        {
+            time = time.min(Duration::from_secs(
+                worked.until.since(Nanos(0)).as_secs() + 1,
+            ));
+            time = lines
+                .iter()
+                .filter_map(|line| line.at)
+                .fold(time, |time, at| time.max(at.0 + MARGIN));
+        }
+        time = time.max(awaited_until(&lines));
+        replay.set_script(lines)?;
+        if time != config.run.time.0 {
+            replay
+                .layers
+                .set("run.time", Time(time).to_string().into(), RECORD)?;
+        }
         Ok(replay)
     }
 
@@ -183,8 +207,7 @@ impl Replay {
     pub(crate) fn set_script(&mut self, lines: Vec<Line>) -> Result<(), Failure> {
         let lines = serde_yaml::to_value(&lines).map_err(|e| Failure::usage(e.to_string()))?;
         let schedule = Value::Mapping([(Value::from("script"), lines)].into_iter().collect());
-        let origin = Origin::Flag("the run's record");
-        self.layers.set("schedule", schedule, origin)
+        self.layers.set("schedule", schedule, RECORD)
     }
 
     /// Sets a value of the configuration.
@@ -192,8 +215,12 @@ impl Replay {
         self.layers.set(path, value.into(), SHRINK)
     }
 
-    /// Sets the duration of the run.
+    /// Sets the duration of the run. The run stays long enough for each fault that waits for a moment.
     pub(crate) fn set_time(&mut self, time: Time) -> Result<(), Failure> {
+        let time = Time(
+            time.0
+                .max(awaited_until(&self.script().unwrap_or_default())),
+        );
         self.set("run.time", time.to_string())
     }
 
@@ -266,6 +293,15 @@ fn told(report: &Report) -> String {
     }
 }
 
+/// Returns the time by which each fault that waits for a moment has ended, even if the moment comes late.
+fn awaited_until(lines: &[Line]) -> Duration {
+    let ends = lines.iter().filter_map(|line| {
+        let within = line.on.and_then(Trigger::cue)?.within().unwrap_or_default();
+        Some(line.at.unwrap_or_default().0 + within.0 + line.lasting?.max + MARGIN)
+    });
+    Duration::from_secs(ends.max().unwrap_or_default().as_secs_f64().ceil() as u64)
+}
+
 fn steps(dir: &RunDir) -> Result<Vec<FaultEvent>, Failure> {
     crate::runs::record::fault_events(&dir.path().join(FAULTS))
 }
@@ -305,7 +341,11 @@ pub(crate) fn lines_text(lines: &[Line]) -> String {
             (None, Some(fault)) => fault.to_string(),
             (None, None) => "heal".to_owned(),
         };
-        format!("  at {at}{lasting}: {what}\n")
+        match (line.on, &line.was) {
+            (Some(Trigger::Moment(_)), Some(_)) => format!("  from {at}{lasting}: {what}\n"),
+            (Some(on), None) => format!("  on {on}{lasting}: {what}\n"),
+            _ => format!("  at {at}{lasting}: {what}\n"),
+        }
     };
     lines.iter().map(line).collect()
 }

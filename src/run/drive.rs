@@ -17,7 +17,7 @@ use history::{
     fault::{FaultEvent, FaultId, FaultStep},
 };
 use kit::{Lacks, Service};
-use nemesis::{Capabilities, DeadMan, Injector, Ledger, Schedule};
+use nemesis::{Arrangement, Capabilities, DeadMan, Injector, Ledger, Schedule, Sight};
 use reports::{Phases, Report, RunMeta, Window};
 use runner::{
     Counters, CutOff, Driver, Limits, PhaseSummary, RunClock, StopToken, blocking,
@@ -27,7 +27,7 @@ use runner::{
 use super::{
     heal::{heal, recover},
     judge::judge,
-    nemesis::FaultTarget,
+    nemesis::{FaultTarget, Searcher},
     silence::{self, FirstFault},
     watch::Watch,
 };
@@ -93,7 +93,7 @@ pub(crate) struct Concluded {
 }
 
 /// Runs the workload and the faults. Blocks, and creates its own async runtime.
-pub(crate) fn run(ready: Ready, ui: &Arc<Ui>) -> Result<Concluded, Failure> {
+pub(crate) fn run(ready: Ready, sight: Sight, ui: &Arc<Ui>) -> Result<Concluded, Failure> {
     let runtime = tokio::runtime::Builder::new_multi_thread()
         .enable_all()
         .thread_name("schism")
@@ -114,8 +114,10 @@ pub(crate) fn run(ready: Ready, ui: &Arc<Ui>) -> Result<Concluded, Failure> {
     let token = stop.clone();
     let driven = runtime
         .block_on(async {
-            tokio::spawn(async move { drive(ready, clock, &ui_for_task, token, settle).await })
-                .await
+            tokio::spawn(
+                async move { drive(ready, sight, clock, &ui_for_task, token, settle).await },
+            )
+            .await
         })
         .unwrap_or_else(|panic| std::panic::resume_unwind(panic.into_panic()))?;
 
@@ -170,6 +172,7 @@ struct Driven {
 
 async fn drive(
     ready: Ready,
+    sight: Sight,
     clock: RunClock,
     ui: &Arc<Ui>,
     stop: StopToken,
@@ -202,8 +205,8 @@ async fn drive(
         ..usual
     };
     let mut broken = Vec::new();
-    // This token ends the workload early in three cases: the run is interrupted, a violation is found under `--fail-fast`, or all
-    // calls fail at the start of the run.
+    // This token ends the workload early in four cases: the run is interrupted, a violation is found under `--fail-fast`, all
+    // calls fail at the start of the run, or a search has broken a node.
     let enough = StopToken::new();
     let asked = subject::named(config.workload.0)?.workload;
     let mut clients = asked.expect("a runnable workload").driven.open(Setup {
@@ -257,8 +260,13 @@ async fn drive(
             first: Arc::clone(&first_fault),
         },
     )?;
-    let fail_fast = config.run.fail_fast.then(|| enough.clone());
-    let injector = Arc::new(injector.watching(watch.listener(fail_fast)));
+    let search = match &config.schedule.arrangement {
+        Arrangement::Search(search) => Some(search.clone()),
+        _ => None,
+    };
+    let fail_fast = (config.run.fail_fast || search.is_some()).then(|| enough.clone());
+    let injector = injector.watching(watch.listener(fail_fast));
+    let injector = Arc::new(blocking(move || injector.seeing(sight, logs::is_log)).await?);
     injector
         .note_uploads()
         .map_err(|e| Failure::infrastructure(format!("cannot update the fault ledger: {e}")))?;
@@ -306,12 +314,27 @@ async fn drive(
         then_calm.stop();
     });
     let until_calm = calm.clone();
+    let searcher = search.map(|options| Searcher {
+        options,
+        faults: config.faults.clone(),
+        seed: faults_seed,
+        injector: Arc::clone(&injector),
+        watch: watch.clone(),
+        time,
+        settle,
+        calm: calm.clone(),
+        enough: enough.clone(),
+    });
     let fault_track = tokio::spawn(async move {
+        // A search gives its own orders, so its schedule is empty.
+        if let Some(searcher) = searcher {
+            blocking(move || searcher.run()).await?;
+        }
         let ended = nemesis
             .run(Box::new(schedule), &until_calm, time + patience.op_deadline)
             .await;
         let closed = nemesis.close().await;
-        ended.and_then(|summary| closed.map(|()| summary))
+        ended.and(closed).map_err(|e| e.to_string())
     });
     let silent = tokio::spawn(silence::watch(
         counters.clone(),
@@ -333,7 +356,7 @@ async fn drive(
     let silent = silent.await.unwrap_or(false);
     let mut failure = None;
     match fault_track.await {
-        Ok(Ok(_)) => {}
+        Ok(Ok(())) => {}
         Ok(Err(e)) => broken.push(format!("fault injection stopped early: {e}")),
         Err(panic) => failure = Some(bug_report::failure(&*panic.into_panic())),
     }

@@ -1,13 +1,16 @@
 //! Connects the nemesis, which injects the faults, to the driver. The driver is the code that makes the clients' calls to a
 //! target (a system under test). To the driver, the nemesis looks like one more target. Each call to this target is an order to
 //! the nemesis, for example to inject or heal a fault. The order is carried out on a thread that is allowed to block.
+//! A search has no schedule to drive: it runs on such a thread as a whole.
 
-use std::sync::Arc;
+use std::{sync::Arc, time::Duration};
 
 use control::Node;
 use history::Outcome;
-use nemesis::{Carried, Injector, Nemesis, Order};
-use runner::{Client, Target, blocking};
+use nemesis::{Carried, Coverage, Ending, Faults, Injector, Nemesis, Order, Search, Stage};
+use runner::{Client, StopToken, Target, blocking};
+
+use super::watch::Watch;
 
 /// The target that receives orders for faults.
 pub(crate) struct FaultTarget(pub Arc<Injector>);
@@ -26,5 +29,54 @@ impl Client<Nemesis> for FaultClient {
     async fn invoke(&mut self, order: &Order) -> Outcome<Carried> {
         let (injector, order) = (Arc::clone(&self.0), order.clone());
         blocking(move || injector.carry_out(&order)).await
+    }
+}
+
+/// A search that is ready to run.
+pub(super) struct Searcher {
+    pub(super) options: Search,
+    pub(super) faults: Faults,
+    pub(super) seed: u64,
+    pub(super) injector: Arc<Injector>,
+    pub(super) watch: Watch,
+    /// The planned duration of the workload.
+    pub(super) time: Duration,
+    /// The time that the system may take to recover.
+    pub(super) settle: Duration,
+    /// The token that ends the faults.
+    pub(super) calm: StopToken,
+    /// The token that ends the workload.
+    pub(super) enough: StopToken,
+}
+
+impl Searcher {
+    /// Searches, and keeps the table of moments in the run's folder up to date. Ends the workload if the system stays unwell.
+    pub(super) fn run(self) -> Result<(), String> {
+        let Watch { dir, clock, ui, .. } = &self.watch;
+        let began = clock.now();
+        let is_over = || {
+            self.calm.is_stopped()
+                || self.enough.is_stopped()
+                || clock.now().since(began) >= self.time
+        };
+        let (mut last, mut written) = (Coverage::default(), Ok(()));
+        let mut keep = |coverage: &Coverage| {
+            written = dir.write_json(Coverage::FILE, coverage);
+            last.clone_from(coverage);
+        };
+        let stage = Stage::new(&self.injector, self.settle, &is_over);
+        if stage.search(&self.options, &self.faults, self.seed, &mut keep)? == Ending::Unwell {
+            ui.note("the system has not recovered from the last faults, so the search ends here");
+            self.enough.stop();
+        }
+        let moments = || last.moments.values();
+        ui.note(&format!(
+            "search: {} episodes; {} moments seen, {} struck; {} lists them",
+            last.episodes.len(),
+            moments().filter(|moment| moment.seen > 0).count(),
+            moments().filter(|moment| moment.tries().struck > 0).count(),
+            Coverage::FILE,
+        ));
+        written.map_err(|e| e.to_string())
     }
 }

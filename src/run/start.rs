@@ -4,7 +4,7 @@
 use std::{path::Path, sync::Arc, time::Duration};
 
 use control::{Cluster, System};
-use nemesis::{Disks, Environments, Ledger, heal_ledger};
+use nemesis::{Disks, Environments, Ledger, Sight, heal_ledger};
 use runner::store::META;
 
 use super::drive::{self, Concluded, Ready};
@@ -13,7 +13,7 @@ use crate::{
     cluster::namespaces,
     exit::{Exit, Failure},
     output::{complaints::Complaints, ui::Ui},
-    process::{bug_report, signals::Signals},
+    process::{bug_report, current_exe::ourselves, signals::Signals},
     runs::{logs, record::LEDGER},
     subject,
 };
@@ -28,17 +28,29 @@ const BEAT: Duration = Duration::from_millis(20);
 const HEALING: Duration = Duration::from_secs(30);
 
 /// Starts the system, runs the workload, and always stops the system again.
-pub(super) fn serve(ready: Ready, ui: &Arc<Ui>) -> Result<Concluded, Failure> {
+pub(super) fn serve(mut ready: Ready, ui: &Arc<Ui>) -> Result<Concluded, Failure> {
     let (cluster, system) = (ready.cluster.clone(), Arc::clone(ready.service.system()));
-    let (disks, environments) = lay(&ready)?;
+    let asked = (&ready.config.schedule, &ready.config.faults);
+    let sight = Sight::find(
+        asked,
+        &cluster,
+        &*system,
+        &mut ready.capabilities,
+        &ourselves()?,
+    )
+    .map_err(Failure::usage)?;
+    if let Some(lacks) = sight.lacks() {
+        ui.note(lacks);
+    }
+    let (disks, environments) = lay(&ready, &sight)?;
     // Dropping the last reference to `uploads` would remove the uploaded files from the nodes. Keep a reference, because the files
     // are needed until the last filesystem is unmounted.
     let _uploads = Arc::clone(&ready.capabilities.uploads);
     let ledger = ready.dir.path().join(LEDGER);
     let dir = ready.dir.clone();
     let timers = ready.deadman.unused();
-    let concluded =
-        bug_report::caught(|| start(ready, &environments, ui)).and_then(|concluded| concluded);
+    let concluded = bug_report::caught(|| start(ready, sight, &environments, ui))
+        .and_then(|concluded| concluded);
     if concluded.is_err() {
         // The logs may explain the error. Collect them now, because stopping the system removes them.
         for missing in logs::collect(&cluster, &*system, &dir) {
@@ -93,7 +105,7 @@ fn heal_after_a_bug(ledger: &Path, cluster: &Cluster, ui: &Ui) {
 
 /// Prepares the nodes for faults before the system starts. Mounts fault-injecting filesystems over the data directories, and sets
 /// up environment variables for the system's processes.
-fn lay(ready: &Ready) -> Result<(Disks, Environments), Failure> {
+fn lay(ready: &Ready, sight: &Sight) -> Result<(Disks, Environments), Failure> {
     let broken =
         |e: String| Failure::infrastructure(format!("cannot prepare the run for faults: {e}"));
     let ledger = Ledger::open(&ready.dir.path().join(LEDGER)).map_err(|e| broken(e.to_string()))?;
@@ -110,7 +122,8 @@ fn lay(ready: &Ready) -> Result<(Disks, Environments), Failure> {
     .map_err(|e| {
         Failure::infrastructure(format!("cannot prepare libfaketime for the processes: {e}"))
     })?;
-    let disks = Disks::mount(
+    let disks = Disks::mount_for(
+        sight,
         &ready.config.faults,
         &ready.cluster,
         &**ready.service.system(),
@@ -129,6 +142,7 @@ fn lay(ready: &Ready) -> Result<(Disks, Environments), Failure> {
 
 fn start(
     mut ready: Ready,
+    sight: Sight,
     environments: &Environments,
     ui: &Arc<Ui>,
 ) -> Result<Concluded, Failure> {
@@ -162,7 +176,7 @@ fn start(
         .prepare(&ready.service, &ready.settings, cluster.nodes())?;
     ready.meta.target_version = system.version(cluster).ok();
     ready.dir.write_json(META, &ready.meta)?;
-    drive::run(ready, ui)
+    drive::run(ready, sight, ui)
 }
 
 /// Waits until the system is healthy, or until the user stops the run. In the second case, the thread that waits for the system

@@ -6,6 +6,7 @@
 mod answer;
 mod clock;
 mod fuse;
+mod moments;
 mod packets;
 mod power;
 mod pressure;
@@ -17,6 +18,7 @@ use std::{ffi::OsString, process::ExitCode};
 ///
 /// - `clock` makes processes see a wrong time.
 /// - `fuse` mounts a filesystem that can fail like a disk.
+/// - `moments` counts what a node does to its files and writes to its logs, and waits for one such moment.
 /// - `packets` delays, loses and damages packets.
 /// - `ping` prints `pong`, which shows that this program can run on the node.
 /// - `power` simulates a power loss of the node.
@@ -29,6 +31,7 @@ pub fn node_main(args: &[OsString]) -> Option<ExitCode> {
         "ping" => Some(ping()),
         "power" => Some(power::main(rest)),
         "fuse" => Some(fuse::main(rest)),
+        "moments" => Some(moments::main(rest)),
         "pressure" => Some(pressure::main(rest)),
         "spoil" => Some(spoil::main(rest)),
         "packets" => Some(packets::main(rest)),

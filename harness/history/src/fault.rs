@@ -36,6 +36,9 @@ pub enum FaultStep {
 /// `faults.jsonl`.
 pub const NOT_INJECTED: &str = "not injected: ";
 
+/// What follows [`NOT_INJECTED`] if the fault waited for a moment that never came. It is part of the format of `faults.jsonl`.
+pub const NOT_REACHED: &str = "not reached";
+
 /// One line of `faults.jsonl`.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct FaultEvent {
@@ -166,6 +169,13 @@ impl FaultSpan {
     /// Returns whether a probe saw that the fault had an effect.
     pub fn took_effect(&self) -> bool {
         self.injected.is_some() && self.verified.as_ref().is_some_and(|(ok, _)| *ok)
+    }
+
+    /// Returns whether the fault waited for a moment that never came.
+    pub fn was_not_reached(&self) -> bool {
+        self.errors
+            .iter()
+            .any(|error| error.strip_prefix(NOT_INJECTED) == Some(NOT_REACHED))
     }
 
     /// Returns whether the fault may have been in force at some moment of `from..=to`. A fault that was skipped never was.

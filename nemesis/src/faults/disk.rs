@@ -7,10 +7,11 @@
 //! restarts the node's process if errors have made it crash. A slow disk leaves the process alone, so other faults can kill or pause
 //! the process meanwhile.
 
-use control::{Command, Node};
+use control::{Command, Node, Processes};
 use rand::{RngExt, SeedableRng, seq::IndexedRandom};
 use rand_pcg::Pcg64;
 use serde::{Deserialize, Serialize};
+use serde_json::json;
 
 use super::{
     choice,
@@ -38,7 +39,7 @@ pub struct Disk {
         skip_serializing_if = "Vec::is_empty"
     )]
     pub at: Vec<Aim>,
-    /// The possible failures; each injection chooses one. Empty means all except `read-only`.
+    /// The possible failures; each injection chooses one. Empty means all except `read-only`, `one-error` and `stall`.
     #[serde(
         default,
         deserialize_with = "one_or_many",
@@ -83,6 +84,10 @@ pub enum Trouble {
     ReadOnly,
     /// All operations are slow.
     Slow,
+    /// One change fails with EIO: the one at the fault's moment, or else the next one.
+    OneError,
+    /// One change hangs until the fault is healed, while the rest of the process runs. It is chosen as for `OneError`.
+    Stall,
 }
 
 impl Trouble {
@@ -102,6 +107,8 @@ impl Trouble {
             Self::Full => "full disk on",
             Self::ReadOnly => "read-only disk on",
             Self::Slow => "slow disk on",
+            Self::OneError => "one operation fails on",
+            Self::Stall => "one operation hangs on",
         }
     }
     /// Returns the affected operations. The probe tries the first one.
@@ -112,14 +119,15 @@ impl Trouble {
             Self::EioSync => &["sync"],
             Self::Full | Self::ReadOnly => &["write", "create"],
             Self::Slow => &["write", "read", "sync"],
+            Self::OneError | Self::Stall => &[],
         }
     }
     fn error(self) -> Option<&'static str> {
         match self {
-            Self::EioRead | Self::EioWrite | Self::EioSync => Some("eio"),
+            Self::EioRead | Self::EioWrite | Self::EioSync | Self::OneError => Some("eio"),
             Self::Full => Some("enospc"),
             Self::ReadOnly => Some("erofs"),
-            Self::Slow => None,
+            Self::Slow | Self::Stall => None,
         }
     }
 }
@@ -137,6 +145,13 @@ impl Fault for Disk {
         case.processes(&self.at);
         case.root();
         case.fuse();
+        let is_single = |how: &Trouble| matches!(how, Trouble::OneError | Trouble::Stall);
+        if self.how.iter().any(is_single) && (!self.path.is_empty() || self.probability.is_some()) {
+            case.refuse(
+                "`path` and `probability` do not apply to `one-error` and `stall`",
+                "choose the operation with a moment in a script: `on: { file: \"*.log\", op: sync }`",
+            );
+        }
         if self.probability.is_some_and(|p| !(p > 0.0 && p <= 1.0)) {
             case.refuse(
                 "`probability` must be above 0 and at most 1",
@@ -204,6 +219,15 @@ impl Disk {
             .data_files()
             .ok_or_else(|| Skip("this target does not say where its data is".into()))?;
         let (mark, helper) = (mark(view, node, seed), view.helper(node)?);
+        if matches!(how, Trouble::OneError | Trouble::Stall) {
+            return once(
+                processes,
+                node,
+                (helper, &mark),
+                &data.directories(node),
+                how == Trouble::Stall,
+            );
+        }
         let file = format!(".schism-{mark}");
         let probability = self.probability.unwrap_or(1.0).to_string();
         let delay = self.delay.map_or(DELAY, |d| d.0.as_millis() as u64);
@@ -280,4 +304,41 @@ impl Disk {
         };
         Ok((action, probes))
     }
+}
+
+/// Returns the action that fails or stalls a single operation. A test file cannot show that, so the probe asks the filesystem
+/// whether an operation of the system was hit.
+fn once(
+    processes: &dyn Processes,
+    node: &Node,
+    (helper, mark): (&str, &str),
+    dirs: &[String],
+    stall: bool,
+) -> Result<(Action, Vec<Probe>), Skip> {
+    let on_node = |words: &[&str]| {
+        Command::new([&[helper, "node"], words].concat())
+            .root()
+            .idempotent()
+    };
+    let apply = json!({ "once": { "dirs": dirs, "name": mark, "stall": stall } });
+    let look = json!({ "struck": { "dirs": dirs, "name": mark } });
+    let mut undos: Vec<Command> = dirs
+        .iter()
+        .map(|dir| on_node(&["fuse", "clear", dir, "--name", mark]))
+        .collect();
+    undos.push(processes.start(node));
+    let action = Action {
+        node: node.name.clone(),
+        apply: on_node(&["moments", &apply.to_string()]),
+        undo: chain(&undos.iter().collect::<Vec<_>>())?,
+        probe: process::state(processes, node, Expect::Anything),
+    };
+    let says = |word: &str| Expect::Prints(word.to_owned());
+    let probe = effect(
+        node,
+        on_node(&["moments", &look.to_string()]),
+        says("struck"),
+        says("none"),
+    );
+    Ok((action, vec![probe]))
 }

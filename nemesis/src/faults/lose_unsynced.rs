@@ -2,7 +2,7 @@
 //! filesystem (`schism node fuse`) is mounted over the data directories, and keeps unsynced data from reaching the disk. LazyFS
 //! (Ramos et al., VLDB 2024) showed which bugs this kind of fault finds.
 //!
-//! To verify the fault, schism writes two test files just before the kill, and syncs only one of them.
+//! To verify the fault, schism writes two test files just before the loss, and syncs only one of them.
 
 use std::time::Duration;
 
@@ -22,15 +22,16 @@ use crate::{
     plan::{About, Action, Expect, Fault, Plan, Skip, View},
 };
 
-/// Writes two test files in each data directory, and syncs only one of them. Then runs the command `$3` to kill the process, and
-/// the command `$4` to drop the unsynced data of each directory. The remaining arguments are the directories.
+/// Runs the command `$3` to kill the process. Then writes two test files in each data directory, syncs only one of them, and runs
+/// the command `$4` to drop the unsynced data of each directory. The remaining arguments are the directories. The kill comes first,
+/// because a process that is held at a moment may have locked its directory.
 const APPLY: &str = r#"
 mark=$1 survive=$2 kill=$3 lose=$4
 shift 4
+/bin/sh -c "$kill" || exit 1
 for dir in "$@"; do
   echo kept >"$dir/.$mark.synced" && sync "$dir/.$mark.synced" && echo lost >"$dir/.$mark.unsynced" || exit 1
 done
-/bin/sh -c "$kill" || exit 1
 for dir in "$@"; do /bin/sh -c "$lose \"\$1\"" sh "$dir" || exit 1; done
 "#;
 
@@ -88,12 +89,15 @@ pub enum Survive {
     Torn,
     /// Any of the changes, regardless of their order.
     Any,
+    /// No changes, and no change to a name either that no sync has made durable. Names become durable in order. A sync of a
+    /// directory covers the names in it, and a sync of a file covers the file's own name.
+    NoNames,
 }
 
 impl Survive {
     fn word(self) -> &'static str {
         match self {
-            Self::None => "none",
+            Self::None | Self::NoNames => "none",
             Self::Prefix => "prefix",
             Self::Torn => "torn",
             Self::Any => "any",
@@ -122,6 +126,9 @@ impl Fault for LoseUnsynced {
         let survive = survive.unwrap_or(Survive::None);
         let words = match survive {
             Survive::None => "power loss of",
+            Survive::NoNames => {
+                "power loss (unsynced creations, renames and removals are undone) of"
+            }
             Survive::Prefix => "power loss (the earliest unsynced changes survive) of",
             Survive::Torn => "power loss (with a torn write) of",
             Survive::Any => "power loss (a random subset of the unsynced changes survives) of",
@@ -166,7 +173,8 @@ fn strike(
         "--seed",
         &own_seed,
     ];
-    let lose = Command::new(lose).root();
+    let names = (survive == Survive::NoNames).then_some("--names");
+    let lose = Command::new(lose.into_iter().chain(names)).root();
     let (kill, start) = (processes.kill(node), processes.start(node));
     let root = same_login(&[&lose, &kill, &start])?;
     let script = |text: &str, words: &[&str]| {

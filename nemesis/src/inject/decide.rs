@@ -19,13 +19,13 @@ impl Injector {
     /// always takes this fault into account. Returns the plan, and the effects of other faults that the plan assumes.
     ///
     /// When a run is repeated, `before` can give the effects of the other faults that were in force in the original run. The
-    /// fault is then planned as if those faults were in force now.
+    /// fault is then planned as if those faults were in force now. `when` names the moment at which the fault strikes, if it has one.
     pub(super) fn decide(
         &self,
         fault: FaultId,
         spec: &FaultSpec,
         seed: u64,
-        before: Option<&Among>,
+        (before, when): (Option<&Among>, Option<String>),
     ) -> Result<(Arc<Plan>, Among), Skip> {
         let has_leader = self.system.primaries().is_some();
         let wants = spec
@@ -50,7 +50,7 @@ impl Injector {
         let busy = state.busy();
         let (apart, tight) = state.apart(self.cluster.nodes().len());
         let among = before.cloned().unwrap_or(Among { busy, apart, tight });
-        let plan = spec.fault().plan(
+        let mut plan = spec.fault().plan(
             &View {
                 fault,
                 nodes: self.cluster.nodes(),
@@ -72,13 +72,16 @@ impl Injector {
         if let Some((other, what)) = state.conflict(&plan) {
             return Err(Skip(format!("f{} still affects {what}", other.0)));
         }
+        if let Some(when) = when {
+            plan.what = format!("{}, {when}", plan.what);
+        }
         let plan = Arc::new(plan);
         state.enter(fault, &plan);
         Ok((plan, among))
     }
 
     /// Asks the system repeatedly which nodes are leaders, until it names one, `limits.leader` has passed or the run is ending.
-    fn leaders(&self) -> Leaders {
+    pub(super) fn leaders(&self) -> Leaders {
         let Some(primaries) = self.system.primaries() else {
             return Leaders::NotAsked;
         };

@@ -16,6 +16,7 @@ mod decide;
 mod hands;
 mod registry;
 mod settle;
+mod traps;
 mod verify;
 mod vigil;
 mod watch;
@@ -33,6 +34,8 @@ use history::{
 };
 use registry::Registry;
 pub use settle::{HealReport, Left, Settled, heal_ledger};
+pub(crate) use traps::Positions;
+use traps::Traps;
 use verify::{Phase, Seen};
 use vigil::Vigil;
 pub use vigil::{Circumstance, Life, OnSighting, ProcessExit, Sighting};
@@ -86,6 +89,7 @@ pub struct Injector {
     calls: CallsSoFar,
     registry: Registry,
     vigil: Vigil,
+    traps: Traps,
 }
 
 /// A fault that was not undone in time.
@@ -124,6 +128,7 @@ impl Injector {
             calls: Arc::new(|| (0, 0)),
             registry: Registry::default(),
             vigil: Vigil::default(),
+            traps: Traps::default(),
         }
     }
 
@@ -149,14 +154,21 @@ impl Injector {
     /// or a part of it, may still be in force.
     pub fn carry_out(&self, order: &Order) -> Outcome<Carried> {
         match order {
-            Order::Inject { fault, spec, seed } => self.inject(*fault, spec, *seed, None),
+            Order::Inject { fault, spec, seed }
+            | Order::At {
+                fault, spec, seed, ..
+            } => {
+                let outcome = self.inject(*fault, spec, *seed, None);
+                self.disarm(*fault);
+                outcome
+            }
             Order::Repeat {
                 fault,
                 spec,
                 seed,
                 among,
             } => self.inject(*fault, spec, *seed, Some(among)),
-            Order::Watch { event, .. } => self.watch(event),
+            Order::Watch { fault, event } => self.watch(*fault, event),
             Order::Heal { fault } => self.heal(*fault, Instant::now() + self.limits.heal),
         }
     }
@@ -169,6 +181,7 @@ impl Injector {
     /// use all of it.
     pub fn heal_all(&self, within: Duration) -> Vec<Unhealed> {
         self.registry.close();
+        self.give_up_all();
         let until = Instant::now() + within;
         let why: Vec<(FaultId, Outcome<Carried>)> =
             hands::at_once(&self.registry.active(), |fault| {
@@ -234,6 +247,16 @@ impl Injector {
         Ok(each.into_iter().flatten().collect())
     }
 
+    /// Returns the nodes, and the system on them.
+    pub(crate) fn subject(&self) -> (&Cluster, &Arc<dyn System>) {
+        (&self.cluster, &self.system)
+    }
+
+    /// Returns the time since the run began.
+    pub(crate) fn now(&self) -> Nanos {
+        (self.clock)()
+    }
+
     fn net(&self) -> Option<&dyn Net> {
         self.system.net().or(self.capabilities.net.as_deref())
     }
@@ -246,19 +269,31 @@ impl Injector {
         before: Option<&Among>,
     ) -> Outcome<Carried> {
         let began = (self.clock)();
-        let (plan, among) = match self.decide(fault, spec, seed, before) {
+        let sprung = self.sprung(fault, spec);
+        let aimed = sprung.as_ref().map_or(spec, |(_, aimed)| aimed);
+        let when = sprung.as_ref().map(|(trap, _)| trap.words());
+        let (plan, among) = match self.decide(fault, aimed, seed, (before, when)) {
             Ok(decided) => decided,
             Err(Skip(why)) => {
                 let none = decide::nothing(spec);
                 return self.not_injected(fault, &none, began, "skipped", &why);
             }
         };
-        // The ledger always records the order as an `Order::Repeat`, so that the fault can be repeated exactly.
-        let order = Order::Repeat {
-            fault,
-            spec: spec.clone(),
-            seed,
-            among,
+        // The ledger records the order in a form in which the fault can be repeated exactly.
+        let order = match sprung {
+            Some((trap, _)) => Order::At {
+                fault,
+                spec: spec.clone(),
+                seed,
+                ambush: Box::new(trap.ambush),
+                armed: trap.armed,
+            },
+            None => Order::Repeat {
+                fault,
+                spec: spec.clone(),
+                seed,
+                among,
+            },
         };
         if let Err(why) = self.secure(fault, &order, &plan) {
             self.registry.leave(fault);
@@ -288,6 +323,7 @@ impl Injector {
         }
         let began = (self.clock)();
         let errors = hands::apply(&self.cluster, &plan.actions);
+        self.disarm(fault);
         let applied = errors.is_empty();
         if applied && ends == Ends::WhileApplied {
             self.vigil.release(fault, (self.clock)(), &[]);

@@ -6,7 +6,7 @@ use std::{
     time::{Duration, Instant},
 };
 
-use history::{Outcome, Reason};
+use history::{Outcome, Reason, fault::FaultId};
 
 use super::Injector;
 use crate::{Awaited, Carried};
@@ -21,10 +21,10 @@ const ROUND: Duration = Duration::from_millis(20);
 
 impl Injector {
     /// Watches for the event. Returns what was seen, or `Fail` if the event has not happened yet.
-    pub(super) fn watch(&self, event: &Awaited) -> Outcome<Carried> {
+    pub(super) fn watch(&self, fault: FaultId, event: &Awaited) -> Outcome<Carried> {
         let until = Instant::now() + LOOK;
         loop {
-            if let Some(seen) = self.seen(event) {
+            if let Some(seen) = self.seen(fault, event) {
                 return Outcome::Ok(seen);
             }
             if Instant::now() + ROUND >= until || self.registry.closed() {
@@ -34,8 +34,9 @@ impl Injector {
         }
     }
 
-    fn seen(&self, event: &Awaited) -> Option<Carried> {
+    fn seen(&self, fault: FaultId, event: &Awaited) -> Option<Carried> {
         match event {
+            Awaited::Moment(ambush) => self.await_moment(fault, ambush, LOOK),
             Awaited::Ops { at_least, ok } => {
                 let (any, succeeded) = (self.calls)();
                 let calls = if *ok { succeeded } else { any };

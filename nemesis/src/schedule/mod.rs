@@ -30,7 +30,7 @@ pub use self::{
     quiet::Quiet,
     spec::{Arrangement, BadSchedule, Line, ScheduleSpec},
 };
-use crate::{Awaited, BadSpec, Carried, Faults, Nemesis, Order, TimeRange, Trigger};
+use crate::{Ambush, Awaited, BadSpec, Carried, Faults, Nemesis, Order, TimeRange, Trigger};
 
 /// The pause before a track checks again whether its trigger event has happened.
 const LOOK_AGAIN: Duration = Duration::from_millis(100);
@@ -107,11 +107,16 @@ impl Schedule {
             self.tracks[at].state = State::Over;
             return None;
         };
-        if let (Source::On { trigger, .. }, State::Resting { .. }) = (&track.source, &track.state) {
+        if let (Source::On { trigger, delay, .. }, State::Resting { .. }) =
+            (&track.source, &track.state)
+        {
             let event = match *trigger {
                 Trigger::LeaderChange => Awaited::Leader {
                     besides: track.leaders.clone(),
                 },
+                Trigger::Moment(cue) => {
+                    Awaited::Moment(Box::new(Ambush::new(cue, &draw.fault, *delay)))
+                }
                 Trigger::Ops { count, ok } => Awaited::Ops {
                     at_least: count.saturating_mul(track.begun + 1),
                     ok,
@@ -155,6 +160,11 @@ impl Schedule {
                 );
                 (!before.is_empty()).then_some(told)
             }
+            Outcome::Ok(Carried::Reached(node)) => Some(format!("reached on {node}")),
+            Outcome::Ok(Carried::NotReached) => {
+                track.state = State::Over;
+                return;
+            }
             Outcome::Ok(Carried::Ops(ops)) => Some(format!("{ops} calls")),
             _ => None,
         };
@@ -165,6 +175,8 @@ impl Schedule {
                     until: after(now, delay),
                 }
             }
+            // A trap may be holding a disk, so it is watched without a pause.
+            None if trigger.cue().is_some() => State::Resting { until: now },
             None => State::Resting {
                 until: after(now, LOOK_AGAIN),
             },

@@ -20,6 +20,8 @@
 //!     - { at: 25s, heal: partition }                # or `heal: all`
 //!     - { on: leader-change, after: 500ms, inject: pause@leader, for: 2s, times: 3 }
 //!     - { on: 1000 ok, inject: kill, for: 2s }      # after 1000 successful calls
+//!     - { on: { file: "snap/*.tmp", op: rename, nth: 2 }, inject: lose-unsynced@there, for: 1s }
+//!     - { at: 30s, on: { log: sending snapshot, within: 10s }, inject: partition@there, for: 5s }
 //! ```
 //!
 //! Every schedule except `script` and `search` also accepts `quiet`, which defines fault-free periods (see [`Quiet`]). If the schedule names a
@@ -35,7 +37,10 @@ use super::{
     quiet::Quiet,
     track::{Shot, Source, Step, Track},
 };
-use crate::{Among, BadSpec, FaultSpec, Faults, Kind, Search, Time, TimeRange, TrackSpec, Trigger};
+use crate::{
+    Among, BadSpec, FaultSpec, Faults, Kind, Search, Time, TimeRange, TrackSpec, Trigger,
+    moment::THERE,
+};
 
 /// The value of `schedule:`.
 #[derive(Debug, Clone, Default, PartialEq)]
@@ -80,7 +85,7 @@ pub enum Arrangement {
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Line {
-    /// The time at which the line takes effect, from the start of the run.
+    /// The time at which the line takes effect, from the start of the run. A line with a moment begins to wait then.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub at: Option<Time>,
     /// The event that triggers the line.
@@ -179,8 +184,21 @@ impl ScheduleSpec {
             return;
         };
         let mut injected: Vec<TrackSpec> = Vec::new();
-        for fault in lines.iter_mut().filter_map(|line| line.inject.as_mut()) {
+        for line in lines {
+            let Some(fault) = &mut line.inject else {
+                continue;
+            };
+            let has_moment = line.on.and_then(Trigger::cue).is_some();
             *fault = defined(fault, faults);
+            if has_moment && fault.aims().is_empty() {
+                *fault = fault.aimed([THERE]);
+            }
+            // The node of a moment is not known yet, and may be any.
+            let fault = &if has_moment {
+                fault.moved(THERE, "one")
+            } else {
+                fault.clone()
+            };
             if injected.iter().all(|track| track.fault != *fault) {
                 let mut track = TrackSpec::of(fault.kind());
                 track.fault = fault.clone();
@@ -405,18 +423,26 @@ fn script(lines: &[Line], run: Duration, seed: u64) -> Result<Vec<Track>, BadSch
                 let at = Nanos(at.0.as_nanos() as u64);
                 tracks.push(Track::starting(source, seed, at));
             }
-            (None, Some(trigger), Some(fault), None) => {
+            (at, Some(trigger), Some(fault), None) if at.is_none() || trigger.cue().is_some() => {
                 let Some(lasting) = line.lasting else {
                     return Err(bad("the duration is missing: add `for: 5s`"));
                 };
+                if trigger.cue().is_some() && line.at.unwrap_or_default().0 + lasting.min > run {
+                    return Err(bad(&format!(
+                        "the fault cannot end within the run, which lasts {}",
+                        Time(run)
+                    )));
+                }
                 let source = Source::On {
                     trigger,
                     delay: line.after.unwrap_or_default().0,
                     times: line.times.unwrap_or(1),
                     fault: fault.clone(),
                     lasting,
+                    seed: line.seed.filter(|_| trigger.cue().is_some()),
                 };
-                tracks.push(Track::starting(source, seed, Nanos(0)));
+                let at = Nanos(at.unwrap_or_default().0.as_nanos() as u64);
+                tracks.push(Track::starting(source, seed, at));
             }
             (Some(at), None, None, Some(word)) => {
                 if word != "all" {

@@ -50,6 +50,8 @@ pub(super) enum Source {
         times: u64,
         fault: FaultSpec,
         lasting: TimeRange,
+        /// A fixed seed for the fault, such as the seed that it had in an earlier run.
+        seed: Option<u64>,
     },
 }
 
@@ -196,7 +198,12 @@ impl Source {
             fault: fault.clone(),
             lasting,
             follow,
-            seed: rng.random(),
+            seed: match self {
+                Self::On {
+                    seed: Some(seed), ..
+                } => *seed,
+                _ => rng.random(),
+            },
             among: Among::default(),
         })
     }

@@ -1,12 +1,20 @@
 //! The schedule `search`: many short episodes on a living cluster, with faults at the moments that were tried least.
 
+mod choose;
 mod coverage;
+mod means;
+mod play;
+#[cfg(test)]
+mod tests;
 
 use std::path::PathBuf;
 
 use serde::Deserialize;
 
-pub use self::coverage::{Coverage, Covered, Episode, Tries};
+pub use self::{
+    coverage::{Coverage, Covered, Episode, Tries},
+    play::{Ending, Stage},
+};
 
 /// The options of `schedule: search`.
 #[derive(Debug, Clone, PartialEq, Deserialize)]

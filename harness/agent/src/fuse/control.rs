@@ -16,6 +16,7 @@ use super::{
     rules::Rule,
     state::{Lost, State, Stats},
     survival::Survive,
+    traps::{Told, Wish},
 };
 
 /// The longest wait for an answer. It is long because some requests first write all unsynced changes to the disk.
@@ -31,14 +32,20 @@ pub(super) enum Request {
         survive: Survive,
         /// The seed for choosing the surviving changes at random.
         seed: u64,
+        /// Whether unsynced changes to names are lost, too.
+        names: bool,
     },
+    /// Remember the unsynced changes to names from now on.
+    Journal,
+    /// Count moments, or wait for one.
+    Moments(Wish),
     /// Add a rule, which makes operations fail or slows them down.
     Fail(Rule),
-    /// Remove the rule of one fault, or all rules.
+    /// Remove the rule or trap of one fault, or all of them.
     Clear(Option<String>),
     /// Only return the statistics.
     Stats,
-    /// Prepare for unmounting: remove all rules, and write all unsynced changes to the disk. From then on, write each new change
+    /// Prepare for unmounting: remove all rules and traps, and write all unsynced changes to the disk. From then on, write each new change
     /// to the disk immediately.
     HoldNothing,
 }
@@ -51,6 +58,8 @@ pub(super) enum Answer {
     Lost(Lost),
     /// The statistics since the filesystem was mounted.
     Stats(Stats),
+    /// The answer to a wish about moments.
+    Moments(Told),
     /// The request succeeded.
     Done,
     /// The request failed, for this reason.
@@ -95,9 +104,16 @@ fn one(stream: UnixStream, state: &State, kernel: &Notifier) -> io::Result<()> {
 fn answer(request: Request, state: &State, kernel: &Notifier) -> Answer {
     let done = |result: io::Result<Answer>| result.unwrap_or_else(|e| Answer::Error(e.to_string()));
     match request {
-        Request::Lose { survive, seed } => {
-            done(state.lose(survive, seed, kernel).map(Answer::Lost))
+        Request::Lose {
+            survive,
+            seed,
+            names,
+        } => done(state.lose(survive, seed, names, kernel).map(Answer::Lost)),
+        Request::Journal => {
+            state.names.keep();
+            Answer::Done
         }
+        Request::Moments(wish) => Answer::Moments(state.traps.grant(wish)),
         Request::Fail(rule) => {
             state.rules.add(rule);
             // Empty the kernel's page cache. Otherwise the kernel would read cached data without asking the filesystem, and the
@@ -107,11 +123,13 @@ fn answer(request: Request, state: &State, kernel: &Notifier) -> Answer {
         }
         Request::Clear(name) => {
             state.rules.clear(name.as_deref());
+            state.traps.clear(name.as_deref());
             Answer::Done
         }
         Request::Stats => Answer::Stats(state.stats()),
         Request::HoldNothing => {
             state.rules.clear(None);
+            state.traps.clear(None);
             done(state.hold_nothing().map(|()| Answer::Done))
         }
     }

@@ -36,9 +36,11 @@ use rustix::{
 
 use super::{
     image::Change,
+    names::{Name, Naming},
     nodes::{self, Node, by_descriptor},
     rules::Op,
     state::State,
+    traps::Step,
 };
 
 /// The time for which the kernel may cache an answer. It can be long, because nobody else changes the files. After a simulated
@@ -80,6 +82,40 @@ impl Fuse {
         }
     }
 
+    fn path(&self, (dir, name): Name<'_>) -> String {
+        self.state
+            .nodes
+            .relative(dir)
+            .join(name)
+            .to_string_lossy()
+            .into_owned()
+    }
+
+    /// Passes an operation on a file through the traps.
+    fn pass(&self, req: &Request, step: Step, node: &Node) -> io::Result<()> {
+        self.state
+            .traps
+            .pass(req.pid(), || (step, self.state.nodes.path(node)))
+    }
+
+    fn name(
+        &self,
+        naming: Naming<'_>,
+        work: impl FnOnce() -> Result<(), OsError>,
+    ) -> io::Result<()> {
+        self.state.names.change(&self.state.nodes, naming, work)
+    }
+
+    fn remove(&self, req: &Request, parent: INodeNo, name: &OsStr, how: AtFlags) -> io::Result<()> {
+        let parent = self.node(parent)?;
+        self.state
+            .traps
+            .pass(req.pid(), || (Step::Remove, self.path((&parent, name))))?;
+        self.name(Naming::Remove((&parent, name)), || {
+            fs::unlinkat(parent.at(), name, how)
+        })
+    }
+
     /// Creates an entry with this name and returns it. The entry belongs to the user whose process made the request.
     fn make(
         &self,
@@ -89,17 +125,12 @@ impl Fuse {
         make: impl FnOnce(&Node) -> Result<(), OsError>,
     ) -> io::Result<(Arc<Node>, FileAttr)> {
         let parent = self.node(parent)?;
-        let path = || {
-            format!(
-                "{}/{}",
-                self.state.nodes.path(&parent),
-                name.to_string_lossy()
-            )
-        };
+        let path = || self.path((&parent, name));
         self.state
-            .rules
-            .strike(Op::Create, || path().trim_start_matches('/').to_owned())?;
-        make(&parent)?;
+            .traps
+            .pass(req.pid(), || (Step::Create, path()))?;
+        self.state.rules.strike(Op::Create, path)?;
+        self.name(Naming::Make((&parent, name)), || make(&parent))?;
         if req.uid() != 0 || req.gid() != 0 {
             nodes::owned_by(&parent, name, req.uid(), req.gid())?;
         }
@@ -116,8 +147,9 @@ impl Fuse {
         })
     }
 
-    fn reserve(&self, ino: INodeNo, at: u64, len: u64, mode: i32) -> io::Result<()> {
+    fn reserve(&self, req: &Request, ino: INodeNo, at: u64, len: u64, mode: i32) -> io::Result<()> {
         let node = self.node(ino)?;
+        self.pass(req, Step::Truncate, &node)?;
         let mode = FallocateFlags::from_bits_retain(mode as u32);
         let keep = mode.contains(FallocateFlags::KEEP_SIZE);
         let what = mode.difference(FallocateFlags::KEEP_SIZE);
@@ -220,7 +252,7 @@ impl Filesystem for Fuse {
 
     fn setattr(
         &self,
-        _: &Request,
+        req: &Request,
         ino: INodeNo,
         mode: Option<u32>,
         uid: Option<u32>,
@@ -247,6 +279,7 @@ impl Filesystem for Fuse {
                 fs::chownat(node.at(), "", uid, gid, AtFlags::EMPTY_PATH)?;
             }
             if let Some(to) = size {
+                self.pass(req, Step::Truncate, &node)?;
                 self.state.change(&node, Change::Resize { to }, false)?;
             }
             if atime.is_some() || mtime.is_some() {
@@ -305,18 +338,12 @@ impl Filesystem for Fuse {
         reply_entry(made, reply);
     }
 
-    fn unlink(&self, _: &Request, parent: INodeNo, name: &OsStr, reply: ReplyEmpty) {
-        let done = self
-            .node(parent)
-            .and_then(|p| Ok(fs::unlinkat(p.at(), name, AtFlags::empty())?));
-        reply_empty(done, reply);
+    fn unlink(&self, req: &Request, parent: INodeNo, name: &OsStr, reply: ReplyEmpty) {
+        reply_empty(self.remove(req, parent, name, AtFlags::empty()), reply);
     }
 
-    fn rmdir(&self, _: &Request, parent: INodeNo, name: &OsStr, reply: ReplyEmpty) {
-        let done = self
-            .node(parent)
-            .and_then(|p| Ok(fs::unlinkat(p.at(), name, AtFlags::REMOVEDIR)?));
-        reply_empty(done, reply);
+    fn rmdir(&self, req: &Request, parent: INodeNo, name: &OsStr, reply: ReplyEmpty) {
+        reply_empty(self.remove(req, parent, name, AtFlags::REMOVEDIR), reply);
     }
 
     fn symlink(
@@ -333,7 +360,7 @@ impl Filesystem for Fuse {
 
     fn rename(
         &self,
-        _: &Request,
+        req: &Request,
         parent: INodeNo,
         name: &OsStr,
         newparent: INodeNo,
@@ -344,14 +371,19 @@ impl Filesystem for Fuse {
         let rename = || {
             let (from, to) = (self.node(parent)?, self.node(newparent)?);
             let flags = fs::RenameFlags::from_bits_retain(flags.bits());
-            Ok(fs::renameat_with(from.at(), name, to.at(), newname, flags)?)
+            self.state
+                .traps
+                .pass(req.pid(), || (Step::Rename, self.path((&from, name))))?;
+            self.name(Naming::Rename((&from, name), (&to, newname), flags), || {
+                fs::renameat_with(from.at(), name, to.at(), newname, flags)
+            })
         };
         reply_empty(rename(), reply);
     }
 
     fn link(
         &self,
-        _: &Request,
+        req: &Request,
         ino: INodeNo,
         newparent: INodeNo,
         newname: &OsStr,
@@ -360,7 +392,12 @@ impl Filesystem for Fuse {
         let link = || {
             let (node, parent) = (self.node(ino)?, self.node(newparent)?);
             let old = by_descriptor(node.at());
-            fs::linkat(fs::CWD, old, parent.at(), newname, AtFlags::SYMLINK_FOLLOW)?;
+            self.state
+                .traps
+                .pass(req.pid(), || (Step::Create, self.path((&parent, newname))))?;
+            self.name(Naming::Make((&parent, newname)), || {
+                fs::linkat(fs::CWD, old, parent.at(), newname, AtFlags::SYMLINK_FOLLOW)
+            })?;
             self.entry(&parent, newname)
         };
         reply_entry(link(), reply);
@@ -432,12 +469,12 @@ impl Filesystem for Fuse {
 
     fn write(
         &self,
-        _: &Request,
+        req: &Request,
         ino: INodeNo,
         _fh: FileHandle,
         offset: u64,
         data: &[u8],
-        _how: WriteFlags,
+        how: WriteFlags,
         flags: OpenFlags,
         _owner: Option<LockOwner>,
         reply: ReplyWrite,
@@ -446,9 +483,17 @@ impl Filesystem for Fuse {
             at: offset,
             data: data.into(),
         };
-        let written = self
-            .node(ino)
-            .and_then(|n| self.state.change(&n, change, durable(flags)));
+        let written = self.node(ino).and_then(|node| {
+            if !how.contains(WriteFlags::FUSE_WRITE_CACHE) {
+                let empty = node.content().as_ref().is_some_and(|c| c.size() == 0);
+                self.pass(
+                    req,
+                    if empty { Step::FirstWrite } else { Step::Write },
+                    &node,
+                )?;
+            }
+            self.state.change(&node, change, durable(flags))
+        });
         match written {
             Ok(()) => reply.written(data.len() as u32),
             Err(e) => reply.error(e.into()),
@@ -477,8 +522,12 @@ impl Filesystem for Fuse {
         reply.ok();
     }
 
-    fn fsync(&self, _: &Request, ino: INodeNo, _fh: FileHandle, _data: bool, reply: ReplyEmpty) {
-        reply_empty(self.node(ino).and_then(|n| self.state.sync(&n)), reply);
+    fn fsync(&self, req: &Request, ino: INodeNo, _fh: FileHandle, _data: bool, reply: ReplyEmpty) {
+        let synced = self.node(ino).and_then(|node| {
+            self.pass(req, Step::Sync, &node)?;
+            self.state.sync(&node)
+        });
+        reply_empty(synced, reply);
     }
 
     fn opendir(&self, _: &Request, ino: INodeNo, _: OpenFlags, reply: ReplyOpen) {
@@ -524,12 +573,21 @@ impl Filesystem for Fuse {
         reply.ok();
     }
 
-    fn fsyncdir(&self, _: &Request, ino: INodeNo, _fh: FileHandle, _data: bool, reply: ReplyEmpty) {
+    fn fsyncdir(
+        &self,
+        req: &Request,
+        ino: INodeNo,
+        _fh: FileHandle,
+        _data: bool,
+        reply: ReplyEmpty,
+    ) {
         let sync = || {
             let node = self.node(ino)?;
+            self.pass(req, Step::Sync, &node)?;
             self.state
                 .rules
                 .strike(Op::Sync, || self.state.nodes.path(&node))?;
+            self.state.names.synced(&node);
             std::fs::File::open(by_descriptor(node.at()))?.sync_all()
         };
         reply_empty(sync(), reply);
@@ -553,7 +611,7 @@ impl Filesystem for Fuse {
 
     fn fallocate(
         &self,
-        _: &Request,
+        req: &Request,
         ino: INodeNo,
         _fh: FileHandle,
         offset: u64,
@@ -561,6 +619,6 @@ impl Filesystem for Fuse {
         mode: i32,
         reply: ReplyEmpty,
     ) {
-        reply_empty(self.reserve(ino, offset, length, mode), reply);
+        reply_empty(self.reserve(req, ino, offset, length, mode), reply);
     }
 }

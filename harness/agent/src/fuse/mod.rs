@@ -10,7 +10,8 @@
 //!   data is also lost if the filesystem's process dies, for example when its node loses power.
 //! - Changes to **names, modes, owners and times** become durable immediately, in the order in which they are made. Creating,
 //!   renaming or removing a file needs no sync of its directory. So if a new file is written and renamed without a sync, it exists
-//!   after a power failure, but is empty.
+//!   after a power failure, but is empty. After the command `journal`, `lose --names` also takes back the changes to names
+//!   that no sync has made durable (module `names`).
 //! - sync_file_range(2) promises no durability and does nothing here. sync(2) and syncfs(2) also do nothing, because Linux does
 //!   not pass them on to FUSE filesystems.
 //! - Processes can change a file through a shared memory mapping. The filesystem gets these changes only when the process syncs
@@ -28,11 +29,13 @@ mod filesystem;
 mod glob;
 mod image;
 mod mount;
+mod names;
 mod nodes;
 mod probe;
 mod rules;
 mod state;
 mod survival;
+pub(crate) mod traps;
 
 use std::{ffi::OsString, path::PathBuf, process::ExitCode};
 
@@ -93,6 +96,14 @@ enum Deed {
         /// The seed of the random choice.
         #[arg(long, default_value_t)]
         seed: u64,
+        /// Also lose the changes to names that no sync has made durable. This needs the command `journal`.
+        #[arg(long)]
+        names: bool,
+    },
+    /// From now on, remember which changes to names have not been synced.
+    Journal {
+        /// The directory.
+        dir: PathBuf,
     },
     /// Make operations fail or slow down, from now on.
     Fail {
@@ -123,7 +134,7 @@ enum Deed {
         #[arg(long, default_value_t)]
         seed: u64,
     },
-    /// Remove the rule of one fault, or all rules.
+    /// Remove the rule or trap of one fault, or all of them.
     Clear {
         /// The directory.
         dir: PathBuf,
@@ -195,6 +206,7 @@ fn run(deed: Deed) -> Result<Option<String>, Error> {
             Answer::Done => None,
             Answer::Lost(lost) => Some(json(&lost)),
             Answer::Stats(stats) => Some(json(&stats)),
+            Answer::Moments(told) => Some(json(&told)),
             Answer::Error(why) => return Err(Error::Refused(why)),
         })
     };
@@ -206,7 +218,20 @@ fn run(deed: Deed) -> Result<Option<String>, Error> {
             false => Err(Error::NotMounted(dir)),
         },
         Deed::Serve { dir, most } => mount::serve(&dir, most).map(|()| None),
-        Deed::Lose { dir, survive, seed } => ask(dir, Request::Lose { survive, seed }),
+        Deed::Lose {
+            dir,
+            survive,
+            seed,
+            names,
+        } => ask(
+            dir,
+            Request::Lose {
+                survive,
+                seed,
+                names,
+            },
+        ),
+        Deed::Journal { dir } => ask(dir, Request::Journal),
         Deed::Fail {
             dir,
             name,

@@ -54,6 +54,10 @@ impl Node {
     pub(super) fn at(&self) -> BorrowedFd<'_> {
         self.at.as_fd()
     }
+    /// Returns the inode number of the file on the disk.
+    pub(super) fn inode(&self) -> u64 {
+        self.key.1
+    }
     /// Locks and returns the content. The content is `None` if the file is not open and has no unsynced changes.
     pub(super) fn content(&self) -> MutexGuard<'_, Option<Content>> {
         self.content.lock().unwrap_or_else(PoisonError::into_inner)
@@ -195,9 +199,13 @@ impl Nodes {
 
     /// Returns the path of a file, relative to the top of the mount. Returns an empty string if the path cannot be read.
     pub(super) fn path(&self, node: &Node) -> String {
+        self.relative(node).to_string_lossy().into_owned()
+    }
+
+    /// Works like [`Nodes::path`], but keeps names that are not UTF-8.
+    pub(super) fn relative(&self, node: &Node) -> PathBuf {
         let path = std::fs::read_link(by_descriptor(node.at())).unwrap_or_default();
-        let inside = path.strip_prefix(&self.top).unwrap_or(&path);
-        inside.to_string_lossy().into_owned()
+        path.strip_prefix(&self.top).unwrap_or(&path).to_owned()
     }
 }
 

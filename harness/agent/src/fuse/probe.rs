@@ -75,3 +75,9 @@ fn read_uncached(path: &Path) -> io::Result<()> {
     let mut file = File::options().read(true).custom_flags(direct).open(path)?;
     file.read_exact(&mut [0; 512])
 }
+
+/// Returns whether a path, relative to the top of the mount, is that of a probe's test file.
+pub(super) fn is_ours(path: &Path) -> bool {
+    path.to_str()
+        .is_some_and(|path| path.starts_with(".schism-"))
+}

@@ -15,15 +15,19 @@ use serde::{Deserialize, Serialize};
 use super::{
     file::Content,
     image::Change,
+    names::Names,
     nodes::{Node, Nodes},
     rules::{FailedSync, Op, Rules},
     survival::Survive,
+    traps::Traps,
 };
 
 /// The state of the filesystem.
 pub(super) struct State {
     pub(super) nodes: Nodes,
     pub(super) rules: Rules,
+    pub(super) traps: Traps,
+    pub(super) names: Names,
     /// The number of bytes that the disk does not have yet.
     held: AtomicU64,
     /// The largest number of unsynced bytes to hold in memory. When there are more, all of them are written to the disk, as an
@@ -75,6 +79,8 @@ pub(super) struct Lost {
     pub(super) bytes: u64,
     /// The number of bytes that reached the disk although they were not synced.
     pub(super) kept_bytes: u64,
+    /// The number of lost changes to names.
+    pub(super) names: u64,
 }
 
 impl State {
@@ -83,6 +89,8 @@ impl State {
         Ok(Self {
             nodes: Nodes::new(top)?,
             rules: Rules::default(),
+            traps: Traps::default(),
+            names: Names::default(),
             held: AtomicU64::new(0),
             most,
             through: AtomicBool::new(false),
@@ -122,6 +130,7 @@ impl State {
             }
             return Err(blow.into());
         }
+        self.names.synced(node);
         match self.write_back(node)? {
             Some(disk) => disk.sync_data(),
             None => Ok(()),
@@ -169,7 +178,13 @@ impl State {
     /// Simulates a power failure, and invalidates the kernel's page cache before and after the failure. The first invalidation
     /// makes the kernel flush memory-mapped data to this filesystem, so that this data can be lost, too. The second makes the
     /// kernel drop the lost data from its cache, and read the disk's version again.
-    pub(super) fn lose(&self, how: Survive, seed: u64, kernel: &Notifier) -> io::Result<Lost> {
+    pub(super) fn lose(
+        &self,
+        how: Survive,
+        seed: u64,
+        names: bool,
+        kernel: &Notifier,
+    ) -> io::Result<Lost> {
         let mut nodes = self.nodes.all();
         nodes.sort_by_key(|n| n.id);
         self.invalidate(kernel);
@@ -188,6 +203,9 @@ impl State {
             lost.bytes += loss.bytes;
             lost.kept_bytes += loss.kept;
         }
+        lost.names = self
+            .names
+            .power_fails(names, &*self.nodes.get(INodeNo::ROOT)?, kernel)?;
         self.invalidate(kernel);
         self.let_go();
         self.counts.losses.fetch_add(1, Ordering::Relaxed);

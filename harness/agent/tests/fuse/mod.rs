@@ -11,6 +11,7 @@
 
 mod files;
 mod life;
+mod moments;
 mod space;
 
 /// The path of `schism-node`, the program that runs the filesystem.

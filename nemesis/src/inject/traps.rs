@@ -1,0 +1,372 @@
+//! Makes a fault wait for a moment. A *trap* is set on the nodes, and `schism node moments` reports when it has sprung. A trap on
+//! a file operation stops the node's disk just before that operation. Then the ordinary fault takes over, with its ledger and its
+//! probes, and the trap is removed once the fault is applied.
+//!
+//! A trap needs no undo of its own. It kills nothing, lets go of the disk after some seconds, and ends with its filesystem.
+
+use std::{
+    collections::BTreeMap,
+    sync::{Arc, Mutex, MutexGuard, PoisonError, mpsc},
+    time::{Duration, Instant},
+};
+
+use control::{Command, Node, RemoteExt as _};
+use history::{
+    Nanos,
+    fault::{FaultId, NOT_REACHED},
+};
+use serde::Deserialize;
+use serde_json::{Value, json};
+
+use super::{Injector, hands};
+use crate::{
+    Aim, Ambush, Carried, FaultSpec, Leaders, Place as _, Plan, Sight,
+    moment::{Phase, THERE},
+};
+
+/// The time limit for a request that does not wait.
+const ANSWER: Duration = Duration::from_secs(10);
+/// How long a fault waits for another fault to leave the node on which its moment has come.
+const TURN: Duration = Duration::from_secs(4);
+/// The time that the other nodes get to reach the same moment, if the fault hits several nodes.
+const OTHERS: Duration = Duration::from_millis(150);
+
+/// For each log of a node, the number of bytes that have been read. Only the node reads these numbers.
+pub(crate) type Positions = Value;
+
+/// The traps that are set, by the fault that waits for each.
+pub(super) struct Traps {
+    sight: Sight,
+    is_log: fn(&str) -> bool,
+    set: Mutex<BTreeMap<FaultId, Trap>>,
+}
+
+#[derive(Clone)]
+pub(crate) struct Trap {
+    pub(super) ambush: Ambush,
+    /// The time at which the fault began to wait.
+    pub(super) armed: Nanos,
+    /// The watched nodes, each with the ends of its logs at that time.
+    nodes: Vec<(Node, Positions)>,
+    /// The node on which the moment has come.
+    there: Option<String>,
+}
+
+/// What a node has done since it was last asked.
+#[derive(Deserialize)]
+pub(crate) struct Survey {
+    pub(crate) seen: BTreeMap<String, u64>,
+    pub(crate) logs: Positions,
+}
+
+impl Default for Traps {
+    fn default() -> Self {
+        Self {
+            sight: Sight::default(),
+            is_log: |_| true,
+            set: Mutex::default(),
+        }
+    }
+}
+
+impl Traps {
+    fn lock(&self) -> MutexGuard<'_, BTreeMap<FaultId, Trap>> {
+        self.set.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+impl Trap {
+    /// Returns the words that say when a fault struck.
+    pub(super) fn words(&self) -> String {
+        let (cue, there) = (&self.ambush.cue, self.there.as_deref().unwrap_or_default());
+        let when = if self.ambush.hold {
+            "just before"
+        } else {
+            "after"
+        };
+        format!("{when} {cue} on {there}")
+    }
+}
+
+impl Injector {
+    /// Makes the injector watch moments from now on. `is_log` tells the logs from the other files that a system keeps.
+    pub fn seeing(
+        mut self,
+        sight: Sight,
+        is_log: fn(&str) -> bool,
+    ) -> Result<Self, control::Error> {
+        (self.traps.sight, self.traps.is_log) = (sight, is_log);
+        let Sight { files, names, .. } = self.traps.sight;
+        self.cluster.on_all(self.cluster.nodes(), |node, remote| {
+            let pid_file = self.system.processes().and_then(|p| p.pid_file(node));
+            let wish = json!({ "dirs": self.directories(node), "wish": { "observe": { "pid_file": pid_file } } });
+            if let Some(observe) = self.request(node, "tell", &wish).filter(|_| files) {
+                remote.run(&observe)?;
+            }
+            let data = self.system.data_files().filter(|_| names);
+            for dir in data.iter().flat_map(|data| data.directories(node)) {
+                if let Some(journal) = self.helper(node, &["fuse", "journal", &dir]) {
+                    remote.run(&journal.root())?;
+                }
+            }
+            Ok(())
+        })?;
+        Ok(self)
+    }
+
+    /// Returns whether file operations are watched, and whether log lines are.
+    pub(crate) fn sees(&self) -> (bool, bool) {
+        (self.traps.sight.files, self.traps.sight.logs)
+    }
+
+    /// Returns the moments of a node since the last survey, which left the logs at `from`. Tells the node that its process is no
+    /// longer starting. Returns `None` if the node does not answer.
+    pub(crate) fn survey(&self, node: &Node, from: Option<&Positions>) -> Option<Survey> {
+        self.survey_of(node, &self.directories(node), from)
+    }
+
+    fn survey_of(&self, node: &Node, dirs: &[String], from: Option<&Positions>) -> Option<Survey> {
+        if !self.traps.sight.files && !self.traps.sight.logs {
+            return None;
+        }
+        let logs = self.system.log_files(node).into_iter();
+        let logs = logs.filter(|log| self.traps.sight.logs && (self.traps.is_log)(log));
+        let ends = Value::Object(logs.map(|log| (log, Value::Null)).collect());
+        let said = self.put(
+            node,
+            "survey",
+            &json!({ "dirs": dirs, "logs": from.unwrap_or(&ends) }),
+        )?;
+        serde_json::from_str(&said).ok()
+    }
+
+    /// Sets the trap of a fault, unless it is set. A node that does not answer is not watched.
+    pub(crate) fn arm(&self, fault: FaultId, ambush: &Ambush) {
+        let known = self
+            .traps
+            .lock()
+            .get(&fault)
+            .map(|trap| (trap.armed, trap.nodes.is_empty()));
+        let (armed, true) = known.unwrap_or(((self.clock)(), true)) else {
+            return;
+        };
+        let cue = &ambush.cue;
+        let meant = match cue.node.as_deref().map(Aim::read) {
+            Some(Aim::Leader) => Some(self.leading()),
+            Some(Aim::Nodes(names)) => Some(names),
+            _ => None,
+        };
+        let nodes = self.cluster.nodes().iter();
+        let nodes: Vec<&Node> = nodes
+            .filter(|node| {
+                meant
+                    .as_ref()
+                    .is_none_or(|names| names.contains(&node.name))
+            })
+            .collect();
+        let set = hands::at_once(&nodes, |node| {
+            let positions = match &cue.file {
+                None => self.survey_of(node, &[], None)?.logs,
+                Some(file) => {
+                    let trap = json!({
+                        "name": name(fault),
+                        "op": cue.op,
+                        "file": file,
+                        "nth": cue.nth.unwrap_or(1),
+                        "starting": cue.phase.map(|phase| phase == Phase::Starting),
+                        "hold": ambush.hold,
+                    });
+                    self.put(
+                        node,
+                        "tell",
+                        &json!({ "dirs": self.directories(node), "wish": { "arm": trap } }),
+                    )?;
+                    Value::Null
+                }
+            };
+            Some(((*node).clone(), positions))
+        });
+        let (ambush, nodes) = (ambush.clone(), set.into_iter().flatten().collect());
+        self.traps.lock().insert(
+            fault,
+            Trap {
+                ambush,
+                armed,
+                nodes,
+                there: None,
+            },
+        );
+    }
+
+    /// Waits at most about `within` for the trap of a fault to spring. Returns the node on which it has, once no other fault
+    /// affects the process there.
+    pub(crate) fn lurk(&self, fault: FaultId, within: Duration) -> Option<String> {
+        let trap = self.traps.lock().get(&fault)?.clone();
+        let until = Instant::now() + within;
+        let Ok(there) = self.ask_all(fault, &trap, within).recv() else {
+            // The nodes may have failed at once.
+            std::thread::sleep(until.saturating_duration_since(Instant::now()));
+            return None;
+        };
+        let is_busy = || self.registry.lock().busy().contains_key(&there);
+        if is_busy() {
+            let until = Instant::now() + TURN;
+            while is_busy() && Instant::now() < until {
+                std::thread::sleep(Duration::from_millis(10));
+            }
+            // The other fault may have killed the process that was held.
+            if is_busy()
+                || !self
+                    .ask_all(fault, &trap, Duration::ZERO)
+                    .iter()
+                    .any(|node| node == there)
+            {
+                return None;
+            }
+        }
+        self.traps.lock().get_mut(&fault)?.there = Some(there.clone());
+        Some(there)
+    }
+
+    /// Watches for a moment on behalf of a script. Returns `None` if it may still come.
+    pub(super) fn await_moment(
+        &self,
+        fault: FaultId,
+        ambush: &Ambush,
+        look: Duration,
+    ) -> Option<Carried> {
+        self.arm(fault, ambush);
+        if let Some(there) = self.lurk(fault, look) {
+            return Some(Carried::Reached(there));
+        }
+        let waited = (self.clock)().since(self.traps.lock().get(&fault)?.armed);
+        ambush
+            .cue
+            .within
+            .filter(|within| waited >= within.0)
+            .map(|_| {
+                self.give_up(fault);
+                Carried::NotReached
+            })
+    }
+
+    /// Removes all traps, and records that their moments were not reached.
+    pub(super) fn give_up_all(&self) {
+        let faults: Vec<FaultId> = self.traps.lock().keys().copied().collect();
+        hands::at_once(&faults, |fault| self.give_up(*fault));
+    }
+
+    fn give_up(&self, fault: FaultId) {
+        if let Some(Trap { ambush, armed, .. }) = self.disarm(fault) {
+            let plan = Plan::new(ambush.kind, format!("{} at {}", ambush.kind, ambush.cue));
+            self.not_injected(fault, &plan, armed, "not-reached", NOT_REACHED);
+        }
+    }
+
+    /// Removes the trap of a fault, if it has one. Whatever the trap holds goes on.
+    pub(crate) fn disarm(&self, fault: FaultId) -> Option<Trap> {
+        let trap = self.traps.lock().remove(&fault)?;
+        if trap.ambush.cue.file.is_some() {
+            hands::at_once(&trap.nodes, |(node, _)| {
+                for dir in self.directories(node) {
+                    if let Some(clear) =
+                        self.helper(node, &["fuse", "clear", &dir, "--name", &name(fault)])
+                    {
+                        // If the node does not answer, its trap holds the disk only for some seconds.
+                        let _ = self.cluster.remote(&node.name).run(&clear);
+                    }
+                }
+            });
+        }
+        Some(trap)
+    }
+
+    /// If the trap of a fault has sprung, returns it, and the fault with `there` replaced by the node. A majority includes the
+    /// nodes that have reached the moment.
+    pub(super) fn sprung(&self, fault: FaultId, spec: &FaultSpec) -> Option<(Trap, FaultSpec)> {
+        let trap = self.traps.lock().get(&fault)?.clone();
+        let there = trap.there.clone()?;
+        let mut spec = spec.moved(THERE, &there);
+        let has = |aim: Aim| spec.aims().contains(&aim.write());
+        let (majority, all) = (has(Aim::Majority), has(Aim::All));
+        if (majority || all) && trap.ambush.hold && trap.nodes.len() > 1 {
+            std::thread::sleep(OTHERS);
+        }
+        if majority {
+            let reached: Vec<String> = self.ask_all(fault, &trap, Duration::ZERO).iter().collect();
+            let mut names: Vec<&str> = self
+                .cluster
+                .nodes()
+                .iter()
+                .map(|node| node.name.as_str())
+                .collect();
+            names.sort_by_key(|name| (**name != there, !reached.iter().any(|node| node == name)));
+            names.truncate(names.len() / 2 + 1);
+            spec = spec.moved(&Aim::Majority.write(), &names.join("+"));
+        }
+        Some((trap, spec))
+    }
+
+    /// Returns the names of the nodes that lead.
+    pub(crate) fn leading(&self) -> Vec<String> {
+        match self.leaders() {
+            Leaders::Said(names, _) => names,
+            Leaders::NotAsked => Vec::new(),
+        }
+    }
+
+    /// Asks all watched nodes to wait for the moment. The names of those that see it arrive as they do. Nobody has to wait for the
+    /// others, whose commands end by themselves.
+    fn ask_all(&self, fault: FaultId, trap: &Trap, within: Duration) -> mpsc::Receiver<String> {
+        let (sender, receiver) = mpsc::channel();
+        let (cue, millis) = (&trap.ambush.cue, within.as_millis() as u64);
+        for (node, logs) in &trap.nodes {
+            let command = match &cue.log {
+                Some(text) => self.request(node, "await-line", &json!({ "logs": logs, "text": text, "nth": cue.nth.unwrap_or(1), "millis": millis })),
+                None => self.request(node, "await-file", &json!({ "dirs": self.directories(node), "name": name(fault), "millis": millis })),
+            };
+            let (remote, sender) = (Arc::clone(self.cluster.remote(&node.name)), sender.clone());
+            std::thread::spawn(move || {
+                let said = command.and_then(|command| remote.run(&command).ok());
+                if said.is_some_and(|said| !said.text().is_empty()) {
+                    // The receiver is gone if another node was first.
+                    let _ = sender.send(remote.node().name.clone());
+                }
+            });
+        }
+        receiver
+    }
+
+    /// Returns the directories of a node whose file operations are watched.
+    fn directories(&self, node: &Node) -> Vec<String> {
+        let data = self.system.data_files().filter(|_| self.traps.sight.files);
+        data.map(|data| data.directories(node)).unwrap_or_default()
+    }
+
+    fn put(&self, node: &Node, verb: &str, body: &Value) -> Option<String> {
+        let said = self
+            .cluster
+            .remote(&node.name)
+            .run(&self.request(node, verb, body)?);
+        Some(said.ok()?.text())
+    }
+
+    fn request(&self, node: &Node, verb: &str, body: &Value) -> Option<Command> {
+        self.helper(node, &["moments", &json!({ verb: body }).to_string()])
+    }
+
+    /// Returns a command of `schism node`. It runs as root if the filesystem or the system's own commands do.
+    fn helper(&self, node: &Node, words: &[&str]) -> Option<Command> {
+        let helper = self.capabilities.helper.get(&node.name)?;
+        let command = Command::new([&[helper.as_str(), "node"], words].concat());
+        Some(Command {
+            root: self.traps.sight.files
+                || self.system.processes().is_some_and(|p| p.start(node).root),
+            ..command.idempotent().deadline(ANSWER)
+        })
+    }
+}
+
+fn name(fault: FaultId) -> String {
+    format!("trap-f{}", fault.0)
+}

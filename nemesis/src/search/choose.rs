@@ -1,0 +1,472 @@
+//! Decides what each episode of a search does, and learns from what it showed. The decisions depend only on the seed and on the
+//! results of the earlier episodes.
+//!
+//! A search first watches the system idle, at each chore, and during a restart. After that, most episodes take the pair of moment
+//! and way that was tried least (Wu et al., "Efficient Exposure of Partial Failure Bugs", NSDI 2024), together with the cause that
+//! has most often brought that moment about. If a strike leads to a moment that was never seen, it is repeated with a second
+//! strike there (Gao et al., "Coverage Guided Fault Injection for Cloud Systems", ICSE 2023).
+
+use std::{
+    collections::{BTreeMap, VecDeque},
+    time::Duration,
+};
+
+use history::Nanos;
+use rand::{RngExt, SeedableRng, seq::IndexedRandom};
+use rand_pcg::Pcg64;
+
+use super::{
+    Coverage, Covered, Episode, Search,
+    means::{self, IDLE, LAG, Means},
+};
+use crate::{
+    Aim, Cue, FaultSpec, Faults, Kind, Place as _,
+    moment::{Phase, THERE},
+};
+
+/// The share of strikes at log lines, if file operations can be seen, too. Log lines are many, and are seen late.
+const AT_LOGS: f64 = 0.2;
+/// The share of episodes that are taken from the queue of second strikes, while it has any.
+const SECONDS: f64 = 0.3;
+/// The longest queue of second strikes.
+const QUEUE: usize = 64;
+/// The share of blind episodes in which all nodes lose power, if the faults allow that.
+const BLACKOUTS: f64 = 0.25;
+
+/// What the search knows about the cluster.
+pub(super) struct Ground {
+    pub(super) nodes: usize,
+    pub(super) has_leader: bool,
+    pub(super) chores: Vec<String>,
+    /// Whether file operations can be seen, and whether log lines can.
+    pub(super) sees: (bool, bool),
+}
+
+/// One injection.
+#[derive(Debug, Clone, PartialEq)]
+pub(super) struct Blow {
+    /// The name of the fault as a cause.
+    pub(super) cause: String,
+    pub(super) fault: FaultSpec,
+    pub(super) seed: u64,
+    pub(super) lasting: Duration,
+}
+
+/// An injection at a moment.
+#[derive(Debug, Clone, PartialEq)]
+pub(super) struct Strike {
+    pub(super) way: String,
+    pub(super) cue: Cue,
+    pub(super) blow: Blow,
+    /// How long to wait for the moment after its cause is over.
+    pub(super) patience: Duration,
+}
+
+/// The faults of an episode that wait for no moment.
+#[derive(Debug, Clone, PartialEq)]
+pub(super) enum Opening {
+    /// These faults overlap. There may be none.
+    Together(Vec<Blow>),
+    /// A follower is cut off by the first fault, while the others do chores. A trap is set just before the follower returns.
+    Lag(Box<Blow>, Vec<Blow>),
+}
+
+/// The plan of an episode.
+#[derive(Debug, Clone, PartialEq)]
+pub(super) struct Plot {
+    pub(super) opening: Opening,
+    /// The strikes. The second waits for its moment while the system recovers from the first.
+    pub(super) strikes: Vec<Strike>,
+}
+
+/// What an episode showed.
+#[derive(Debug, Default)]
+pub(super) struct Shown {
+    pub(super) episode: Episode,
+    /// For each strike that waited to the end, whether it struck.
+    pub(super) struck: Vec<bool>,
+    pub(super) seen: BTreeMap<String, u64>,
+}
+
+/// The state of a search.
+pub(super) struct Chooser {
+    options: Search,
+    ground: Ground,
+    ways: Vec<Means>,
+    causes: Vec<Means>,
+    /// The counts of this run.
+    pub(super) run: Coverage,
+    /// The counts of this run and of the memory.
+    all: Coverage,
+    /// The causes that are still to be watched before the first strike.
+    tour: VecDeque<String>,
+    /// Episodes that showed a new moment, each with that moment.
+    queue: VecDeque<(Plot, Cue)>,
+    rng: Pcg64,
+}
+
+impl Opening {
+    fn causes(&self) -> Vec<&str> {
+        match self {
+            Self::Together(blows) if blows.is_empty() => vec![IDLE],
+            Self::Together(blows) => blows.iter().map(|blow| blow.cause.as_str()).collect(),
+            Self::Lag(..) => vec![LAG],
+        }
+    }
+}
+
+impl Chooser {
+    pub(super) fn new(
+        options: &Search,
+        memory: Coverage,
+        faults: &Faults,
+        ground: Ground,
+        seed: u64,
+    ) -> Self {
+        let causes = means::causes(faults, &ground.chores);
+        let chores = causes
+            .iter()
+            .filter(|cause| cause.fault.kind() == Kind::Maintenance);
+        let first = chores.chain(causes.iter().find(|cause| cause.crashes()));
+        let tour = std::iter::once(IDLE.to_owned()).chain(first.map(|cause| cause.name.clone()));
+        Self {
+            options: options.clone(),
+            ways: means::ways(faults),
+            tour: tour.collect(),
+            causes,
+            ground,
+            run: Coverage::default(),
+            all: memory,
+            queue: VecDeque::new(),
+            rng: Pcg64::seed_from_u64(seed),
+        }
+    }
+
+    /// Returns the plan of the next episode.
+    pub(super) fn next(&mut self) -> Plot {
+        let blind = |opening| Plot {
+            opening,
+            strikes: Vec::new(),
+        };
+        if let Some(cause) = self.tour.pop_front() {
+            return blind(self.opening(&cause));
+        }
+        let aimed = match self.rng.random_bool(self.options.blind) {
+            true => None,
+            false => self.second().or_else(|| self.least_tried()),
+        };
+        aimed.unwrap_or_else(|| blind(self.blind()))
+    }
+
+    /// Counts what an episode showed, and queues the second strikes that it suggests.
+    pub(super) fn learn(&mut self, plot: &Plot, shown: Shown) {
+        let Shown {
+            mut episode,
+            struck,
+            seen,
+        } = shown;
+        let mut news = Coverage::default();
+        let mut causes = plot.opening.causes();
+        for (strike, struck) in plot.strikes.iter().zip(&struck) {
+            let covered = news.moments.entry(strike.cue.moment()).or_default();
+            let tries = covered.ways.entry(strike.way.clone()).or_default();
+            if !struck {
+                tries.not_reached += 1;
+                continue;
+            }
+            tries.struck += 1;
+            covered
+                .after
+                .extend(causes.last().map(|cause| ((*cause).to_owned(), 1)));
+            causes.push(&strike.blow.cause);
+            episode.moments.push(strike.cue.moment());
+        }
+        if let [only] = causes[..] {
+            news.causes.insert(only.to_owned(), 1);
+        }
+        let mut lines = 0;
+        for (moment, count) in seen {
+            let is_new = self
+                .all
+                .moments
+                .get(&moment)
+                .is_none_or(|known| known.seen == 0);
+            let cue = Cue::of(&moment).filter(|_| is_new && struck.first() == Some(&true));
+            if let Some(cue) = cue.filter(|cue| self.may_strike(cue) && self.queue.len() < QUEUE) {
+                lines += usize::from(cue.log.is_some());
+                if cue.file.is_some() || lines == 1 {
+                    self.queue.push_back((plot.clone(), cue));
+                }
+            }
+            let covered = news.moments.entry(moment).or_default();
+            (covered.seen, covered.first) = (count, episode.until);
+            // An episode with several causes does not tell which one it was, so it only gives a first guess.
+            if is_new || causes.len() == 1 {
+                let guilty = causes
+                    .iter()
+                    .filter(|cause| causes.len() == 1 || **cause != IDLE);
+                covered
+                    .after
+                    .extend(guilty.map(|cause| ((*cause).to_owned(), 1)));
+            }
+        }
+        self.all.merge(&news);
+        self.run.merge(&news);
+        self.run.episodes.push(episode);
+    }
+
+    fn may_strike(&self, cue: &Cue) -> bool {
+        let (files, logs) = self.ground.sees;
+        (if cue.file.is_some() { files } else { logs })
+            && !self.options.avoid.contains(&cue.moment())
+    }
+
+    /// Returns a queued episode with its second strike.
+    fn second(&mut self) -> Option<Plot> {
+        if !self.rng.random_bool(SECONDS) {
+            return None;
+        }
+        let (mut plot, cue) = self.queue.pop_front()?;
+        let (_, way) = self.cheapest_way(&cue)?;
+        plot.strikes.truncate(1);
+        plot.strikes.push(self.strike(cue, &way, false));
+        Some(plot)
+    }
+
+    /// Returns an episode that strikes at the pair of moment and way that was tried least.
+    fn least_tried(&mut self) -> Option<Plot> {
+        let cues = self.all.moments.keys().filter_map(|moment| Cue::of(moment));
+        let cues: Vec<Cue> = cues.filter(|cue| self.may_strike(cue)).collect();
+        let at_logs = self.rng.random_bool(AT_LOGS);
+        let mut pairs = Vec::new();
+        for cue in cues {
+            if let (Some((cost, way)), Some(cause)) =
+                (self.cheapest_way(&cue), self.likeliest_cause(&cue))
+            {
+                pairs.push((cue.log.is_some() != at_logs, cost, cue, way, cause));
+            }
+        }
+        let (_, _, cue, way, (cause, is_sure)) = pairs
+            .into_iter()
+            .min_by(|a, b| a.0.cmp(&b.0).then(a.1.total_cmp(&b.1)))?;
+        let strike = self.strike(cue, &way, is_sure && cause != IDLE);
+        let mut opening = self.opening(&cause);
+        if let (Some(leader), Opening::Together(blows)) = (&strike.cue.node, &mut opening) {
+            // A chore must be done where the trap is.
+            for blow in blows
+                .iter_mut()
+                .filter(|blow| blow.fault.kind() == Kind::Maintenance)
+            {
+                blow.fault = blow.fault.aimed([leader]);
+            }
+        }
+        Some(Plot {
+            opening,
+            strikes: vec![strike],
+        })
+    }
+
+    /// Returns the way to try next at a moment, and its cost. Each attempt raises the cost of its pair, and a little that of all
+    /// pairs with its moment. So every moment is struck once before any is struck in all ways. A moment that does not come is put
+    /// off in all ways.
+    fn cheapest_way(&mut self, cue: &Cue) -> Option<(f64, Means)> {
+        let moment = cue.moment();
+        let covered = self.all.moments.get(&moment)?;
+        let all = covered.tries();
+        let is_here = self
+            .run
+            .moments
+            .get(&moment)
+            .is_some_and(|here| here.seen > 0);
+        let base = 1.5 * all.struck as f64
+            + 4.0 * all.not_reached.saturating_sub(all.struck) as f64
+            + if is_here { 0.0 } else { 6.0 }
+            + if cue.phase.is_some() { 1.5 } else { 0.0 };
+        let costs = self.ways.iter().filter_map(|way| {
+            let tries = covered.ways.get(&way.name).copied().unwrap_or_default();
+            let own = 6.0 * tries.struck as f64 + 4.0 * tries.not_reached as f64;
+            Some((base + own + way.rank(cue)? + self.rng.random::<f64>(), way))
+        });
+        costs
+            .min_by(|a, b| a.0.total_cmp(&b.0))
+            .map(|(cost, way)| (cost, way.clone()))
+    }
+
+    /// Returns the cause that is most likely to bring a moment about, and whether it nearly always has. Returns `None` for a
+    /// moment of a start if nothing restarts a process.
+    fn likeliest_cause(&mut self, cue: &Cue) -> Option<(String, bool)> {
+        let covered = self.all.moments.get(&cue.moment())?;
+        let starting = cue.phase == Some(Phase::Starting);
+        let faults = self
+            .causes
+            .iter()
+            .filter(|cause| !starting || cause.restarts());
+        let mut names: Vec<&str> = faults.map(|cause| cause.name.as_str()).collect();
+        names.extend((!starting).then_some(IDLE));
+        names.extend(self.cutter().map(|_| LAG).filter(|_| !starting));
+        let scored = names.into_iter().map(|name| {
+            let times = covered.after.get(name).copied().unwrap_or_default() as f64;
+            let share = times / self.all.causes.get(name).map_or(1.0, |n| *n as f64);
+            // Among equals, take what costs least time.
+            let ease = match name {
+                IDLE => 2.0,
+                LAG => 0.4,
+                _ => 1.0,
+            };
+            (
+                (share.min(1.0) + 0.01) * ease * self.rng.random_range(0.7..1.3),
+                name,
+                share,
+            )
+        });
+        let (_, name, share) = scored.max_by(|a, b| a.0.total_cmp(&b.0))?;
+        Some((name.to_owned(), share > 0.7))
+    }
+
+    /// Returns a strike at a moment. `is_prompt` says that the moment comes with its cause, and not with time.
+    fn strike(&mut self, mut cue: Cue, way: &Means, is_prompt: bool) -> Strike {
+        let seen = self
+            .run
+            .moments
+            .get(&cue.moment())
+            .map_or(0, |covered: &Covered| covered.seen);
+        let each = (seen as f64 / self.ground.nodes as f64).max(0.5);
+        let usual = each / self.run.episodes.len().max(1) as f64;
+        let nth = match usual >= 2.0 && self.rng.random_bool(0.6) {
+            true => self.rng.random_range(1..=usual.min(50.0) as u64),
+            false => 1,
+        };
+        cue.nth = (nth > 1).then_some(nth);
+        let elapsed = self
+            .run
+            .episodes
+            .last()
+            .map_or(Nanos(0), |last| last.until)
+            .since(Nanos(0));
+        let patience = match is_prompt {
+            true => Duration::from_millis(500),
+            false => elapsed
+                .mul_f64(2.0 * nth as f64 / each)
+                .clamp(Duration::from_secs(1), Duration::from_secs(5)),
+        };
+        let mut aims = way.fault.aims();
+        if aims.is_empty() {
+            aims = vec![THERE.to_owned(); 3];
+            aims.extend(self.ground.has_leader.then(|| Aim::Leader.write()));
+            aims.extend(vec![Aim::All.write(); if way.crashes() { 2 } else { 0 }]);
+        }
+        let aim = aims.choose(&mut self.rng).map_or(THERE, String::as_str);
+        let at = match Aim::read(aim) {
+            Aim::One | Aim::Minority => THERE,
+            Aim::Leader => {
+                // A node that starts, or whose log tells of a change, rarely led when the trap was set.
+                cue.node = (cue.file.is_some() && cue.phase.is_none()).then(|| aim.to_owned());
+                THERE
+            }
+            Aim::Nodes(_) if aim != THERE && way.fault.kind() != Kind::Partition => {
+                cue.node = Some(aim.to_owned());
+                aim
+            }
+            _ => aim,
+        };
+        let mut blow = self.blow(way);
+        (blow.cause, blow.fault) = (way.fault.kind().word().to_owned(), way.fault.aimed([at]));
+        Strike {
+            way: way.name.clone(),
+            cue,
+            blow,
+            patience,
+        }
+    }
+
+    /// Returns faults that wait for no moment: a cause that this run has not watched yet, a power loss of all nodes, or up to
+    /// three faults at random.
+    fn blind(&mut self) -> Opening {
+        let mut names: Vec<String> = self.causes.iter().map(|cause| cause.name.clone()).collect();
+        let all = Aim::All.write();
+        let blackout = self.causes.iter().find(|cause| {
+            let aims = cause.fault.aims();
+            cause.fault.kind() == Kind::LoseUnsynced && (aims.is_empty() || aims.contains(&all))
+        });
+        if let Some(cause) = blackout
+            .cloned()
+            .filter(|_| self.rng.random_bool(BLACKOUTS))
+        {
+            let fault = cause.fault.aimed([all]);
+            return Opening::Together(vec![Blow {
+                fault,
+                ..self.blow(&cause)
+            }]);
+        }
+        names.extend(self.cutter().map(|_| LAG.to_owned()));
+        let unwatched: Vec<&String> = names
+            .iter()
+            .filter(|name| !self.run.causes.contains_key(*name))
+            .collect();
+        let first = unwatched.choose(&mut self.rng).copied();
+        let others = if first.is_some() {
+            0
+        } else {
+            self.rng.random_range(0..3)
+        };
+        let first = first
+            .or(names.choose(&mut self.rng))
+            .map_or(IDLE, String::as_str);
+        let mut opening = self.opening(first);
+        if let Opening::Together(blows) = &mut opening {
+            for _ in 0..others {
+                let cause = self.causes.choose(&mut self.rng).cloned();
+                blows.extend(cause.map(|cause| self.blow(&cause)));
+            }
+        }
+        opening
+    }
+
+    /// Returns the fault with which a follower can be cut off while the others go on.
+    fn cutter(&self) -> Option<&Means> {
+        let of = |kind| self.causes.iter().find(|cause| cause.fault.kind() == kind);
+        [Kind::Partition, Kind::Kill]
+            .into_iter()
+            .find_map(of)
+            .filter(|_| self.ground.nodes >= 3)
+    }
+
+    fn opening(&mut self, cause: &str) -> Opening {
+        let Some(cutter) = self.cutter().filter(|_| cause == LAG).cloned() else {
+            let means = self
+                .causes
+                .iter()
+                .find(|means| means.name == cause)
+                .cloned();
+            return Opening::Together(means.iter().map(|means| self.blow(means)).collect());
+        };
+        let lasting = Duration::from_millis(self.rng.random_range(4000..8000));
+        let cut = Blow {
+            lasting,
+            ..self.blow(&cutter)
+        };
+        let chores = self
+            .causes
+            .iter()
+            .filter(|means| means.fault.kind() == Kind::Maintenance);
+        let chores: Vec<Means> = chores.cloned().collect();
+        let some: Vec<&Means> = chores.sample(&mut self.rng, 2).collect();
+        Opening::Lag(
+            Box::new(cut),
+            some.into_iter().map(|chore| self.blow(chore)).collect(),
+        )
+    }
+
+    fn blow(&mut self, means: &Means) -> Blow {
+        let (min, max) = (
+            means.lasting.min.as_millis() as u64,
+            means.lasting.max.as_millis() as u64,
+        );
+        Blow {
+            cause: means.name.clone(),
+            fault: means.fault.clone(),
+            seed: self.rng.random(),
+            lasting: Duration::from_millis(self.rng.random_range(min..=max)),
+        }
+    }
+}

@@ -1,0 +1,335 @@
+//! Carries out the episodes of a search, one after the other: faults, healing, a wait until the system is healthy, and a survey
+//! of the moments that the nodes went through.
+
+use std::{
+    collections::BTreeMap,
+    sync::{
+        Arc, Mutex, PoisonError,
+        atomic::{AtomicBool, AtomicU32, Ordering},
+    },
+    thread::{Scope, ScopedJoinHandle},
+    time::{Duration, Instant},
+};
+
+use history::{Outcome, fault::FaultId};
+
+use super::{
+    Coverage, Episode, Search,
+    choose::{Blow, Chooser, Ground, Opening, Plot, Shown, Strike},
+};
+use crate::{Ambush, Faults, Injector, Life, Order, inject::Positions};
+
+/// How long the system is watched without a fault.
+const IDLE: Duration = Duration::from_secs(2);
+/// The time that the clients get on a healthy system before the next episode.
+const REST: Duration = Duration::from_millis(150);
+/// The time between the faults of an episode that overlap.
+const STAGGER: Duration = Duration::from_millis(300);
+/// How long the nodes wait for a moment before the search looks whether it should give up.
+const LOOK: Duration = Duration::from_millis(400);
+/// How many times its recovery time the system gets after an episode.
+const PATIENCE: u32 = 2;
+const BEAT: Duration = Duration::from_millis(10);
+
+/// What a search needs from its run.
+pub struct Stage<'a> {
+    injector: &'a Injector,
+    settle: Duration,
+    is_over: &'a (dyn Fn() -> bool + Sync),
+    next: AtomicU32,
+    /// The faults of the current episode.
+    injected: Mutex<Vec<FaultId>>,
+}
+
+/// The reason why a search ended.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Ending {
+    /// The run is over.
+    Over,
+    /// A node does not start, or the system did not become healthy. More faults would only hide the cause.
+    Unwell,
+}
+
+impl<'a> Stage<'a> {
+    /// Returns a stage on which the system may take `settle` to recover. `is_over` tells when the run ends.
+    pub fn new(
+        injector: &'a Injector,
+        settle: Duration,
+        is_over: &'a (dyn Fn() -> bool + Sync),
+    ) -> Self {
+        Self {
+            injector,
+            settle,
+            is_over,
+            next: AtomicU32::new(0),
+            injected: Mutex::default(),
+        }
+    }
+
+    /// Searches until the run is over, or the system is unwell. Calls `tell` with the counts of this run after each episode.
+    pub fn search(
+        &self,
+        options: &Search,
+        faults: &Faults,
+        seed: u64,
+        tell: &mut dyn FnMut(&Coverage),
+    ) -> Result<Ending, String> {
+        let (cluster, system) = self.injector.subject();
+        let chores = system
+            .administration()
+            .into_iter()
+            .flat_map(|it| cluster.nodes().iter().flat_map(|node| it.chores(node)));
+        let chores: std::collections::BTreeSet<String> = chores.map(|chore| chore.name).collect();
+        let ground = Ground {
+            nodes: cluster.nodes().len(),
+            has_leader: system.primaries().is_some(),
+            chores: chores.into_iter().collect(),
+            sees: self.injector.sees(),
+        };
+        let mut chooser = Chooser::new(options, options.remembered()?, faults, ground, seed);
+        let mut logs = BTreeMap::new();
+        // What the nodes did before the run will not come again.
+        self.survey(&mut logs);
+        tell(&chooser.run);
+        while !(self.is_over)() {
+            let (plot, from) = (chooser.next(), self.injector.now());
+            let struck = self.play(&plot);
+            let is_well = self.recovers();
+            let until = self.injector.now();
+            let faults =
+                std::mem::take(&mut *self.injected.lock().unwrap_or_else(PoisonError::into_inner));
+            let episode = Episode {
+                from,
+                until,
+                faults,
+                moments: Vec::new(),
+            };
+            let seen = self.survey(&mut logs);
+            chooser.learn(
+                &plot,
+                Shown {
+                    episode,
+                    struck,
+                    seen,
+                },
+            );
+            tell(&chooser.run);
+            if !is_well && !(self.is_over)() {
+                return Ok(Ending::Unwell);
+            }
+            self.sleep(REST);
+        }
+        Ok(Ending::Over)
+    }
+
+    /// Injects and heals the faults of an episode. Returns for each strike that waited to the end whether it struck.
+    fn play(&self, plot: &Plot) -> Vec<bool> {
+        let mut struck = Vec::new();
+        let sprung = [AtomicBool::new(false), AtomicBool::new(false)];
+        std::thread::scope(|scope| {
+            // The rest of the last fault, during which the next strike waits for its moment.
+            let mut rest: Box<dyn FnOnce() + Send> = match &plot.opening {
+                Opening::Together(blows) if blows.is_empty() && plot.strikes.is_empty() => {
+                    Box::new(|| self.sleep(IDLE))
+                }
+                Opening::Together(blows) => Box::new(|| self.together(blows)),
+                Opening::Lag(cut, chores) => {
+                    let fault = self.lag(cut, chores);
+                    Box::new(move || self.heal(fault))
+                }
+            };
+            for (strike, sprung) in plot.strikes.iter().zip(&sprung) {
+                let (fault, ambush) = (
+                    self.number(),
+                    Ambush::new(&strike.cue, &strike.blow.fault, Duration::ZERO),
+                );
+                self.injector.arm(fault, &ambush);
+                let cause = self.recovering(scope, rest, sprung);
+                let reached = self.lurk(fault, strike, &cause);
+                sprung.store(true, Ordering::Relaxed);
+                let began = Instant::now();
+                let hit = reached && self.inject(fault, &strike.blow);
+                self.injector.disarm(fault);
+                struck.extend((hit || !(self.is_over)()).then_some(hit));
+                if !hit {
+                    return self.heal(fault);
+                }
+                rest = Box::new(move || {
+                    self.sleep(strike.blow.lasting.saturating_sub(began.elapsed()));
+                    self.heal(fault);
+                });
+            }
+            rest();
+        });
+        struck
+    }
+
+    /// Starts a thread that does `work`, and then waits until the system is healthy or `enough` is set.
+    fn recovering<'s>(
+        &'s self,
+        scope: &'s Scope<'s, '_>,
+        work: Box<dyn FnOnce() + Send + 's>,
+        enough: &'s AtomicBool,
+    ) -> ScopedJoinHandle<'s, ()> {
+        scope.spawn(move || {
+            work();
+            self.is_healthy(&|| enough.load(Ordering::Relaxed));
+        })
+    }
+
+    /// Waits for the moment of a strike while its cause lasts, and a little longer. Returns whether the moment came.
+    fn lurk(&self, fault: FaultId, strike: &Strike, cause: &ScopedJoinHandle<'_, ()>) -> bool {
+        let mut until = None;
+        while !(self.is_over)() && until.is_none_or(|until| Instant::now() < until) {
+            if self.injector.lurk(fault, LOOK).is_some() {
+                return true;
+            }
+            until = until.or(cause
+                .is_finished()
+                .then(|| Instant::now() + strike.patience.saturating_sub(LOOK)));
+        }
+        false
+    }
+
+    fn together(&self, blows: &[Blow]) {
+        std::thread::scope(|scope| {
+            for (blow, place) in blows.iter().zip(0..) {
+                scope.spawn(move || {
+                    self.sleep(STAGGER * place);
+                    self.pass(blow);
+                });
+            }
+        });
+    }
+
+    /// Injects a fault, lets it last, and heals it.
+    fn pass(&self, blow: &Blow) {
+        let (fault, began) = (self.number(), Instant::now());
+        if self.inject(fault, blow) {
+            self.sleep(blow.lasting.saturating_sub(began.elapsed()));
+        }
+        self.heal(fault);
+    }
+
+    /// Cuts off a follower, and has another node do chores towards the end. Returns the fault, which is still in force.
+    fn lag(&self, cut: &Blow, chores: &[Blow]) -> FaultId {
+        let leaders = self.injector.leading();
+        let mut nodes: Vec<&String> = self
+            .injector
+            .subject()
+            .0
+            .nodes()
+            .iter()
+            .map(|node| &node.name)
+            .collect();
+        let turn = cut.seed % nodes.len() as u64;
+        nodes.rotate_left(turn as usize);
+        nodes.sort_by_key(|name| leaders.contains(name));
+        let aimed = |blow: &Blow, at: Option<&&String>| Blow {
+            fault: blow.fault.aimed(at),
+            ..blow.clone()
+        };
+        let fault = self.number();
+        if self.inject(fault, &aimed(cut, nodes.first())) {
+            self.sleep(cut.lasting);
+            for chore in chores {
+                self.pass(&aimed(chore, nodes.last()));
+            }
+        }
+        fault
+    }
+
+    fn number(&self) -> FaultId {
+        FaultId(self.next.fetch_add(1, Ordering::Relaxed))
+    }
+
+    /// Injects a fault, unless the run is over. Returns whether it was applied.
+    fn inject(&self, fault: FaultId, blow: &Blow) -> bool {
+        if (self.is_over)() {
+            return false;
+        }
+        let outcome = self.injector.carry_out(&Order::Inject {
+            fault,
+            spec: blow.fault.clone(),
+            seed: blow.seed,
+        });
+        if !matches!(outcome, Outcome::Fail(_)) {
+            self.injected
+                .lock()
+                .unwrap_or_else(PoisonError::into_inner)
+                .push(fault);
+        }
+        matches!(outcome, Outcome::Ok(_))
+    }
+
+    fn heal(&self, fault: FaultId) {
+        // If this fails, the system does not become healthy, and the end of the run tries again.
+        self.injector.carry_out(&Order::Heal { fault });
+    }
+
+    /// Waits until the system is healthy. A process that has ended is reported, which ends the run unless a fault excuses it. In
+    /// that case the process is started again.
+    fn recovers(&self) -> bool {
+        let (cluster, _) = self.injector.subject();
+        let until = Instant::now() + self.settle * PATIENCE;
+        while !(self.is_over)() && Instant::now() < until {
+            let stays = cluster.on_each(cluster.nodes(), |node, _| {
+                let is_gone = self.injector.look_at(node) == Life::Gone && !(self.is_over)();
+                Ok(!is_gone || self.injector.revive(node) == Ok(true))
+            });
+            if !stays.into_iter().flatten().all(|stays| stays) {
+                return false;
+            }
+            if self.is_healthy(&|| Instant::now() >= until) {
+                return true;
+            }
+            self.sleep(REST);
+        }
+        false
+    }
+
+    /// Runs the system's health check. If the wait ends early, the check goes on in the background until its own time limit.
+    fn is_healthy(&self, enough: &dyn Fn() -> bool) -> bool {
+        if enough() || (self.is_over)() {
+            return false;
+        }
+        let (cluster, system) = self.injector.subject();
+        let (cluster, system, within) = (cluster.clone(), Arc::clone(system), self.settle);
+        let asking = std::thread::spawn(move || system.await_healthy(&cluster, within).is_ok());
+        while !asking.is_finished() {
+            if enough() || (self.is_over)() {
+                return false;
+            }
+            std::thread::sleep(BEAT);
+        }
+        asking
+            .join()
+            .unwrap_or_else(|panic| std::panic::resume_unwind(panic))
+    }
+
+    /// Returns how often each moment has come on all nodes since the last survey.
+    fn survey(&self, logs: &mut BTreeMap<String, Positions>) -> BTreeMap<String, u64> {
+        let (cluster, _) = self.injector.subject();
+        let surveys = cluster.on_each(cluster.nodes(), |node, _| {
+            Ok(self.injector.survey(node, logs.get(&node.name)))
+        });
+        let mut seen = BTreeMap::new();
+        for (node, survey) in cluster.nodes().iter().zip(surveys) {
+            let Ok(Some(survey)) = survey else {
+                continue;
+            };
+            logs.insert(node.name.clone(), survey.logs);
+            for (moment, count) in survey.seen {
+                *seen.entry(moment).or_default() += count;
+            }
+        }
+        seen
+    }
+
+    fn sleep(&self, time: Duration) {
+        let until = Instant::now() + time;
+        while !(self.is_over)() && Instant::now() < until {
+            std::thread::sleep(BEAT);
+        }
+    }
+}
