@@ -1,42 +1,46 @@
-//! Administers a running PostgreSQL cluster: makes a standby the primary, vacuums the database, and upgrades the servers.
+//! Administers a running PostgreSQL cluster: makes a standby the primary, does chores, and upgrades the servers.
 
 use control::{Administration, Chore, Command, Daemons as _, Node, Processes as _, quote};
 
 use crate::{
-    PORT, Postgres,
+    PORT, Postgres, chores,
     failover::NAME_LEADER,
-    system::{HOME, PID_FILE, SWAP},
+    system::{HOME, PID_FILE},
 };
 
-/// Runs the statement `$3` and prints the result. The connection parameters `$2` select the server, which is reached through a
+/// Runs the statements `$3` and prints the result. The connection parameters `$2` select the server, which is reached through a
 /// Unix socket or over the network. `$1` is the directory that contains the password file.
-const ASK: &str = r#"PGPASSFILE="$1/pgpass" psql -X -At -v ON_ERROR_STOP=1 -d "user=postgres dbname=postgres connect_timeout=2 $2" -c "$3""#;
+const ASK: &str = r#"
+binaries psql || exit 1
+printf '%s\n' "$3" | PGPASSFILE="$1/pgpass" "$bin/psql" -X -Atq -v ON_ERROR_STOP=1 -d "user=postgres dbname=postgres connect_timeout=2 $2"
+"#;
+
+/// Selects the release that the node has not selected. `$1` and `$2` are the commands that select the first and the second
+/// release, and `$3` prints the selected one.
+const TOGGLE: &str = r#"before=$(sh -c "$3") && sh -c "$2" && if [ "$(sh -c "$3")" = "$before" ]; then sh -c "$1"; fi"#;
 
 /// Prints the path of the program that a server runs. `$1` is the server's PID file.
 const RUNNING: &str = r#"read -r pid start <"$1" && readlink "/proc/$pid/exe""#;
 
 impl Postgres {
-    fn ask(of: String, statement: &str) -> Command {
-        Self::script(ASK, [HOME.to_owned(), of, statement.to_owned()])
+    fn ask(&self, of: String, statement: &str) -> Command {
+        self.script(ASK, [HOME.to_owned(), of, statement.to_owned()])
     }
 
-    /// Returns the task that stops a server and starts another version of it on the same data. The next upgrade returns to the
-    /// first version. To use the same data, both versions must belong to the same major release (PostgreSQL's documentation,
-    /// "Upgrading a PostgreSQL Cluster").
+    /// Returns the task that restarts a server with the release in the option `upgrade`. The next time, it returns to the first
+    /// release.
     fn upgrade(&self, node: &Node) -> Option<Chore> {
-        let to = &self.options().upgrade;
-        if to.is_empty() {
-            return None;
-        }
-        let swap = [HOME.to_owned(), to.clone()];
+        let named = !self.options().upgrade.is_empty();
+        let upgrades = self.release.upgrades().filter(|_| named)?;
+        let lines = [
+            upgrades.select(node, false),
+            upgrades.select(node, true),
+            self.script(r#"echo "$release""#, []),
+        ];
+        let lines: Result<Vec<String>, _> = lines.iter().map(|line| quote(&line.argv)).collect();
         let steps = [
-            // Check the new version before the server is stopped.
-            Self::script(
-                r#"binaries "$1" && "$bin/postgres" -V >/dev/null"#,
-                [to.clone()],
-            ),
             self.terminate(node)?,
-            self.daemon(node).while_gone(SWAP, swap),
+            Command::script(TOGGLE, lines.ok()?),
             self.start(node),
         ];
         let steps: Result<Vec<String>, _> = steps.iter().map(|step| quote(&step.argv)).collect();
@@ -46,7 +50,7 @@ impl Postgres {
             run: Command::script(&steps.ok()?.join(" && "), [""; 0])
                 .root()
                 .deadline(deadline),
-            look: Self::script(RUNNING, [PID_FILE.to_owned()]),
+            look: self.script(RUNNING, [PID_FILE.to_owned()]),
         })
     }
 
@@ -63,7 +67,8 @@ impl Postgres {
 
 impl Administration for Postgres {
     fn programs(&self) -> &[&str] {
-        &["psql"]
+        // Another release may bring its own.
+        if self.release.is_usual() { &["psql"] } else { &[] }
     }
 
     /// Returns a command that makes a standby the primary, as PostgreSQL's documentation describes. The old primary is shut down
@@ -76,7 +81,7 @@ impl Administration for Postgres {
         };
         let ask = |statement: &str| {
             let at = format!("host={} port={PORT}", to.address);
-            quote(&Self::ask(at, statement).argv).ok()
+            quote(&self.ask(at, statement).argv).ok()
         };
         // Before the promotion, write the new primary's own address to its file `leader`. Otherwise, after a kill and a restart,
         // the new primary would take itself for a standby, discard its data, and copy the data of another server.
@@ -97,26 +102,15 @@ impl Administration for Postgres {
 
     fn leads(&self, _: &Node) -> Option<Command> {
         let ask = "SELECT CASE WHEN pg_is_in_recovery() THEN 'follows' ELSE 'leads' END";
-        Some(Self::ask(format!("host={HOME} port={PORT}"), ask))
+        Some(self.ask(format!("host={HOME} port={PORT}"), ask))
     }
 
     fn chores(&self, node: &Node) -> Vec<Chore> {
-        let vacuum = Chore {
-            name: "vacuum".to_owned(),
-            run: Self::script(
-                &format!("{ASK} && {}", ASK.replace("$3", "$4")),
-                [
-                    HOME.to_owned(),
-                    self.anywhere(),
-                    "VACUUM".to_owned(),
-                    "CHECKPOINT".to_owned(),
-                ],
-            ),
-            look: Self::ask(
-                self.anywhere(),
-                "SELECT checkpoint_lsn FROM pg_control_checkpoint()",
-            ),
-        };
-        [vacuum].into_iter().chain(self.upgrade(node)).collect()
+        let all = chores::ALL.iter().map(|chore| Chore {
+            name: chore.name.to_owned(),
+            run: self.ask(self.anywhere(), &format!("{}{}", chores::PREAMBLE, chore.run)),
+            look: self.ask(self.anywhere(), chore.look),
+        });
+        all.chain(self.upgrade(node)).collect()
     }
 }

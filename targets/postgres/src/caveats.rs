@@ -13,6 +13,7 @@ pub(crate) const RESTARTS: &[&str] = &[
     "power",
     "terminate",
     "rolling-restart",
+    "upgrade",
     "move-leader",
     "maintenance",
     "memory",
@@ -76,6 +77,13 @@ pub(crate) fn read_then_update() -> Caveat {
 pub(crate) fn unflushed() -> Caveat {
     let text = "synchronous_commit is off: a crash may lose the latest acknowledged commits, as PostgreSQL documents";
     Caveat::new(text).explains(LOSS).after(CRASHES)
+}
+
+/// Returns the caveat for a server with `synchronous_commit = remote_write`.
+pub(crate) fn unflushed_standbys() -> Caveat {
+    let text = "synchronous_commit is remote_write: a standby that loses power may lose commits that it acknowledged, as \
+                PostgreSQL documents";
+    Caveat::new(text).explains(LOSS).after(POWER_FAILURES)
 }
 
 /// Returns the caveat for a server on which `setting` is off, which is `fsync` or `full_page_writes`.

@@ -1,7 +1,6 @@
 //! Opens connections to PostgreSQL: selects the server, the user, and the encryption.
 
 use std::{
-    path::Path,
     sync::{
         Arc,
         atomic::{AtomicBool, Ordering},
@@ -9,8 +8,8 @@ use std::{
     time::Duration,
 };
 
-use kit::{ConnectError, Login, Node, Server, Tls};
-use openssl::ssl::{SslConnector, SslMethod, SslVerifyMode};
+use kit::{ClientCertificate, ConnectError, Login, Node, Server, Tls};
+use openssl::ssl::SslConnector;
 use postgres_openssl::MakeTlsConnector;
 use tokio::task::JoinHandle;
 use tokio_postgres::{
@@ -88,14 +87,16 @@ impl Drop for Connection {
 
 impl Access {
     /// Creates an `Access` from the user's settings. `Err` says what is wrong with the certificates.
-    pub(crate) fn new(at: Vec<Server>, login: &Login, database: &str) -> Result<Self, String> {
+    pub(crate) fn new(at: Vec<Server>, login: &Login, certificate: Option<ClientCertificate>, database: &str) -> Result<Self, String> {
+        let tls = login.tls.clone();
+        let context = kit::Encryption { tls, certificate }.openssl()?;
         let user = login.user.clone().unwrap_or_else(|| "postgres".to_owned());
         Ok(Self {
             database: match database {
                 "" => user.clone(),
                 database => database.to_owned(),
             },
-            tls: encryption(&login.tls)?,
+            tls: context.map(|context| Encryption { context: context.build(), verify: login.tls != Tls::Unverified }),
             password: login.password.clone(),
             servers: at,
             user,
@@ -207,32 +208,4 @@ impl Encryption {
         });
         connector
     }
-}
-
-/// Returns the settings of encrypted connections, or `None` if TLS is off.
-fn encryption(tls: &Tls) -> Result<Option<Encryption>, String> {
-    let (ca, verify) = match tls {
-        Tls::Off => return Ok(None),
-        Tls::Verified { ca } => (ca.as_deref(), true),
-        Tls::Unverified => (None, false),
-    };
-    let mut builder = SslConnector::builder(SslMethod::tls()).map_err(|e| e.to_string())?;
-    if !verify {
-        builder.set_verify(SslVerifyMode::NONE);
-    } else if let Some(ca) = ca {
-        trust(&mut builder, ca)?;
-    } else {
-        // An OpenSSL that is built into the program does not know where the system keeps its certificates.
-        let known = openssl_probe::probe();
-        if let Some(file) = &known.cert_file {
-            trust(&mut builder, file)?;
-        }
-    }
-    let context = builder.build();
-    Ok(Some(Encryption { context, verify }))
-}
-
-fn trust(builder: &mut openssl::ssl::SslConnectorBuilder, ca: &Path) -> Result<(), String> {
-    let set = builder.set_ca_file(ca);
-    set.map_err(|e| format!("no certificates in {}: {e}", ca.display()))
 }

@@ -60,6 +60,29 @@ pub(crate) fn whole(positions: Vec<(Node, Result<Position, String>)>) -> Result<
     Ok(leader.clone())
 }
 
+/// Watches whether the standbys replay the log. A standby whose replay is stuck still receives the log and acknowledges commits.
+#[derive(Default)]
+pub(crate) struct Replay {
+    /// The primary's timeline, and the length of its log when all nodes first followed it. The goal stays while clients write.
+    goal: Option<(i64, i64)>,
+}
+
+impl Replay {
+    /// Succeeds if the cluster is [`whole`], and all standbys have reached the goal.
+    pub(crate) fn caught_up(&mut self, positions: Vec<(Node, Result<Position, String>)>) -> Result<(), Unhealthy> {
+        whole(positions.clone())?;
+        let all = positions.into_iter().filter_map(|(node, position)| Some((node, position.ok()?)));
+        let (leaders, standbys): (Vec<_>, Vec<_>) = all.partition(|(_, position)| position.leads);
+        let (leader, now) = &leaders[0];
+        let kept = self.goal.filter(|(timeline, _)| *timeline == now.timeline);
+        let (_, goal) = *self.goal.insert(kept.unwrap_or((now.timeline, now.log)));
+        match standbys.into_iter().find(|(_, position)| position.replayed < goal) {
+            Some((node, _)) => Err((node, format!("it has not replayed the log of the primary {leader}"))),
+            None => Ok(()),
+        }
+    }
+}
+
 /// Returns the states from which a standby returns only if an operator copies the data anew. Patroni is such an operator, so
 /// these excuses are not for it.
 pub(crate) fn excuses(nodes: usize) -> Vec<Excuse> {
@@ -100,6 +123,7 @@ mod tests {
             leads: timeline > 0,
             timeline,
             log: 1,
+            replayed: 1,
             followers: followers.iter().map(|&name| name.to_owned()).collect(),
         })
     }
@@ -119,6 +143,19 @@ mod tests {
         assert_eq!(judged(deposed), Err(name("n1")));
         let silent = [at(1, &["n2"]), standby(), Err(name("refused"))];
         assert_eq!(judged(silent), Err(name("n3")));
+    }
+
+    #[test]
+    fn a_standby_must_replay_what_the_primary_had_at_first() {
+        let mut replay = Replay::default();
+        let mut ill = |log, replayed| {
+            let states = [at(1, &["n2"]), at(0, &[])];
+            let states = states.map(|state| state.map(|state| Position { log, replayed, ..state }));
+            let nodes = (1..).map(|n| Node::new(format!("n{n}"), "10.77.0.1"));
+            replay.caught_up(nodes.zip(states).collect()).err().map(|(node, _)| node.name)
+        };
+        assert_eq!(ill(10, 9).as_deref(), Some("n2"));
+        assert_eq!(ill(20, 10), None);
     }
 
     #[test]

@@ -105,7 +105,7 @@ mod tests {
                 tls,
                 ..Login::default()
             };
-            let access = Access::new(at, &login, "").unwrap();
+            let access = Access::new(at, &login, None, "").unwrap();
             access.connect(&nodes[0], To::Itself).await.err().unwrap()
         })
     }

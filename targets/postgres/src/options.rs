@@ -20,10 +20,10 @@ pub struct Options {
     pub replication: Replication,
     /// Whether a standby takes over when the process of the primary is gone.
     pub failover: bool,
-    /// The directory on the nodes that contains PostgreSQL's programs. If the setting is empty, the programs from the operating
+    /// The directory that contains PostgreSQL's programs. If the setting is empty, the programs from the operating
     /// system's package are used.
     pub binaries: String,
-    /// The directory on the nodes that contains the programs of a second PostgreSQL version. If the setting is not empty, the
+    /// The directory that contains the programs of a second PostgreSQL version. If the setting is not empty, the
     /// fault `maintenance` can upgrade a server to the second version, and later return it to the original version. The other
     /// servers continue to serve meanwhile.
     pub upgrade: String,

@@ -3,15 +3,15 @@
 use std::{sync::Arc, time::Duration};
 
 use control::{Node, System};
-use kit::{Attached, Caveat, Login, Servers, Service};
+use kit::{Attached, Attaching, Caveat, ClientCertificate, Login, Release, Servers, Service, Software};
 use workloads::{
     Banks, Counters, ListAppend, Queues, Registers, RwRegister, Sets, Snapshots, UniqueIds,
     WriteSkew,
 };
 
 use crate::{
-    Isolation, Options, Postgres, Replication, Writes, attached::RunningServers, caveats,
-    client::Clients, connection::Access, replicas::Copies, settings::Settings,
+    Isolation, Options, PORT, Postgres, Replication, Writes, attached::RunningServers, caveats,
+    client::Clients, connection::Access, replicas::Copies, settings::Settings, software,
 };
 
 /// The time within which a client must connect. It is generous, because a server forks a process for each client, and many
@@ -28,7 +28,7 @@ pub struct Product;
 impl kit::Product for Product {
     type Options = Options;
     const NAME: &'static str = "postgres";
-    const ABOUT: &'static str = "PostgreSQL, alone or with standbys, over SSH; or any server that speaks its protocol: --at HOST:PORT";
+    const ABOUT: &'static str = "PostgreSQL 12 or later, alone or with standbys, over SSH; or any server that speaks its protocol: --at HOST:PORT";
 
     const ERROR_CLASSES: &'static [kit::ErrorClass] = crate::errors::CLASSES;
 
@@ -59,12 +59,8 @@ impl kit::Product for Product {
             "whether a standby takes over when the primary's process is gone",
         ),
         (
-            "binaries",
-            "a directory on the nodes with the binaries of another version",
-        ),
-        (
             "upgrade",
-            "a directory with the binaries that --faults maintenance upgrades nodes to, and downgrades them from",
+            "like upgrade_to with a folder, and adds the chore upgrade to --faults maintenance",
         ),
         (
             "database",
@@ -74,21 +70,38 @@ impl kit::Product for Product {
 
     const ATTACHES: bool = true;
 
+    const ATTACHING: Attaching = Attaching {
+        schemes: &[("postgresql", None), ("postgres", None)],
+        ports: Some([PORT; 2]),
+        path: Some("database"),
+        parameters: &[("dbname", "database")],
+        tls: true,
+        certificate: true,
+        password: true,
+    };
+
+    const SOFTWARE: Option<&'static Software> = Some(&software::SOFTWARE);
+
     fn service(options: Options, nodes: Vec<Node>) -> Result<Service, String> {
+        let release = software::of_options(&options)?;
+        Self::deployed(options, release, nodes)
+    }
+
+    fn deployed(options: Options, release: Release, nodes: Vec<Node>) -> Result<Service, String> {
         let replicated = nodes.len() > 1;
-        let postgres = Postgres::new(nodes, options.clone())?;
+        let settings = Settings::chosen(&release);
+        let postgres = Postgres::of_release(nodes, options.clone(), release)?;
         let access = Arc::clone(&postgres.access);
-        let mut known = Vec::new();
+        let mut known = settings.undurable();
         if replicated {
             let failovers = match options.failover {
                 true => caveats::RESTARTS,
                 false => &["move-leader"],
             };
-            known.push(match options.replication {
-                Replication::Asynchronous => caveats::asynchronous(failovers),
-                Replication::Quorum | Replication::Synchronous => {
-                    caveats::unacknowledged(failovers)
-                }
+            let asynchronous = options.replication == Replication::Asynchronous && settings.get("synchronous_standby_names").is_none();
+            known.push(match asynchronous || settings.are_asynchronous() {
+                true => caveats::asynchronous(failovers),
+                false => caveats::unacknowledged(failovers),
             });
         }
         if replicated && options.standby_reads {
@@ -97,7 +110,11 @@ impl kit::Product for Product {
         Ok(serving(postgres, access, &options, SPACE, known))
     }
 
-    fn attached(mut options: Options, servers: Servers) -> Result<Service, String> {
+    fn attached(options: Options, servers: Servers) -> Result<Service, String> {
+        Self::attached_as(options, servers, None)
+    }
+
+    fn attached_as(mut options: Options, servers: Servers, certificate: Option<ClientCertificate>) -> Result<Service, String> {
         if !options.binaries.is_empty() || !options.upgrade.is_empty() {
             return Err(
                 "binaries, upgrade: cannot be set for a server that is already running".to_owned(),
@@ -117,7 +134,7 @@ impl kit::Product for Product {
             "" => said("PGDATABASE").unwrap_or_default(),
             database => database.to_owned(),
         };
-        let access = Access::new(servers.at.clone(), &login, &database)?;
+        let access = Access::new(servers.at.clone(), &login, certificate, &database)?;
         let access = Arc::new(access.sharing_sessions());
         let nodes: Vec<Node> = servers.at.iter().map(|at| at.node.clone()).collect();
         let settings = nodes.first().map(|node| Settings::read(&access, node));

@@ -1,16 +1,19 @@
-//! Reads those settings of a running server that decide what it promises.
+//! The settings of a server, as a running server reports them or as the user chose them, and what they mean for its promises.
 
 use std::{collections::BTreeMap, time::Duration};
 
-use kit::{Caveat, Node};
+use kit::{Caveat, Node, Release};
 
 use crate::{
     Isolation, caveats,
     connection::{Access, To},
+    software::SEGMENT,
 };
 
 /// The time within which the server must have told all its settings.
 const ANSWER: Duration = Duration::from_secs(3);
+
+const COMMIT: &str = "synchronous_commit";
 
 /// The name under which the isolation level of a Redshift database is kept. Only Redshift has this entry.
 const REDSHIFT: &str = "redshift";
@@ -20,7 +23,7 @@ const REDSHIFT_LEVEL: &str =
 
 /// The settings of a server, by name. Those that the server did not tell are missing.
 #[derive(Debug, Default)]
-pub(crate) struct Settings(BTreeMap<&'static str, String>);
+pub(crate) struct Settings(BTreeMap<String, String>);
 
 impl Settings {
     /// Asks the server that accepts writes. If it does not answer, there are no settings, and the health check tells the user why.
@@ -31,17 +34,17 @@ impl Settings {
             let version = connection.value("SELECT version()").await?;
             if version.is_some_and(|version| version.contains("Redshift")) {
                 let level = connection.value(REDSHIFT_LEVEL).await;
-                all.insert(REDSHIFT, level.ok().flatten().unwrap_or_default());
+                all.insert(REDSHIFT.to_owned(), level.ok().flatten().unwrap_or_default());
             }
             for name in [
-                "synchronous_commit",
+                COMMIT,
                 "synchronous_standby_names",
                 "fsync",
                 "full_page_writes",
             ] {
                 // Other databases that speak PostgreSQL's protocol may not know a setting.
                 if let Ok(Some(value)) = connection.value(&format!("SHOW {name}")).await {
-                    all.insert(name, value);
+                    all.insert(name.to_owned(), value);
                 }
             }
             Ok(Self(all))
@@ -52,7 +55,51 @@ impl Settings {
         read.ok().and_then(Result::ok).unwrap_or_default()
     }
 
-    fn get(&self, name: &str) -> Option<&str> {
+    /// Returns the settings that the user chose. PostgreSQL ignores the case of a name, and reads a dash as an underscore.
+    pub(crate) fn chosen(release: &Release) -> Self {
+        let all = release.settings().iter();
+        Self(all.map(|(name, value)| (name.to_lowercase().replace('-', "_"), value.clone())).collect())
+    }
+
+    /// Returns the arguments that give these settings to a server.
+    pub(crate) fn arguments(&self) -> Vec<String> {
+        let all = self.0.iter().filter(|(name, _)| *name != SEGMENT);
+        all.flat_map(|(name, value)| ["-c".to_owned(), format!("{name}={value}")]).collect()
+    }
+
+    /// Returns the size of a file of the log, in megabytes.
+    pub(crate) fn segment(&self) -> Result<u32, String> {
+        let size = self.get(SEGMENT).unwrap_or("16MB").strip_suffix("MB");
+        let size = size.and_then(|size| size.parse::<u32>().ok());
+        size.filter(|size| size.is_power_of_two() && *size <= 1024)
+            .ok_or_else(|| format!("settings: {SEGMENT} must be a power of two from 1MB to 1024MB"))
+    }
+
+    /// Returns whether a setting is off, in any of PostgreSQL's spellings.
+    fn is_off(&self, name: &str) -> bool {
+        let value = self.get(name).unwrap_or_default().to_lowercase();
+        !matches!(value.as_str(), "" | "o") && ["off", "false", "no", "0"].iter().any(|word| word.starts_with(&value))
+    }
+
+    fn is(&self, name: &str, word: &str) -> bool {
+        self.get(name).is_some_and(|value| value.eq_ignore_ascii_case(word))
+    }
+
+    /// Returns whether the settings keep commits from waiting for a standby.
+    pub(crate) fn are_asynchronous(&self) -> bool {
+        self.is("synchronous_standby_names", "") || self.is_off(COMMIT) || self.is(COMMIT, "local")
+    }
+
+    /// Returns the caveats for settings that keep commits from waiting for a disk.
+    pub(crate) fn undurable(&self) -> Vec<Caveat> {
+        let off = ["fsync", "full_page_writes"].into_iter();
+        let mut all = Vec::from_iter(off.filter(|name| self.is_off(name)).map(caveats::unsynced));
+        all.extend(self.is_off(COMMIT).then(caveats::unflushed));
+        all.extend(self.is(COMMIT, "remote_write").then(caveats::unflushed_standbys));
+        all
+    }
+
+    pub(crate) fn get(&self, name: &str) -> Option<&str> {
         self.0.get(name).map(|value| value.trim())
     }
 
@@ -68,15 +115,11 @@ impl Settings {
 
     /// Returns the caveats that follow from the settings. `replicated` says whether the run uses several servers.
     pub(crate) fn caveats(&self, replicated: bool) -> Vec<Caveat> {
-        let commit = self.get("synchronous_commit");
-        let off = ["fsync", "full_page_writes"].into_iter();
-        let off = off.filter(|name| self.get(name) == Some("off"));
-        let mut all: Vec<Caveat> = off.map(caveats::unsynced).collect();
-        all.extend((commit == Some("off")).then(caveats::unflushed));
-        if let (true, Some(standbys)) = (replicated, self.get("synchronous_standby_names")) {
+        let mut all = self.undurable();
+        if replicated && self.get("synchronous_standby_names").is_some() {
             // Whatever manages these servers may replace the primary after any kind of fault.
             all.push(
-                match standbys.is_empty() || matches!(commit, Some("off" | "local")) {
+                match self.are_asynchronous() {
                     true => caveats::asynchronous(&["*"]),
                     false => caveats::unacknowledged(caveats::RESTARTS),
                 },
@@ -91,7 +134,7 @@ mod tests {
     use super::*;
 
     fn settings(all: &[(&'static str, &str)]) -> Settings {
-        Settings(all.iter().map(|&(name, v)| (name, v.to_owned())).collect())
+        Settings(all.iter().map(|&(name, v)| (name.to_owned(), v.to_owned())).collect())
     }
 
     #[test]
@@ -112,7 +155,9 @@ mod tests {
             settings(&[commit, standbys, ("fsync", "on")]).caveats(replicated)
         };
         assert_eq!(of("on", "", false), []);
-        assert_eq!(of("off", "", false), [caveats::unflushed()]);
+        for off in ["off", "FALSE", "n", "0"] {
+            assert_eq!(of(off, "", false), [caveats::unflushed()]);
+        }
         assert_eq!(
             of("on", "*", true),
             [caveats::unacknowledged(caveats::RESTARTS)]

@@ -11,9 +11,9 @@ use std::{
 
 use control::{
     Administration, Cluster, Command, Daemon, Daemons, DataFiles, Error, Excuse, Node, Password,
-    Primaries, Processes, RemoteExt, Replicas, System,
+    Primaries, Processes, RemoteExt, Replicas, System, Upgrades,
 };
-use kit::{Login, Server, Tls};
+use kit::{Login, Release, Server, Tls};
 
 use crate::{
     Options,
@@ -23,6 +23,8 @@ use crate::{
     health::{self, COUNT_STARVED},
     product::SPACE,
     replicas::Copies,
+    settings::Settings,
+    software,
 };
 
 /// The port at which servers serve clients and each other.
@@ -32,41 +34,6 @@ pub(crate) const HOME: &str = "/var/lib/schism-postgres";
 const LOG: &str = "/var/log/schism-postgres.log";
 pub(crate) const PID_FILE: &str = "/run/schism-postgres.pid";
 
-/// Defines the shell function `binaries`, which sets `bin` to the directory of PostgreSQL's programs. Its argument is the
-/// directory that the user named. If the argument is empty, the function finds the newest version that is installed.
-///
-/// Also sets `user` to the account that runs PostgreSQL, and defines `as_user`, which runs a command under that account.
-const BINARIES: &str = r#"
-binaries() {
-  if [ -n "$1" ]; then
-    for bin in "$1/bin" "$1"; do [ -x "$bin/postgres" ] && LD_LIBRARY_PATH=${bin%/bin}/lib && export LD_LIBRARY_PATH && return 0; done
-    echo "there is no $1/bin/postgres on this node" >&2
-    return 1
-  fi
-  for bin in $(ls -d /usr/lib/postgresql/*/bin /usr/pgsql-*/bin 2>/dev/null | sort -rV) "$(dirname "$(command -v postgres || echo /)")"; do
-    [ -x "$bin/postgres" ] && return 0
-  done
-  return 1
-}
-# PostgreSQL refuses to run as root.
-user=$(id -un postgres 2>/dev/null || echo nobody)
-as_user() { setpriv --reuid "$user" --regid "$(id -g "$user")" --init-groups "$@"; }
-"#;
-
-/// Installs Debian's package if PostgreSQL is missing, and keeps the package from creating and starting a cluster of its own.
-/// The shell functions `quietly` and `temporary` come from `kit::QUIETLY`.
-const INSTALL: &str = r#"
-setpriv --help 2>&1 | grep -q reuid || { echo "schism needs setpriv from util-linux to start PostgreSQL: install it on this node" >&2; exit 1; }
-binaries "$1" && exit 0
-[ -z "$1" ] || exit 1
-command -v apt-get >/dev/null || {
-  echo "PostgreSQL is not installed and there is no apt-get: install it, or give its location with --set target.binaries=DIR" >&2
-  exit 1
-}
-prepare() { temporary /etc/postgresql-common/createcluster.conf 'create_main_cluster = false'; }
-quietly postgresql
-"#;
-
 /// Creates the directory of a node. The script reads the password file from its standard input.
 const PREPARE: &str = r#"
 home=$1 leader=$2
@@ -74,43 +41,50 @@ mkdir -p "$home/data" && cat >"$home/pgpass" && printf '%s' "$leader" >"$home/le
 chmod 600 "$home/pgpass" && chmod 700 "$home/data" && chown -R "$user" "$home" || exit 1
 "#;
 
-/// Creates an empty database on the first primary.
+/// Fails if the node's release cannot run in a cluster of `$1` nodes.
+const FITS: &str = r#"
+major() (binaries "$1" && said=$("$bin/$1" -V) && said=${said#*) } && echo "${said%%[!0-9]*}")
+server=$(major postgres) || exit 1
+[ "$server" -ge 12 ] || { echo "schism can start PostgreSQL 12 and later; test an older server with --at" >&2; exit 1; }
+[ "$1" = 1 ] || [ "$(major pg_basebackup || echo 0)" -ge "$server" ] || {
+  echo "standbys need pg_basebackup $server or later: install it on the nodes, or use another release or a single node" >&2
+  exit 1
+}
+"#;
+
+/// Creates an empty database on the first primary. `$2` is the size of a file of the log, in megabytes.
 const CREATE: &str = r#"
 home=$1
-binaries "$2" && cd "$home" || exit 1
+binaries postgres && cd "$home" || exit 1
 rm -f password && (umask 077 && sed 's/.*://' pgpass >password) && chown "$user" password || exit 1
 as_user "$bin/initdb" -D "$home/data" -U postgres --pwfile=password --auth-local=trust --auth-host=scram-sha-256 \
-  --no-locale -E UTF8 >initdb.log 2>&1 || { tail -n 5 initdb.log >&2; exit 1; }
+  --no-locale -E UTF8 --wal-segsize="$2" >initdb.log 2>&1 || { tail -n 5 initdb.log >&2; exit 1; }
 rm -f password
 printf 'host all all all scram-sha-256\nhost replication all all scram-sha-256\n' >>data/pg_hba.conf
 # Without this sync, a power failure would lose the new lines of pg_hba.conf.
 sync data/pg_hba.conf data
 "#;
 
-/// Switches a server to the programs of another version, or back to its usual programs if it was switched before. The switch
-/// takes effect at the server's next start.
-pub(crate) const SWAP: &str = r#"
-if [ -e "$1/binaries" ]; then rm "$1/binaries"; else printf '%s' "$2" >"$1/binaries" && sync "$1/binaries"; fi
-"#;
-
 /// Runs a server. The primary may change while a standby tries to copy the data, so the script looks up the primary before each
-/// attempt.
+/// attempt. The arguments after the eighth go to the server.
 const RUN: &str = r#"
-home=$1 name=$2 address=$3 port=$4 hosts=$5 ports=$6 standbys=$7
+home=$1 name=$2 address=$3 port=$4 hosts=$5 ports=$6 standbys=$7 segment=$8
+shift 8
 data=$home/data
-binaries "$(cat "$home/binaries" 2>/dev/null || printf '%s' "$8")" || exit 1
 export PGPASSFILE="$home/pgpass"
 follows() { [ "$(cat "$home/leader")" != "$address" ]; }
 while follows && [ ! -e "$data/standby.signal" ]; do
   find "$data" -mindepth 1 -delete
   leader=$(cat "$home/leader")
-  as_user "$bin/pg_basebackup" -d "host=$leader port=$port user=postgres connect_timeout=2" -D "$data" -X stream -c fast &&
+  (binaries pg_basebackup &&
+    as_user "$bin/pg_basebackup" -d "host=$leader port=$port user=postgres connect_timeout=2" -D "$data" -X stream -c fast) &&
     touch "$data/standby.signal" && chown "$user" "$data/standby.signal" && sync "$data/standby.signal" "$data" && break
   sleep 0.2
 done
 rm -f "$data/postmaster.pid"
+binaries postgres || exit 1
 case $("$bin/postgres" -V) in
-  *" 12."*) keep=wal_keep_segments=64 ;;
+  *") 12."*) keep=wal_keep_segments=$((1024 / segment)) ;;
   *) keep=wal_keep_size=1GB ;;
 esac
 upstream="host=$hosts port=$ports user=postgres passfile=$home/pgpass application_name=$name connect_timeout=2"
@@ -118,13 +92,16 @@ exec setpriv --reuid "$user" --regid "$(id -g "$user")" --init-groups "$bin/post
   -c listen_addresses='*' -c port="$port" -c unix_socket_directories="$home" -c max_connections=500 \
   -c wal_level=replica -c hot_standby=on -c "$keep" -c wal_receiver_timeout=5s -c wal_sender_timeout=5s \
   -c wal_retrieve_retry_interval=500ms -c deadlock_timeout=100ms -c synchronous_standby_names="$standbys" \
-  -c primary_conninfo="$upstream target_session_attrs=read-write"
+  -c primary_conninfo="$upstream target_session_attrs=read-write" "$@"
 "#;
 
 /// PostgreSQL servers, one on each node.
 pub struct Postgres {
     nodes: Vec<Node>,
     options: Arc<Options>,
+    pub(crate) release: Release,
+    /// The size of a file of the log, in megabytes.
+    segment: u32,
     password: Password,
     pub(crate) access: Arc<Access>,
     copies: Copies,
@@ -141,6 +118,8 @@ pub(crate) struct Position {
     pub(crate) timeline: i64,
     /// The length of the log that the server has, in bytes.
     pub(crate) log: i64,
+    /// The length of the log whose changes the server has made, in bytes.
+    pub(crate) replayed: i64,
     /// The names of the standbys that follow the server.
     pub(crate) followers: Vec<String>,
 }
@@ -148,6 +127,14 @@ pub(crate) struct Position {
 impl Postgres {
     /// Returns the system with one server on each of these nodes, and with a new random password. Does nothing on the nodes yet.
     pub fn new(nodes: Vec<Node>, options: Options) -> Result<Self, String> {
+        let release = software::of_options(&options)?;
+        Self::of_release(nodes, options, release)
+    }
+
+    /// Returns the system like [`new`](Self::new), with the release and the settings that the user chose.
+    pub(crate) fn of_release(nodes: Vec<Node>, options: Options, release: Release) -> Result<Self, String> {
+        let release = software::with_upgrade(release, &options)?;
+        let segment = Settings::chosen(&release).segment()?;
         let password = Password::new(format!("{:032x}", rand::random::<u128>()));
         let login = Login {
             user: None,
@@ -155,7 +142,7 @@ impl Postgres {
             tls: Tls::Off,
         };
         let at = Server::on_each(&nodes, PORT);
-        let access = Arc::new(Access::new(at, &login, "postgres")?);
+        let access = Arc::new(Access::new(at, &login, None, "postgres")?);
         Ok(Self {
             copies: Copies {
                 access: Arc::clone(&access),
@@ -165,6 +152,8 @@ impl Postgres {
             access,
             nodes,
             options: Arc::new(options),
+            release,
+            segment,
             password,
             operator: Mutex::default(),
         })
@@ -183,18 +172,9 @@ impl Postgres {
         }
     }
 
-    /// Creates a command from a script that may call the shell functions in [`BINARIES`].
-    pub(crate) fn script(script: &str, args: impl IntoIterator<Item = String>) -> Command {
-        Command::script(&format!("{BINARIES}{script}"), args)
-            .root()
-            .idempotent()
-    }
-
-    /// Returns the command that installs PostgreSQL on a node that lacks it. If `binaries` names a directory, the command only
-    /// checks that PostgreSQL is there.
-    pub(crate) fn installs(binaries: &str) -> Command {
-        let install = format!("{}{INSTALL}", kit::QUIETLY);
-        Self::script(&install, [binaries.to_owned()]).deadline(Duration::from_secs(300))
+    /// Creates a command like [`software::script`].
+    pub(crate) fn script(&self, script: &str, args: impl IntoIterator<Item = String>) -> Command {
+        software::script(&self.release, script, args)
     }
 
     pub(crate) fn nodes(&self) -> &[Node] {
@@ -216,30 +196,29 @@ impl System for Postgres {
     }
 
     fn version(&self, cluster: &Cluster) -> Result<String, Error> {
-        let ask = r#"binaries "$1" && "$bin/postgres" -V"#;
-        let ask = Self::script(ask, [self.options.binaries.clone()]);
-        let said = cluster.remote(&self.nodes[0].name).run(&ask)?.text();
-        Ok(said.trim_start_matches("postgres (PostgreSQL) ").to_owned())
+        self.release.version(cluster)
     }
 
     fn install(&self, cluster: &Cluster) -> Result<(), Error> {
-        let install = Self::installs(&self.options.binaries);
+        let install = software::install(&self.release);
         cluster.on_all(cluster.nodes(), |_, remote| remote.run(&install))
     }
 
     fn start(&self, cluster: &Cluster) -> Result<(), Error> {
         kit::clear(cluster, self, &self.nodes)?;
+        self.release.prepare(cluster)?;
         let first = &self.nodes[0];
         let home = || HOME.to_owned();
         cluster.on_all(&self.nodes, |_, remote| {
-            let prepare = Self::script(
+            remote.run(&self.script(FITS, [self.nodes.len().to_string()]))?;
+            let prepare = self.script(
                 &format!("{PREPARE}{COUNT_STARVED}"),
                 [home(), first.address.clone()],
             );
             let line = format!("*:*:*:*:{}", self.password.reveal());
             remote.run(&prepare.stdin(line))
         })?;
-        let create = Self::script(CREATE, [home(), self.options.binaries.clone()]);
+        let create = self.script(CREATE, [home(), self.segment.to_string()]);
         let create = create.deadline(Duration::from_secs(60));
         cluster.remote(&first.name).run(&create)?;
         cluster.on_all(&self.nodes, |node, remote| {
@@ -249,7 +228,11 @@ impl System for Postgres {
             // A standby takes over only if `needed` standbys answer. Every acknowledged commit is stored on at least `waited`
             // standbys. Unless `waited` is 0, `needed + waited` exceeds the number of standbys. So for each acknowledged commit,
             // at least one answering standby has that commit.
-            let waited = self.options.replication.standbys(self.nodes.len());
+            // If the user's settings name the standbys, only one of them is sure to have a commit.
+            let waited = match Settings::chosen(&self.release).get("synchronous_standby_names") {
+                Some(names) => usize::from(!names.is_empty()),
+                None => self.options.replication.standbys(self.nodes.len()),
+            };
             let standbys = self.nodes.len() - 1;
             let needed = match waited {
                 0 => 1,
@@ -271,7 +254,8 @@ impl System for Postgres {
     }
 
     fn await_healthy(&self, cluster: &Cluster, within: Duration) -> Result<(), Error> {
-        let healthy = || health::whole(positions(&self.access, &self.nodes)).map(drop);
+        let mut replay = health::Replay::default();
+        let healthy = || replay.caught_up(positions(&self.access, &self.nodes));
         let runs = || kit::all_run(cluster, self, &self.nodes);
         kit::await_all_healthy("PostgreSQL", LOG, within, healthy, runs)
     }
@@ -279,7 +263,8 @@ impl System for Postgres {
     fn stop(&self, cluster: &Cluster) -> Result<(), Error> {
         // First stop the thread that watches the primary. Otherwise the thread would mistake the shutdown for a failure.
         drop(self.operator().take());
-        kit::clear(cluster, self, &self.nodes)
+        kit::clear(cluster, self, &self.nodes)?;
+        self.release.clear(cluster)
     }
 
     fn client_port(&self, _: &Node) -> u16 {
@@ -296,6 +281,10 @@ impl System for Postgres {
 
     fn administration(&self) -> Option<&dyn Administration> {
         Some(self)
+    }
+
+    fn upgrades(&self) -> Option<&dyn Upgrades> {
+        self.release.upgrades()
     }
 
     fn data_files(&self) -> Option<&dyn DataFiles> {
@@ -325,21 +314,20 @@ impl Daemons for Postgres {
             let all: Vec<String> = self.nodes.iter().map(each).collect();
             all.join(",")
         };
-        let run = Self::script(
-            RUN,
-            [
-                HOME.to_owned(),
-                node.name.clone(),
-                node.address.clone(),
-                PORT.to_string(),
-                join(|node| node.address.clone()),
-                join(|_| PORT.to_string()),
-                self.synchronous(),
-                self.options.binaries.clone(),
-            ],
-        );
+        let fixed = [
+            HOME.to_owned(),
+            node.name.clone(),
+            node.address.clone(),
+            PORT.to_string(),
+            join(|node| node.address.clone()),
+            join(|_| PORT.to_string()),
+            self.synchronous(),
+            self.segment.to_string(),
+        ];
+        let settings = Settings::chosen(&self.release).arguments();
+        let run = self.script(RUN, fixed.into_iter().chain(settings));
         Daemon {
-            argv: run.argv,
+            argv: self.release.daemon(run.argv),
             directory: HOME.to_owned(),
             log: LOG.to_owned(),
             pid_file: PID_FILE.to_owned(),
@@ -404,7 +392,8 @@ pub(crate) fn positions(
         (CASE WHEN pg_is_in_recovery() \
               THEN greatest(pg_last_wal_receive_lsn(), pg_last_wal_replay_lsn()) \
               ELSE pg_current_wal_lsn() END - '0/0')::bigint, \
-        ARRAY(SELECT application_name FROM pg_stat_replication WHERE state = 'streaming')";
+        ARRAY(SELECT application_name FROM pg_stat_replication WHERE state = 'streaming'), \
+        (CASE WHEN pg_is_in_recovery() THEN pg_last_wal_replay_lsn() ELSE pg_current_wal_lsn() END - '0/0')::bigint";
     kit::ask_all(nodes, Duration::from_secs(2), async |node| {
         let connection = access.connect(node, To::Itself).await?;
         let row = connection.client.query_typed_one(ASK, &[]).await;
@@ -414,6 +403,7 @@ pub(crate) fn positions(
             timeline: row.get(1),
             log: row.get(2),
             followers: row.get(3),
+            replayed: row.get(4),
         })
     })
 }

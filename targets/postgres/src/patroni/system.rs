@@ -7,15 +7,16 @@ use control::{
     Cluster, Command, Daemon, Daemons, DataFiles, Error, Node, Password, Primaries, Processes,
     RemoteExt, Replicas, System,
 };
-use kit::{Login, Server, Tls};
+use kit::{Login, Release, Server, Tls};
 
 use super::configuration::{self, ETCD};
 use crate::{
-    PORT, Postgres, Replication,
+    PORT, Replication,
     connection::Access,
     health::{self, COUNT_STARVED, Unhealthy},
     product::SPACE,
     replicas::Copies,
+    software::{self, SOFTWARE},
     system,
 };
 
@@ -27,10 +28,10 @@ const PEERS: u16 = 2380;
 
 /// A script that creates the directory $1 on a node, and stores its standard input there as Patroni's configuration.
 ///
-/// `Postgres::script` prepends definitions to each script in this file: `$user` is the user who runs the servers, and the function
+/// [`script`] prepends definitions to each script in this file: `$user` is the user who runs the servers, and the function
 /// `binaries` sets `$bin` to the directory of PostgreSQL's programs.
 const PREPARE: &str = r#"
-binaries "" && umask 077 && mkdir -p "$1/etcd" && cat >"$1/patroni.yaml" && chown -R "$user" "$1" || exit 1
+binaries postgres && umask 077 && mkdir -p "$1/etcd" && cat >"$1/patroni.yaml" && chown -R "$user" "$1" || exit 1
 "#;
 
 /// A script that runs Patroni and a member of etcd. $1 is the directory of the node, and the other arguments are passed to etcd.
@@ -40,7 +41,7 @@ binaries "" && umask 077 && mkdir -p "$1/etcd" && cat >"$1/patroni.yaml" && chow
 /// run as PID 1.
 const RUN: &str = r#"
 home=$1
-binaries "" || exit 1
+binaries postgres || exit 1
 shift
 export home bin user
 unshare --pid --fork --kill-child --mount-proc --propagation slave sh -c '
@@ -53,6 +54,11 @@ all=$!
 trap 'kill -TERM $(cat "/proc/$all/task/$all/children")' TERM
 while kill -0 "$all" 2>/dev/null; do wait "$all"; done
 "#;
+
+/// Creates a command like [`software::script`], for the PostgreSQL that the node has installed.
+fn script(text: &str, args: impl IntoIterator<Item = String>) -> Command {
+    software::script(&Release::usual(&SOFTWARE), text, args)
+}
 
 /// PostgreSQL with Patroni and etcd, one of each on every node.
 pub struct Patroni {
@@ -73,7 +79,7 @@ impl Patroni {
             tls: Tls::Off,
         };
         let at = Server::on_each(&nodes, PORT);
-        let access = Arc::new(Access::new(at, &login, "postgres")?);
+        let access = Arc::new(Access::new(at, &login, None, "postgres")?);
         Ok(Self {
             copies: Copies {
                 access: Arc::clone(&access),
@@ -108,14 +114,14 @@ impl System for Patroni {
     }
 
     fn version(&self, cluster: &Cluster) -> Result<String, Error> {
-        let ask = r#"binaries "" && echo "$(patroni --version | sed 's/patroni //') over $("$bin/postgres" -V)""#;
-        let ask = Postgres::script(ask, []);
+        let ask = r#"binaries postgres && echo "$(patroni --version | sed 's/patroni //') over $("$bin/postgres" -V)""#;
+        let ask = script(ask, []);
         let said = cluster.remote(&self.nodes[0].name).run(&ask)?;
         Ok(said.text().trim().to_owned())
     }
 
     fn install(&self, cluster: &Cluster) -> Result<(), Error> {
-        let server = Postgres::installs("");
+        let server = software::install(&Release::usual(&SOFTWARE));
         let store = kit::install("etcd", "etcd", &["etcd-server"]);
         let patroni = kit::install("Patroni", "patroni", &["patroni"]);
         cluster.on_all(cluster.nodes(), |_, remote| {
@@ -129,7 +135,7 @@ impl System for Patroni {
         kit::clear(cluster, self, &self.nodes)?;
         cluster.on_all(&self.nodes, |node, remote| {
             let text = configuration::text(node, &self.nodes, self.replication, &self.password);
-            let prepare = Postgres::script(&format!("{PREPARE}{COUNT_STARVED}"), [HOME.to_owned()]);
+            let prepare = script(&format!("{PREPARE}{COUNT_STARVED}"), [HOME.to_owned()]);
             remote.run(&prepare.stdin(text))?;
             remote.run(&Processes::start(self, node))
         })
@@ -203,7 +209,7 @@ impl Daemons for Patroni {
             .into_iter()
             .flat_map(|(option, value)| [option.to_owned(), value.clone()]);
         Daemon {
-            argv: Postgres::script(RUN, [HOME.to_owned()].into_iter().chain(store)).argv,
+            argv: script(RUN, [HOME.to_owned()].into_iter().chain(store)).argv,
             directory: HOME.to_owned(),
             log: LOG.to_owned(),
             pid_file: PID_FILE.to_owned(),
