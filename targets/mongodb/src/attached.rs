@@ -128,7 +128,7 @@ mod tests {
             ..Login::default()
         };
         let servers = RunningServers {
-            access: Arc::new(Access::to_others(Server::on_each(&nodes, port), login)),
+            access: Arc::new(Access::to_others(Server::on_each(&nodes, port), login, "", None).expect("no files")),
             space: "schism_1".to_owned(),
             nodes,
         };

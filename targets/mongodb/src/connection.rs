@@ -1,15 +1,15 @@
 //! Opens connections to MongoDB: selects the servers, the user, and the encryption. The driver finds the primary, and switches if
 //! another server becomes the primary.
 
-use std::{sync::Arc, time::Duration};
+use std::{fs::{self, File}, io::{self, Write as _}, os::fd::AsRawFd as _, sync::Arc, time::Duration};
 
-use kit::{ConnectError, Login, Node, Server, Tls};
+use kit::{ClientCertificate, ConnectError, Encryption, Login, Node, Server, Tls};
 use mongodb::{
     Client, Database,
     error::Error,
     event::{EventHandler, sdam::SdamEvent},
     options::{
-        ClientOptions, Credential, DatabaseOptions, SelectionCriteria, ServerAddress, TlsOptions,
+        AuthMechanism, ClientOptions, Credential, DatabaseOptions, SelectionCriteria, ServerAddress, TlsOptions,
     },
 };
 
@@ -22,12 +22,17 @@ const SELECTION: Duration = Duration::from_secs(2);
 /// The heartbeat interval: the driver asks a server for its state this often, unless the server reports a change earlier.
 const LOOK: Duration = Duration::from_secs(2);
 
+/// The source of users who are not defined in a database.
+const EXTERNAL: &str = "$external";
+
 /// The addresses of the servers, and the credentials for them.
 pub(crate) struct Access {
     servers: Vec<Server>,
     login: Login,
     /// The database in which the user is defined.
-    source: &'static str,
+    source: String,
+    /// The client's certificate and its key.
+    identity: Option<File>,
     /// Whether schism started the servers. If so, the servers know each other by the same addresses that the clients use.
     ours: bool,
 }
@@ -38,19 +43,29 @@ impl Access {
         Self {
             servers,
             login,
-            source: "local",
+            source: "local".to_owned(),
+            identity: None,
             ours: true,
         }
     }
 
     /// Creates an `Access` for existing servers, which schism did not start.
-    pub(crate) fn to_others(servers: Vec<Server>, login: Login) -> Self {
-        Self {
+    pub(crate) fn to_others(servers: Vec<Server>, login: Login, source: &str, certificate: Option<ClientCertificate>) -> Result<Self, String> {
+        let encryption = Encryption { tls: login.tls.clone(), certificate };
+        // The driver reads the files only when it connects, and does not say which one is unfit.
+        encryption.openssl()?;
+        let identity = encryption.certificate.as_ref().map(joined).transpose();
+        let identity = identity.map_err(|e| format!("cert: cannot join it with its key: {e}"))?;
+        if source == EXTERNAL && (identity.is_none() || login.password.is_some()) {
+            return Err(format!("auth_source: {EXTERNAL} needs target.cert, and no password"));
+        }
+        Ok(Self {
             servers,
             login,
-            source: "admin",
+            source: if source.is_empty() { "admin" } else { source }.to_owned(),
+            identity,
             ours: false,
-        }
+        })
     }
 
     /// Returns the address of a node's server.
@@ -112,11 +127,13 @@ impl Access {
 
     /// Returns the settings of the driver. The driver tries each call only once.
     fn settings(&self, hosts: Vec<ServerAddress>, direct: Option<bool>) -> ClientOptions {
-        let credential = self.login.user.as_ref().map(|user| {
+        let by_certificate = self.source == EXTERNAL;
+        let credential = (by_certificate || self.login.user.is_some()).then(|| {
             Credential::builder()
-                .username(user.clone())
+                .username(self.login.user.clone())
                 .password(self.login.password.as_ref().map(|p| p.reveal().to_owned()))
-                .source(self.source.to_owned())
+                .source(self.source.clone())
+                .mechanism(by_certificate.then_some(AuthMechanism::MongoDbX509))
                 .build()
         });
         ClientOptions::builder()
@@ -129,7 +146,7 @@ impl Access {
             .retry_writes(false)
             .max_adaptive_retries(0)
             .credential(credential)
-            .tls(encryption(&self.login.tls))
+            .tls(encryption(&self.login.tls, self.identity.as_ref()))
             .build()
     }
 }
@@ -141,9 +158,19 @@ fn address(server: &Server) -> ServerAddress {
     }
 }
 
+/// Returns one file with a certificate and its key, as the driver needs it. The file has no name, so no copy of the key stays behind.
+fn joined(certificate: &ClientCertificate) -> io::Result<File> {
+    let mut file = tempfile::tempfile()?;
+    for part in [&certificate.cert, &certificate.key] {
+        file.write_all(&fs::read(part)?)?;
+        file.write_all(b"\n")?;
+    }
+    Ok(file)
+}
+
 /// Returns the settings for encryption, or `None` if connections are not encrypted.
-fn encryption(tls: &Tls) -> Option<mongodb::options::Tls> {
-    let options = match tls {
+fn encryption(tls: &Tls, identity: Option<&File>) -> Option<mongodb::options::Tls> {
+    let mut options = match tls {
         Tls::Off => return None,
         Tls::Verified { ca } => TlsOptions::builder().ca_file_path(ca.clone()).build(),
         Tls::Unverified => TlsOptions::builder()
@@ -151,6 +178,7 @@ fn encryption(tls: &Tls) -> Option<mongodb::options::Tls> {
             .allow_invalid_hostnames(true)
             .build(),
     };
+    options.cert_key_file_path = identity.map(|file| format!("/proc/self/fd/{}", file.as_raw_fd()).into());
     Some(options.into())
 }
 

@@ -5,9 +5,11 @@
 //! - [`MongodbClient`] makes the calls. The calls of each workload are in a file named after that workload.
 //! - [`errors`] says for each error whether the failed call may have taken effect.
 
+mod administration;
 mod attached;
 mod bank;
 mod client;
+mod configuration;
 mod connection;
 mod counter;
 mod digests;
@@ -19,6 +21,7 @@ mod queue;
 mod registers;
 mod replica_set;
 mod set;
+mod software;
 mod system;
 mod transactions;
 mod unique_ids;

@@ -3,12 +3,12 @@
 use std::sync::Arc;
 
 use control::{Node, System};
-use kit::{Attached, Caveat, Servers, Service};
+use kit::{Attached, Attaching, Caveat, ClientCertificate, Release, Servers, Service, Software};
 use workloads::{Banks, Counters, ListAppend, Queues, Registers, RwRegister, Sets, UniqueIds};
 
 use crate::{
-    Mongodb, Options, ReadConcern, ReadPreference, WriteConcern, attached::RunningServers,
-    client::Clients, connection::Access, promises, system::SPACE,
+    Mongodb, Options, PORT, ReadConcern, ReadPreference, WriteConcern, attached::RunningServers,
+    client::Clients, configuration, connection::Access, promises, software, system::SPACE,
 };
 
 /// The target for MongoDB.
@@ -19,7 +19,7 @@ impl kit::Product for Product {
     type Options = Options;
     const NAME: &'static str = "mongodb";
     const ABOUT: &'static str =
-        "MongoDB, a replica set over SSH; or servers that are already running: --at HOST:PORT";
+        "MongoDB from conda-forge, a replica set over SSH; or servers that are already running: --at HOST:PORT";
 
     const OPTIONS: &'static [(&'static str, &'static str)] = &[
         (
@@ -35,8 +35,8 @@ impl kit::Product for Product {
             "the node that answers reads: primary, or nearest (the client's own node)",
         ),
         (
-            "binaries",
-            "the directory on the nodes that contains mongod",
+            "auth_source",
+            "with --at, the database that defines the user: admin by default, or $external to log in with the certificate",
         ),
     ];
 
@@ -44,7 +44,29 @@ impl kit::Product for Product {
 
     const ATTACHES: bool = true;
 
+    const ATTACHING: Attaching = Attaching {
+        schemes: &[("mongodb", None)],
+        ports: Some([PORT; 2]),
+        path: Some("auth_source"),
+        parameters: &[
+            ("authSource", "auth_source"),
+            ("w", "write_concern"),
+            ("readConcernLevel", "read_concern"),
+            ("readPreference", "read_preference"),
+        ],
+        tls: true,
+        certificate: true,
+        password: true,
+    };
+
+    const SOFTWARE: Option<&'static Software> = Some(&software::SOFTWARE);
+
     fn service(options: Options, nodes: Vec<Node>) -> Result<Service, String> {
+        let release = software::of_options(&options)?;
+        Self::deployed(options, release, nodes)
+    }
+
+    fn deployed(options: Options, release: Release, nodes: Vec<Node>) -> Result<Service, String> {
         check(&options)?;
         if let WriteConcern::Nodes(wanted) = options.write_concern
             && !nodes.is_empty()
@@ -55,18 +77,24 @@ impl kit::Product for Product {
                 nodes.len()
             ));
         }
-        let mongodb = Mongodb::new(nodes, &options);
+        let journals = configuration::journals(release.settings());
+        let mongodb = Mongodb::of_release(nodes, release);
         let access = Arc::clone(&mongodb.access);
-        let caveats = promises::caveats(&options, &["*"], true);
+        let caveats = promises::caveats(&options, &["*"], journals);
         Ok(serving(mongodb, access, options, SPACE, caveats))
     }
 
     fn attached(options: Options, servers: Servers) -> Result<Service, String> {
+        Self::attached_as(options, servers, None)
+    }
+
+    fn attached_as(options: Options, servers: Servers, certificate: Option<ClientCertificate>) -> Result<Service, String> {
         check(&options)?;
         if !options.binaries.is_empty() {
             return Err("binaries: cannot be set for a server that is already running".to_owned());
         }
-        let access = Arc::new(Access::to_others(servers.at.clone(), servers.login));
+        let access = Access::to_others(servers.at.clone(), servers.login, &options.auth_source, certificate)?;
+        let access = Arc::new(access);
         let others = RunningServers {
             access: Arc::clone(&access),
             space: servers.space.clone(),

@@ -18,16 +18,14 @@ const BEHIND: u32 = 1;
 /// The time within which a server must answer.
 const ANSWER: Duration = Duration::from_secs(5);
 
-/// Creates a replica set from the servers on these nodes, which must be running.
-pub(crate) async fn begin(access: &Access, nodes: &[Node]) -> Result<(), String> {
+/// Creates a replica set from the servers on these nodes, which must be running. `set` has the rest of its configuration.
+pub(crate) async fn begin(access: &Access, nodes: &[Node], mut set: Document) -> Result<(), String> {
     let member = |(at, node): (usize, &Node)| {
         let votes = i32::from(at < VOTERS);
         doc! { "_id": at as i64, "host": address(node), "votes": votes, "priority": votes }
     };
     let members: Vec<Document> = nodes.iter().enumerate().map(member).collect();
-    // Shorten the election timeout. By default, the other members replace a lost primary only after ten seconds.
-    let settings = doc! { "electionTimeoutMillis": 3000, "heartbeatIntervalMillis": 500 };
-    let set = doc! { "_id": NAME, "members": members, "settings": settings };
+    set.extend(doc! { "_id": NAME, "members": members });
     let first = access.own(&nodes[0])?;
     match first.run_command(doc! { "replSetInitiate": set }).await {
         Err(e) if is_command(&e, BEGUN) => Ok(()),

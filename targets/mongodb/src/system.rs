@@ -3,13 +3,13 @@
 use std::{sync::Arc, time::Duration};
 
 use control::{
-    Cluster, Command, Daemon, Daemons, DataFiles, Error, Node, Password, Primaries, Processes,
+    Administration, Membership, Upgrades, Cluster, Command, Daemon, Daemons, DataFiles, Error, Node, Password, Primaries, Processes,
     RemoteExt, System,
 };
-use kit::{Digest, Excuse, Excused, Login, Replicas, Server, Tls};
+use kit::{Digest, Excuse, Excused, Login, Release, Replicas, Server, Tls};
 use mongodb::bson::doc;
 
-use crate::{Options, connection::Access, digests, errors::words, replica_set};
+use crate::{Options, administration::PROGRAMS, configuration, connection::Access, digests, errors::words, replica_set, software};
 
 /// The port on which each server listens for clients and for the other servers.
 pub const PORT: u16 = 27017;
@@ -17,7 +17,7 @@ pub const PORT: u16 = 27017;
 /// The database of a run on servers that schism started.
 pub(crate) const SPACE: &str = "schism";
 
-const HOME: &str = "/var/lib/schism-mongodb";
+pub(crate) const HOME: &str = "/var/lib/schism-mongodb";
 const LOG: &str = "/var/log/schism-mongodb.log";
 const PID_FILE: &str = "/run/schism-mongodb.pid";
 /// The user name with which members log in to each other. The password is the key that they share.
@@ -27,16 +27,14 @@ const ANSWER: Duration = Duration::from_secs(2);
 /// The time limit for forming the replica set. This includes the wait until all servers answer.
 const BEGIN: Duration = Duration::from_secs(120);
 
-/// The script that finds the `mongod` binary, downloads it if necessary, and runs it.
-const SERVER: &str = include_str!("server.sh");
-
-/// The script that creates the directory of a node. It reads the members' shared key from its standard input and stores it there.
-const PREPARE: &str = r#"umask 077; mkdir -p "$1/data" && cat >"$1/key""#;
+/// The script that creates the directory `$1` of a node, and stores its standard input there as the file `$2`.
+const STORE: &str = r#"umask 077; mkdir -p "$1/data" && cat >"$1/$2" && sync "$1/$2" "$1""#;
+const CONFIGURATION: &str = "mongod.conf";
 
 /// MongoDB servers, one on each node.
 pub struct Mongodb {
-    nodes: Vec<Node>,
-    binaries: String,
+    pub(crate) nodes: Vec<Node>,
+    pub(crate) release: Release,
     key: Password,
     pub(crate) access: Arc<Access>,
 }
@@ -44,6 +42,13 @@ pub struct Mongodb {
 impl Mongodb {
     /// Returns the system with one server on each of these nodes, and with a new random key. Does nothing on the nodes yet.
     pub fn new(nodes: Vec<Node>, options: &Options) -> Self {
+        // This fails only for a relative folder without a working directory.
+        let release = software::of_options(options).expect("the folder has an absolute path");
+        Self::of_release(nodes, release)
+    }
+
+    /// Returns the system like [`new`](Self::new), with the release and the settings that the user chose.
+    pub(crate) fn of_release(nodes: Vec<Node>, release: Release) -> Self {
         let key = Password::new(format!("{:032x}", rand::random::<u128>()));
         let login = Login {
             user: Some(MEMBER.to_owned()),
@@ -53,49 +58,42 @@ impl Mongodb {
         let at = Server::on_each(&nodes, PORT);
         Self {
             access: Arc::new(Access::to_ours(at, login)),
-            binaries: options.binaries.clone(),
+            release,
             nodes,
             key,
         }
     }
-
-    /// Creates a command that runs the script `SERVER`. `what` is `install` or `run`, and `run` passes `arguments` to `mongod`.
-    fn server(&self, what: &str, arguments: &[&str]) -> Command {
-        let words = [what, &self.binaries].into_iter();
-        Command::script(SERVER, words.chain(arguments.iter().copied()))
-    }
 }
 
 impl System for Mongodb {
-    kit::one_server_each!(PORT, LOG, Primaries);
-
     fn name(&self) -> &str {
         "mongodb"
     }
 
     fn version(&self, cluster: &Cluster) -> Result<String, Error> {
-        let ask = self.server("run", &["--version"]).idempotent();
-        let said = cluster.remote(&self.nodes[0].name).run(&ask)?;
-        let text = said.text();
-        let version = text.lines().next().unwrap_or_default();
-        Ok(version.trim_start_matches("db version v").to_owned())
+        self.release.version(cluster)
     }
 
-    fn install(&self, cluster: &Cluster) -> Result<(), Error> {
-        let install = self.server("install", &[]).root().idempotent();
-        let install = install.deadline(Duration::from_secs(300));
-        cluster.on_all(cluster.nodes(), |_, remote| remote.run(&install))
+    /// Does nothing: the start puts the release on the nodes.
+    fn install(&self, _: &Cluster) -> Result<(), Error> {
+        Ok(())
     }
 
     fn start(&self, cluster: &Cluster) -> Result<(), Error> {
         kit::clear(cluster, self, &self.nodes)?;
+        self.release.prepare(cluster)?;
+        let settings = self.release.settings();
+        let file = configuration::file(settings);
+        let files = [("key", self.key.reveal()), (CONFIGURATION, file.as_str())];
         cluster.on_all(&self.nodes, |node, remote| {
-            let prepare = Command::script(PREPARE, [HOME]).root().idempotent();
-            remote.run(&prepare.stdin(self.key.reveal()))?;
+            for (name, text) in files.into_iter().chain(PROGRAMS) {
+                let store = Command::script(STORE, [HOME, name]).root().idempotent();
+                remote.run(&store.stdin(text))?;
+            }
             remote.run(&Processes::start(self, node))
         })?;
         let begin = || {
-            let begun = replica_set::begin(&self.access, &self.nodes);
+            let begun = replica_set::begin(&self.access, &self.nodes, configuration::of_set(settings));
             kit::block_on(kit::within(BEGIN, begun))
         };
         let runs = || kit::all_run(cluster, self, &self.nodes);
@@ -112,6 +110,43 @@ impl System for Mongodb {
         let healthy = || replica_set::healthy(&self.access, &self.nodes);
         let runs = || kit::all_run(cluster, self, &self.nodes);
         kit::await_all_healthy("MongoDB", LOG, within, healthy, runs)
+    }
+
+    fn stop(&self, cluster: &Cluster) -> Result<(), Error> {
+        kit::clear(cluster, self, &self.nodes)?;
+        self.release.clear(cluster)
+    }
+
+    fn client_port(&self, _: &Node) -> u16 {
+        PORT
+    }
+
+    fn log_files(&self, _: &Node) -> Vec<String> {
+        vec![LOG.to_owned()]
+    }
+
+    fn processes(&self) -> Option<&dyn Processes> {
+        Some(self)
+    }
+
+    fn primaries(&self) -> Option<&dyn Primaries> {
+        Some(self)
+    }
+
+    fn data_files(&self) -> Option<&dyn DataFiles> {
+        Some(self)
+    }
+
+    fn administration(&self) -> Option<&dyn Administration> {
+        Some(self)
+    }
+
+    fn membership(&self) -> Option<&dyn Membership> {
+        Some(self)
+    }
+
+    fn upgrades(&self) -> Option<&dyn Upgrades> {
+        self.release.upgrades()
     }
 
     fn replicas(&self) -> Option<&dyn Replicas> {
@@ -142,32 +177,9 @@ impl Replicas for Mongodb {
 
 impl Daemons for Mongodb {
     fn daemon(&self, _: &Node) -> Daemon {
-        let (data, key, port) = (
-            format!("{HOME}/data"),
-            format!("{HOME}/key"),
-            PORT.to_string(),
-        );
-        let files = ["--dbpath", &data, "--keyFile", &key, "--oplogSize", "200"];
-        let network = ["--bind_ip", "0.0.0.0", "--port", &port, "--nounixsocket"];
-        let set = ["--replSet", replica_set::NAME];
-        let memory = ["--wiredTigerCacheSizeGB", "0.25"];
-        let parameters = [
-            // By default, the server writes diagnostic data to disk all the time.
-            "diagnosticDataCollectionEnabled=false",
-            // By default, if a client is gone, its open transaction blocks other clients for a minute.
-            "transactionLifetimeLimitSeconds=5",
-            // By default, a member needs a minute to notice that it is cut off from its sync source. Replication would stall
-            // for that long.
-            "oplogFetcherSteadyStateMaxFetcherRestarts=0",
-            "oplogNetworkTimeoutBufferSeconds=1",
-            // By default, the server continues to serve for a while after the termination signal.
-            "shutdownTimeoutMillisForSignaledShutdown=1000",
-        ];
-        let parameters = parameters.iter().flat_map(|p| ["--setParameter", *p]);
-        let fixed = [&files[..], &network, &set, &memory].concat();
-        let arguments: Vec<&str> = fixed.into_iter().chain(parameters).collect();
+        let file = format!("{HOME}/{CONFIGURATION}");
         Daemon {
-            argv: self.server("run", &arguments).argv,
+            argv: self.release.daemon(vec!["mongod".to_owned(), "--config".to_owned(), file]),
             directory: HOME.to_owned(),
             log: LOG.to_owned(),
             pid_file: PID_FILE.to_owned(),
@@ -209,6 +221,6 @@ mod tests {
         let node = Node::new("n1", "10.77.0.1");
         let mongodb = Mongodb::new(vec![node.clone()], &Options::default());
         let words = mongodb.daemon(&node).argv.join(" ");
-        assert!(words.contains("--replSet schism") && !words.contains(mongodb.key.reveal()));
+        assert!(words.contains("mongod --config") && !words.contains(mongodb.key.reveal()));
     }
 }
