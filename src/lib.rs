@@ -91,6 +91,8 @@ fn program() -> ExitCode {
     let cli = match Cli::try_parse() {
         Ok(cli) => cli,
         Err(error) => {
+            // The error may quote an argument, so it is made again from the words without passwords.
+            let error = Cli::try_parse_from(args::words()).err().unwrap_or(error);
             // Clap prints help and version to standard output, and errors to standard error.
             let _ = error.print();
             let told_json = error.use_stderr() && args::words().any(|arg| arg == "--json");

@@ -5,7 +5,10 @@ use std::{path::Path, sync::OnceLock};
 
 use adapter::AdapterFile;
 use control::Node;
-use kit::{Deployment, ErrorClass, Product, Release, Servers, Service, Software};
+use kit::{
+    Attaching, ClientCertificate, Deployment, ErrorClass, Product, Release, Servers, Service,
+    Software,
+};
 use serde::de::DeserializeOwned;
 use serde_yaml::{Mapping, Value};
 
@@ -48,7 +51,7 @@ optional_targets! {
 }
 
 /// The options for servers that are already running.
-pub(crate) const ATTACHED: [&str; 5] = ["at", "user", "password", "tls", "ca"];
+pub(crate) const ATTACHED: [&str; 7] = ["at", "user", "password", "tls", "ca", "cert", "key"];
 
 /// The option that sets the number of nodes of a target that runs on this machine.
 pub(crate) const NODES: &str = "nodes";
@@ -71,7 +74,8 @@ pub(crate) enum TargetKind {
 /// The items of a [`Product`], with the type of its options erased.
 struct ErasedProduct {
     service: fn(&Mapping, Vec<Node>) -> Result<Service, String>,
-    attached: fn(&Mapping, Servers) -> Result<Service, String>,
+    attached: fn(&Mapping, Servers, Option<ClientCertificate>) -> Result<Service, String>,
+    attaching: Option<Attaching>,
     variant: fn(&Mapping) -> Option<String>,
     check: fn(&Mapping) -> Result<(), String>,
     default_options: Mapping,
@@ -124,7 +128,8 @@ impl RegisteredTarget {
                     ),
                     None => P::service(read(options)?, nodes),
                 },
-                attached: |options, servers| {
+                attaching: P::ATTACHES.then_some(P::ATTACHING),
+                attached: |options, servers, certificate| {
                     let mut chosen = defaults::<Deployment>()
                         .into_iter()
                         .filter(|_| P::SOFTWARE.is_some());
@@ -135,7 +140,7 @@ impl RegisteredTarget {
                             "{}: cannot be set for a server that is already running",
                             name.as_str().unwrap_or_default()
                         )),
-                        None => P::attached_as(read(options)?, servers, None),
+                        None => P::attached_as(read(options)?, servers, certificate),
                     }
                 },
                 variant: |options| P::variant(&read(options).ok()?),
@@ -234,13 +239,26 @@ impl RegisteredTarget {
         Some(release.map_err(|why| self.refusal(&why)))
     }
 
+    /// Returns what `--at` accepts, or `None` if the target does not take that flag.
+    pub(crate) fn attaching(&self) -> Option<Attaching> {
+        self.product
+            .as_ref()
+            .map_or(Some(Attaching::PLAIN), |p| p.attaching)
+    }
+
     /// Creates the system with these options for servers that are already running.
-    pub(crate) fn attached(&self, options: &Mapping, servers: Servers) -> Result<Service, Failure> {
+    pub(crate) fn attached(
+        &self,
+        options: &Mapping,
+        servers: Servers,
+        certificate: Option<ClientCertificate>,
+    ) -> Result<Service, Failure> {
         let Some(product) = &self.product else {
             let why = format!("{} does not support --at", self.name);
             return Err(Failure::usage(why));
         };
-        (product.attached)(&self.own(options), servers).map_err(|why| self.refusal(&why))
+        (product.attached)(&self.own(options), servers, certificate)
+            .map_err(|why| self.refusal(&why))
     }
 
     /// Returns a word for the guarantee that the options select, such as `serializable`. Returns `None` if the options do not change
@@ -447,6 +465,16 @@ mod tests {
             ("nodes", "a text"),
             ("isolation", "a number"),
         ];
+        const ATTACHES: bool = true;
+        const ATTACHING: Attaching = Attaching {
+            schemes: &[("db", None), ("dbs", Some(true)), ("redis", Some(false))],
+            ports: Some([10, 11]),
+            path: Some("nodes"),
+            parameters: &[("level", "mode")],
+            tls: true,
+            certificate: true,
+            password: true,
+        };
         fn service(_: Options, _: Vec<Node>) -> Result<Service, String> {
             Err("this target cannot run".to_owned())
         }

@@ -38,12 +38,12 @@ pub(crate) use self::{
     },
     test::TestArgs,
 };
-use crate::exit;
+use crate::{config::passwords, exit};
 
-/// Returns the words of the command line. Bytes that are not UTF-8 become a replacement character.
+/// Returns the words of the command line, without the passwords of URLs. Bytes that are not UTF-8 become a replacement character.
 pub(crate) fn words() -> impl Iterator<Item = String> {
     let words = std::env::args_os();
-    words.map(|word| word.to_string_lossy().into_owned())
+    words.map(|word| passwords::hidden(&word.to_string_lossy()))
 }
 
 /// The whole command line.

@@ -81,8 +81,8 @@ pub(crate) struct RunArgs {
     /// Number of nodes of the embedded store or of your program.
     #[arg(long, value_name = "N", help_heading = "Target")]
     pub(crate) nodes: Option<u8>,
-    /// Address of a node that is already running; repeat the flag for each node. Default for adapters: localhost and
-    /// the adapter's port.
+    /// Address of a node that is already running, or the system's usual URL; repeat the flag for each node. Default for
+    /// adapters: localhost and the adapter's port.
     #[arg(long, value_name = "HOST:PORT", help_heading = "Target")]
     pub(crate) at: Vec<String>,
     #[command(flatten)]

@@ -14,7 +14,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::{
     cluster::{known_hosts::KnownHosts, ssh_config::Host},
-    config::{ClusterConfig, LoginConfig, Secret, SshConfig, nodes::NodeSpec},
+    config::{ClusterConfig, LoginConfig, Secret, SshConfig, nodes::NodeSpec, passwords},
     exit::Failure,
 };
 
@@ -283,14 +283,29 @@ pub(crate) fn secrets(ssh: &SshConfig, login: &LoginConfig) -> Vec<String> {
         &ssh.sudo_password,
         &login.password,
     ];
-    let texts = all.into_iter().flatten().map(secret_text);
+    // Hiding a secret means printing it once, for the CI service to read. The password of a URL is not even printed for that.
+    let of_url = |secret: &&Secret| matches!(secret, Secret::Env(name) if name.starts_with(passwords::VARIABLE));
+    let texts = all
+        .into_iter()
+        .flatten()
+        .filter(|secret| !of_url(secret))
+        .map(secret_text);
     texts.filter_map(Result::ok).collect()
 }
 
 fn secret_text(of: &Secret) -> Result<String, Failure> {
     let text = match of {
         Secret::Env(name) => {
-            std::env::var(name).map_err(|_| format!("the variable {name} is not set"))
+            let mut taken = passwords::variables().into_iter();
+            let taken = taken.find_map(|(known, password)| (known == *name).then_some(password));
+            taken.or_else(|| std::env::var(name).ok()).ok_or_else(|| {
+                match name.starts_with(passwords::VARIABLE) {
+                    true => format!(
+                        "the password of a URL is never recorded; set the variable {name} to it"
+                    ),
+                    false => format!("the variable {name} is not set"),
+                }
+            })
         }
         Secret::File(path) => {
             files::read(&files::home(path.clone())).map_err(|e| format!("{}: {e}", path.display()))

@@ -5,7 +5,7 @@
 use std::{path::Path, sync::Arc};
 
 use control::{Cluster, System};
-use kit::{Login, Server, Servers, Service, Tls};
+use kit::{ClientCertificate, Login, Server, Servers, Service, Tls};
 use runner::store::{RunDir, RunState, Store};
 use serde::{Deserialize, Serialize};
 use serde_yaml::Mapping;
@@ -96,7 +96,11 @@ impl Space {
             at: servers.collect(),
             space: self.name.clone(),
         };
-        entry.attached(&self.options, servers)
+        let certificate = self.login.cert.as_ref().map(|cert| ClientCertificate {
+            cert: files::home(cert.clone()),
+            key: files::home(self.login.key.as_ref().unwrap_or(cert).clone()),
+        });
+        entry.attached(&self.options, servers, certificate)
     }
 
     /// Records the space in the run's directory.
@@ -164,7 +168,7 @@ pub(crate) fn sweep(store: &Store, target: &TargetConfig, ui: &Ui) -> Result<(),
 }
 
 /// Returns how clients log in. By default, all connections use TLS and verify the server's certificate. As an exception, TLS is
-/// off by default if all servers are local and no CA is configured. For a server whose address is a URL, the scheme counts instead
+/// off by default if all servers are local and no certificate is named. For a server whose address is a URL, the scheme counts instead
 /// of the host: `http:` is treated as local, and `https:` as remote.
 fn login(config: &LoginConfig, at: &[At]) -> Result<Login, Failure> {
     let plain = |at: &At| {
@@ -183,7 +187,7 @@ fn login(config: &LoginConfig, at: &[At]) -> Result<Login, Failure> {
             Some(TlsChoice::Off) => Tls::Off,
             Some(TlsChoice::Unverified) => Tls::Unverified,
             Some(TlsChoice::On) => verified(),
-            None if config.ca.is_none() && at.iter().all(plain) => Tls::Off,
+            None if !config.has_certificates() && at.iter().all(plain) => Tls::Off,
             None => verified(),
         },
     })

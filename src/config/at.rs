@@ -1,12 +1,11 @@
-//! Parses the addresses that the configuration gives for servers that are already running.
+//! The address of one server that is already running, as the record of a run has it.
 
 use std::{fmt, str::FromStr};
 
 use adapter::Address;
-use serde::{Deserialize, de};
 
 /// The default port of HTTPS.
-const HTTPS: u16 = 443;
+pub(super) const HTTPS: u16 = 443;
 
 /// The address of a server that is already running: `HOST:PORT` or a URL, such as `https://sqs.eu-west-1.amazonaws.com`.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -55,13 +54,6 @@ impl FromStr for At {
             address: address?,
             encrypted: Some(true),
         })
-    }
-}
-
-impl<'de> Deserialize<'de> for At {
-    fn deserialize<D: de::Deserializer<'de>>(from: D) -> Result<Self, D::Error> {
-        let text = String::deserialize(from)?;
-        text.parse().map_err(de::Error::custom)
     }
 }
 

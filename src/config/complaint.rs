@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use super::values::SECRET;
+use super::{passwords, url::NOT_SHOWN, values::SECRET};
 
 /// Formats an error of the YAML library in plain words, with its position and a quote of the offending line.
 pub(crate) fn explain(path: &Path, text: &str, error: &serde_yaml::Error) -> String {
@@ -21,8 +21,9 @@ pub(crate) fn explain(path: &Path, text: &str, error: &serde_yaml::Error) -> Str
         Some('\t') => "found a tab, but YAML must be indented with spaces",
         _ => why,
     };
+    let has_password = why.contains(NOT_SHOWN) || passwords::hidden(excerpt) != excerpt;
     let (excerpt, shown) = around(excerpt, column);
-    if why.contains(SECRET) {
+    if has_password || why.contains(SECRET) {
         // Do not quote the line, because it may contain a secret.
         return format!("{}:{line}:{column}: {why}", path.display());
     }

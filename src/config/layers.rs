@@ -12,7 +12,9 @@ use serde_yaml::{Mapping, Value};
 use super::{
     Config, NodeSource, WorkloadName,
     complaint::{explain, said},
-    old_options, suited,
+    old_options, passwords, suited,
+    target::target_of,
+    url,
 };
 use crate::{args::RunArgs, exit::Failure, registry, subject};
 
@@ -127,6 +129,7 @@ impl Layers {
                 continue;
             };
             if NOT_VALUES.contains(&name.as_str())
+                || name.starts_with(passwords::VARIABLE)
                 || path.starts_with("REQUIRE_")
                 || path.starts_with("PROPERTY_")
             {
@@ -312,6 +315,7 @@ impl Layers {
 
     pub(super) fn add(&mut self, mut tree: Value, origin: &Origin) {
         relocate(&mut tree);
+        url::take_passwords(&mut tree);
         suited::with_subtractions(&mut tree);
         self.added.push(tree.clone());
         merge(&mut self.tree, tree, "", origin, &mut self.origins);
@@ -333,6 +337,10 @@ impl Layers {
         let config = Config::deserialize(&layers.tree);
         let mut config = config.map_err(|e| Failure::usage(said(&e.to_string())))?;
         layers.check_options(&mut config.target)?;
+        let read = config.target.read_urls(target_of(&layers.tree));
+        read.map_err(|why| {
+            Failure::usage(format!("{}: target.at: {why}", layers.origin("target.at")))
+        })?;
         config.source = NodeSource::of(&config);
         Ok(config)
     }

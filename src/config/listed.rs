@@ -8,7 +8,7 @@ use serde::{
 };
 
 /// A list in the configuration. A null value is read as an empty list, and a string is split at commas and whitespace.
-pub(super) struct Listed<T>(pub(super) Vec<T>);
+struct Listed<T>(Vec<T>);
 
 impl<'de, T: DeserializeOwned> Deserialize<'de> for Listed<T> {
     fn deserialize<D: Deserializer<'de>>(from: D) -> Result<Self, D::Error> {

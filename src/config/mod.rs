@@ -6,6 +6,7 @@
 //! file, the error also has a line and a column. The source of each value is kept as its [`Origin`].
 
 mod at;
+mod attach;
 mod cases;
 mod complaint;
 mod keyed;
@@ -16,10 +17,12 @@ pub(crate) mod nodes;
 mod old_options;
 mod oracles;
 mod overlays;
+pub(crate) mod passwords;
 mod sources;
 mod suited;
 mod target;
 mod target_keys;
+mod url;
 mod values;
 
 use std::{collections::BTreeMap, path::PathBuf, time::Duration};
@@ -102,6 +105,8 @@ pub(crate) struct TargetConfig {
     pub(crate) nodes: u8,
     /// The addresses of nodes that are already running.
     pub(crate) at: Vec<At>,
+    /// The addresses as the user wrote them, until the target is known.
+    urls: url::Urls,
     /// How clients log in to nodes that are already running.
     pub(crate) login: LoginConfig,
     /// The other options of the target, with its defaults.
@@ -156,6 +161,19 @@ pub(crate) struct LoginConfig {
     pub(crate) tls: Option<TlsChoice>,
     /// A file of trusted certificate authorities.
     pub(crate) ca: Option<PathBuf>,
+    /// The file of the certificate that clients show.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) cert: Option<PathBuf>,
+    /// The file of that certificate's private key. Default: the file of the certificate.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) key: Option<PathBuf>,
+}
+
+impl LoginConfig {
+    /// Returns true if a certificate is named, which turns TLS on by default.
+    pub(crate) fn has_certificates(&self) -> bool {
+        self.ca.is_some() || self.cert.is_some()
+    }
 }
 
 /// Whether connections are encrypted.
@@ -368,6 +386,19 @@ impl Config {
                 "target.at",
                 "applies only to nodes that are already running, so it cannot be combined with the nodes in `cluster`"
                     .to_owned(),
+            );
+        }
+        let login = &self.target.login;
+        if login.key.is_some() && login.cert.is_none() {
+            return bad(
+                "target.key",
+                "also set target.cert, the certificate of this key".to_owned(),
+            );
+        }
+        if login.cert.is_some() && login.tls == Some(TlsChoice::Off) {
+            return bad(
+                "target.cert",
+                "a client certificate needs TLS, which is turned off".to_owned(),
             );
         }
         if let [one, other, ..] = self.cluster.said()[..] {

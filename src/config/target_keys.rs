@@ -12,7 +12,7 @@ use serde::{
 };
 use serde_yaml::Value;
 
-use super::{TargetConfig, listed::Listed, old_options};
+use super::{TargetConfig, old_options};
 use crate::registry;
 
 /// Accepts `target: etcd` as a short form of `target: { adapter: etcd }`.
@@ -40,11 +40,13 @@ impl<'de> Visitor<'de> for NameOrMap {
         while let Some(key) = map.next_key_seed(KeyOf(&target.adapter))? {
             match key.as_str() {
                 "adapter" => target.adapter = map.next_value()?,
-                "at" => target.at = map.next_value::<Listed<_>>()?.0,
+                "at" => target.urls = map.next_value()?,
                 "user" => target.login.user = map.next_value()?,
                 "password" => target.login.password = map.next_value()?,
                 "tls" => target.login.tls = map.next_value()?,
                 "ca" => target.login.ca = map.next_value()?,
+                "cert" => target.login.cert = map.next_value()?,
+                "key" => target.login.key = map.next_value()?,
                 option => {
                     let value = match registry::lacking_feature(&target.adapter) {
                         Some(_) => map.next_value()?,

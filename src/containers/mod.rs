@@ -88,7 +88,7 @@ pub(crate) fn guard_password(config: &Config) -> Result<(), Failure> {
         (None, None) => return Ok(()),
     };
     let login = &config.target.login;
-    if login.password.is_some() && login.tls.is_none() && login.ca.is_none() {
+    if login.password.is_some() && login.tls.is_none() && !login.has_certificates() {
         return Err(Failure::usage(format!(
             "target.tls: connections to {to} leave this machine and would expose the password; set this key to `unverified` \
              to encrypt them, or to `off` to accept the risk"

@@ -280,7 +280,7 @@ fn contained(entry: &RegisteredTarget, config: &Config, ui: &Ui) -> Result<Provi
             // By default, connections to containers are not encrypted, because they usually stay on this machine. The same
             // default applies to pods and to containers on other hosts. This cannot expose a password by accident: if a password
             // would leave this machine, `guard_password` has already required the user to choose whether to encrypt.
-            if target.login.ca.is_none() {
+            if !target.login.has_certificates() {
                 target.login.tls.get_or_insert(TlsChoice::Off);
             }
             let names: Vec<String> = names.collect();

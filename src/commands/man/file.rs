@@ -6,10 +6,10 @@ use clap_mangen::roff::{Roff, bold, roman};
 use crate::{config::DEFAULTS, registry, subject};
 
 /// The keys without a default value, with their descriptions. The built-in defaults do not contain these keys.
-const WITHOUT_DEFAULT: [(&str, &str); 22] = [
+const WITHOUT_DEFAULT: [(&str, &str); 24] = [
     (
         "target.at",
-        "addresses of nodes that are already running, such as [localhost:7000]",
+        "addresses of nodes that are already running, such as [localhost:7000], or the system's usual URL",
     ),
     (
         "target.user",
@@ -26,6 +26,14 @@ const WITHOUT_DEFAULT: [(&str, &str); 22] = [
     (
         "target.ca",
         "file of trusted certificate authorities, instead of the system's",
+    ),
+    (
+        "target.cert",
+        "PEM file of the certificate that clients show",
+    ),
+    (
+        "target.key",
+        "PEM file of that certificate's private key; default: the file of the certificate",
     ),
     (
         "cluster.lab",

@@ -54,6 +54,12 @@ impl kit::Product for Product {
     const ERROR_CLASSES: &'static [kit::ErrorClass] = crate::errors::CLASSES;
 
     const ATTACHES: bool = true;
+    const ATTACHING: kit::Attaching = kit::Attaching {
+        schemes: &[("amqp", Some(false)), ("tcp", Some(false))],
+        ports: Some([61616, 61616]),
+        password: true,
+        ..kit::Attaching::PLAIN
+    };
 
     fn service(options: Options, nodes: Vec<Node>) -> Result<Service, String> {
         let brokers = nodes.len();

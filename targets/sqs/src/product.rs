@@ -64,6 +64,13 @@ impl kit::Product for Product {
     ];
 
     const ATTACHES: bool = true;
+    const ATTACHING: kit::Attaching = kit::Attaching {
+        schemes: &[("http", Some(false)), ("https", Some(true))],
+        ports: Some([80, 443]),
+        tls: true,
+        password: true,
+        ..kit::Attaching::PLAIN
+    };
 
     fn service(options: Options, nodes: Vec<Node>) -> Result<Service, String> {
         options.check()?;
