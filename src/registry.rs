@@ -122,7 +122,7 @@ impl RegisteredTarget {
             product: Some(ErasedProduct {
                 service: |options, nodes| match P::SOFTWARE {
                     Some(software) => P::deployed(
-                        read(options)?,
+                        options_of::<P>(options)?,
                         Release::new(software, read(options)?)?,
                         nodes,
                     ),
@@ -140,15 +140,15 @@ impl RegisteredTarget {
                             "{}: cannot be set for a server that is already running",
                             name.as_str().unwrap_or_default()
                         )),
-                        None => P::attached_as(read(options)?, servers, certificate),
+                        None => P::attached_as(options_of::<P>(options)?, servers, certificate),
                     }
                 },
-                variant: |options| P::variant(&read(options).ok()?),
+                variant: |options| P::variant(&options_of::<P>(options).ok()?),
                 check: |options| {
                     if P::SOFTWARE.is_some() {
                         read::<Deployment>(options)?;
                     }
-                    read::<P::Options>(options).map(drop)
+                    options_of::<P>(options).map(drop)
                 },
                 default_options,
                 descriptions: P::OPTIONS,
@@ -303,6 +303,16 @@ fn defaults<T: Default + serde::Serialize>() -> Mapping {
         Ok(Value::Mapping(options)) => options,
         _ => Mapping::new(),
     }
+}
+
+/// Reads the product's own options. They may refuse unknown keys, so those that only a [`Deployment`] has are left out.
+fn options_of<P: Product>(options: &Mapping) -> Result<P::Options, String> {
+    let (own, shared) = (defaults::<P::Options>(), defaults::<Deployment>());
+    let mut options = options.clone();
+    if P::SOFTWARE.is_some() {
+        options.retain(|name, _| own.contains_key(name) || !shared.contains_key(name));
+    }
+    read(&options)
 }
 
 fn read<T: DeserializeOwned>(options: &Mapping) -> Result<T, String> {

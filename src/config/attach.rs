@@ -63,8 +63,14 @@ impl Said {
         if let Some(user) = &url.user {
             self.set("user", user)?;
         }
+        let sets = |given: &str, option: &str| {
+            let mut own = rules.parameters.iter();
+            own.any(|(name, what)| *what == option && plain(name) == plain(given))
+        };
         match rules.path {
             _ if url.path.is_empty() => {}
+            // A parameter overrides the path, as `authSource` does for MongoDB.
+            Some(option) if url.parameters.iter().any(|(given, _)| sets(given, option)) => {}
             Some(option) => self.set(option, &url.path)?,
             None => return Err(format!("an address of {name} has no path")),
         }

@@ -28,3 +28,33 @@ fn writes_acknowledged_only_by_an_isolated_primary_are_lost() {
         .says("write_concern is not majority");
     root::assert_nothing_left(shell.path());
 }
+
+/// A configuration in which an operator upgrades the set, and then works on it.
+const OPERATED: &str = "
+target: { adapter: mongodb, version: 7.0.34, upgrade_to: 8.0.23, tiny: true }
+cluster: { lab: 3 }
+workload: list-append
+run: { time: 100s, rate: 50/s }
+schedule:
+  script:
+    - { at: 2s, inject: { upgrade: { how: rolling } }, for: 1s }
+    - { at: 40s, inject: { maintenance: { chore: finalize-upgrade } }, for: 1s }
+    - { at: 50s, inject: { maintenance: { chore: index } }, for: 1s }
+    - { at: 60s, inject: move-leader, for: 1s }
+    - { at: 70s, inject: membership@leader, for: 5s }
+";
+
+mod releases {
+    use super::*;
+
+    #[test]
+    #[ignore = "needs root, sshd, nft, python3, micromamba and a network"]
+    fn an_operator_upgrades_a_set_and_replaces_its_primary() {
+        let _alone = root::alone(&[]);
+        let shell = Shell::new();
+        shell.write("operated.yaml", OPERATED);
+        let ended = shell.judged(&["run", "operated.yaml"]).code(0);
+        ended.says("5 injected").says("7.0.34 → 8.0.23");
+        root::assert_nothing_left(shell.path());
+    }
+}

@@ -105,6 +105,43 @@ fn an_upgraded_node_runs_the_new_binaries() {
     root::assert_nothing_left(shell.path());
 }
 
+/// Returns a configuration that runs each of these faults once, one after the other.
+fn in_turn(target: &str, faults: &[String]) -> String {
+    let step = |(n, fault)| format!("    - {{ at: {}s, inject: {fault}, for: 1s }}\n", 2 + 5 * n);
+    let script = String::from_iter(faults.iter().enumerate().map(step));
+    let run = format!("{{ time: {}s, rate: 100/s }}", 10 + 5 * faults.len());
+    format!(
+        "target: {target}\ncluster: {{ lab: 3 }}\nworkload: list-append\nrun: {run}\nschedule:\n  script:\n{script}"
+    )
+}
+
+mod releases {
+    use super::*;
+
+    #[test]
+    #[ignore = "needs root, sshd, nft, micromamba and a network"]
+    fn an_old_release_with_tiny_settings_does_chores_and_is_upgraded() {
+        let _alone = root::alone(&[]);
+        let shell = Shell::new();
+        let chores = [
+            "vacuum-freeze",
+            "vacuum-full",
+            "reindex-concurrently",
+            "alter-table",
+            "switch-wal",
+            "share-locks",
+        ];
+        let mut faults =
+            Vec::from_iter(chores.map(|chore| format!("{{ maintenance: {{ chore: {chore} }} }}")));
+        faults.push("{ upgrade: { how: at-once } }".to_owned());
+        let target = "{ adapter: postgres, version: '17.9', upgrade_to: '17.10', tiny: true }";
+        shell.write("chores.yaml", &in_turn(target, &faults));
+        let ended = shell.judged(&["run", "chores.yaml"]).code(0);
+        ended.says("7 injected").says("17.9 → 17.10");
+        root::assert_nothing_left(shell.path());
+    }
+}
+
 /// A configuration in which the primary is cut off from its standbys, and then killed.
 const FAILOVER: &str = "
 target: { adapter: postgres }
@@ -377,7 +414,7 @@ fn an_external_server_is_tested_over_tls_and_left_unchanged() {
     let strangers = ["--set", "target.ca=/etc/hostname"];
     asked(&strangers)
         .code(2)
-        .says("no certificates in /etc/hostname");
+        .says("/etc/hostname does not hold a certificate");
     let unencrypted = ["--set", "target.tls=off"];
     asked(&unencrypted).code(4).says("--set target.tls=on");
 

@@ -20,7 +20,8 @@ use crate::{
 
 /// The time within which a server must report its settings.
 const TOLD: Duration = Duration::from_secs(3);
-const WHO: &str = "log in with --set target.user=NAME --set 'target.password=${env:NAME}'";
+const WHO: &str = "log in with --set target.user=NAME --set 'target.password=${env:NAME}', or with a certificate \
+                   and --set 'target.auth_source=$external'";
 
 /// Existing servers, and the means to reach them.
 pub(crate) struct RunningServers {
@@ -128,7 +129,10 @@ mod tests {
             ..Login::default()
         };
         let servers = RunningServers {
-            access: Arc::new(Access::to_others(Server::on_each(&nodes, port), login, "", None).expect("no files")),
+            access: Arc::new(
+                Access::to_others(Server::on_each(&nodes, port), login, "", None)
+                    .expect("no files"),
+            ),
             space: "schism_1".to_owned(),
             nodes,
         };

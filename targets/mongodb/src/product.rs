@@ -18,8 +18,7 @@ pub struct Product;
 impl kit::Product for Product {
     type Options = Options;
     const NAME: &'static str = "mongodb";
-    const ABOUT: &'static str =
-        "MongoDB from conda-forge, a replica set over SSH; or servers that are already running: --at HOST:PORT";
+    const ABOUT: &'static str = "MongoDB from conda-forge, a replica set over SSH; or servers that are already running: --at HOST:PORT";
 
     const OPTIONS: &'static [(&'static str, &'static str)] = &[
         (
@@ -53,6 +52,12 @@ impl kit::Product for Product {
             ("w", "write_concern"),
             ("readConcernLevel", "read_concern"),
             ("readPreference", "read_preference"),
+            // These name no option, and are ignored: the driver finds the set and the mechanism, and schism decides on retries.
+            ("replicaSet", "replicaSet"),
+            ("authMechanism", "authMechanism"),
+            ("appName", "appName"),
+            ("retryReads", "retryReads"),
+            ("retryWrites", "retryWrites"),
         ],
         tls: true,
         certificate: true,
@@ -88,12 +93,21 @@ impl kit::Product for Product {
         Self::attached_as(options, servers, None)
     }
 
-    fn attached_as(options: Options, servers: Servers, certificate: Option<ClientCertificate>) -> Result<Service, String> {
+    fn attached_as(
+        options: Options,
+        servers: Servers,
+        certificate: Option<ClientCertificate>,
+    ) -> Result<Service, String> {
         check(&options)?;
         if !options.binaries.is_empty() {
             return Err("binaries: cannot be set for a server that is already running".to_owned());
         }
-        let access = Access::to_others(servers.at.clone(), servers.login, &options.auth_source, certificate)?;
+        let access = Access::to_others(
+            servers.at.clone(),
+            servers.login,
+            &options.auth_source,
+            certificate,
+        )?;
         let access = Arc::new(access);
         let others = RunningServers {
             access: Arc::clone(&access),
