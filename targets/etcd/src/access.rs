@@ -6,7 +6,8 @@ use kit::{Node, Server};
 use serde_json::{Value, json};
 
 use crate::{
-    CLIENT_PORT, errors::GatewayError, gateway::Gateway, system::leads_in_term, watch::Watching,
+    CLIENT_PORT, errors::GatewayError, gateway::Gateway, security::Security, system::leads_in_term,
+    watch::Watching,
 };
 
 /// The information that clients need to reach the members. All clients share it.
@@ -14,6 +15,7 @@ use crate::{
 pub(crate) struct Access {
     /// The members whose client port was given explicitly. All other members serve clients at [`CLIENT_PORT`].
     servers: Arc<[Server]>,
+    security: Arc<Security>,
     /// The prefix of the keys of all workloads.
     pub(crate) space: Arc<str>,
     /// The settings of the watches.
@@ -22,15 +24,16 @@ pub(crate) struct Access {
 
 impl Default for Access {
     fn default() -> Self {
-        Self::new(Vec::new(), "schism")
+        Self::new(Vec::new(), "schism", Security::default())
     }
 }
 
 impl Access {
     /// Creates an `Access` for these members. Each serves clients at its own port.
-    pub(crate) fn new(servers: Vec<Server>, space: &str) -> Self {
+    pub(crate) fn new(servers: Vec<Server>, space: &str, security: Security) -> Self {
         Self {
             servers: servers.into(),
+            security: security.into(),
             space: space.into(),
             watching: Watching::default(),
         }
@@ -44,7 +47,7 @@ impl Access {
 
     /// Creates a client for a member's gateway (etcd's JSON API over HTTP), without connecting yet.
     pub(crate) fn gateway(&self, node: &Node) -> Result<Gateway, GatewayError> {
-        Gateway::new(&node.address, self.port(node))
+        Gateway::secured(&node.address, self.port(node), Arc::clone(&self.security))
     }
 
     /// Sends the same request to all these members at the same time. Blocks the calling thread. Each request times out after

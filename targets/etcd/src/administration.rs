@@ -3,7 +3,7 @@
 
 use control::{Administration, Chore, Command, Node};
 
-use crate::system::{CLIENT_PORT, Etcd};
+use crate::system::{CLIENT_PORT, Etcd, HOME};
 
 const MOVE: &str = r#"
 export ETCDCTL_API=3 ETCDCTL_ENDPOINTS=$1
@@ -34,6 +34,12 @@ const DEFRAGMENT: &str = r#"
 export ETCDCTL_API=3 ETCDCTL_ENDPOINTS=$1
 etcdctl defrag --command-timeout=20s >/dev/null
 "#;
+/// Saves a snapshot of the member's database in the file `$2`, as a backup.
+const SNAPSHOT: &str = r#"
+export ETCDCTL_API=3 ETCDCTL_ENDPOINTS=$1
+said=$(etcdctl snapshot save --command-timeout=20s "$2" 2>&1) || { echo "$said" | tail -n 1 >&2; exit 1; }
+"#;
+const SAVED: &str = r#"stat -c 'saved at %y' "$1" 2>/dev/null || echo none"#;
 
 impl Administration for Etcd {
     fn programs(&self) -> &[&str] {
@@ -48,14 +54,17 @@ impl Administration for Etcd {
     fn chores(&self, node: &Node) -> Vec<Chore> {
         let database = format!("{}/member/snap/db", Self::data());
         let inode = Command::new(["stat", "-c", "file %i", &database]);
+        let backup = format!("{HOME}/backup.db");
+        let saved = Command::script(SAVED, [&backup]);
         let chore = |name: &str, script: &str, look: Command| Chore {
             name: name.to_owned(),
-            run: Command::script(script, [endpoint(node)]).root(),
+            run: Command::script(script, [endpoint(node), backup.clone()]).root(),
             look,
         };
         vec![
             chore("compact", COMPACT, look(COMPACTED, node)),
             chore("defragment", DEFRAGMENT, inode.root().idempotent()),
+            chore("snapshot", SNAPSHOT, saved.root().idempotent()),
         ]
     }
 }

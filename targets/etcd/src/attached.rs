@@ -3,7 +3,6 @@
 
 use control::{Cluster, Digest, Error, Primaries, Replicas};
 use kit::{ConnectError, ExternalServers, Node};
-use serde_json::{Value, json};
 
 use crate::{
     access::Access,
@@ -26,13 +25,12 @@ impl ExternalServers for RunningServers {
     /// quorum, so the answer shows that the member is healthy.
     async fn version(&self, node: &Node) -> Result<String, ConnectError> {
         let gateway = self.access.gateway(node).map_err(of_probe)?;
+        gateway.connect().await?;
+        gateway.token().await.map_err(of_probe)?;
         let read = get(&self.access.space, false);
         let read = gateway.post("kv/range", &read).await;
         read.map_err(of_probe)?;
-        let status = gateway.post("maintenance/status", &json!({})).await;
-        let status = status.map_err(of_probe)?;
-        let version = status.get("version").and_then(Value::as_str);
-        Ok(version.unwrap_or_default().to_owned())
+        gateway.version().await.map_err(of_probe)
     }
 
     async fn remove(&self, node: &Node) -> Result<(), String> {

@@ -6,8 +6,8 @@
 
 use Certainty::{DidNotHappen, MayHaveHappened};
 use Refusal::{
-    BadRequest, LeaseNotFound, NoLeader, NoSpace, NoUser, Other, PermissionDenied, ProposalDropped,
-    TimedOut, TooLarge, TooManyRequests,
+    BadLogin, BadRequest, LeaseNotFound, NoLeader, NoSpace, NoUser, Other, PermissionDenied,
+    ProposalDropped, StaleToken, TimedOut, TooLarge, TooManyRequests,
 };
 use kit::{
     CORRUPT_VALUE, Certainty, ConnectError, ErrorClass, ErrorRow, ErrorTable, NO_CONNECTION,
@@ -72,6 +72,8 @@ enum Refusal {
     BadRequest,
     PermissionDenied,
     NoUser,
+    BadLogin,
+    StaleToken,
     LeaseNotFound,
     NoSpace,
     TimedOut,
@@ -91,6 +93,11 @@ impl Refusal {
             | "etcdserver: duplicate key given in txn request" => BadRequest,
             "etcdserver: permission denied" => PermissionDenied,
             "etcdserver: user name is empty" | "auth: user name is empty" => NoUser,
+            "etcdserver: authentication failed, invalid user ID or password"
+            | "etcdserver: authentication is not enabled" => BadLogin,
+            "etcdserver: invalid auth token" | "etcdserver: revision of auth store is old" => {
+                StaleToken
+            }
             "etcdserver: requested lease not found" => LeaseNotFound,
             "etcdserver: mvcc: database space exceeded" => NoSpace,
             // Some of these messages continue with a reason.
@@ -129,6 +136,8 @@ const ROWS: &[ErrorRow<Refusal>] = &[
     ErrorRow::new(NoSpace, MayHaveHappened, "no-space", QUOTA),
     ErrorRow::new(TimedOut, MayHaveHappened, "server-timeout", LATE),
     ErrorRow::new(NoUser, MayHaveHappened, "server-error", UNSURE),
+    ErrorRow::new(BadLogin, MayHaveHappened, "server-error", UNSURE),
+    ErrorRow::new(StaleToken, MayHaveHappened, "server-error", UNSURE),
     ErrorRow::new(Other, MayHaveHappened, "server-error", UNSURE),
 ];
 
@@ -187,10 +196,14 @@ pub(crate) const CLASSES: &[ErrorClass] = &[
 
 const TABLE: ErrorTable<Refusal> = ErrorTable::new(ROWS, CLASSES);
 
-/// Converts the error of a request that checks whether a member can be used. schism cannot log in, so it is no use waiting for a
-/// member that asks for a user.
+/// Converts the error of a request that checks whether a member can be used. It is no use waiting for a member that refuses the user.
 pub(crate) fn of_probe(error: GatewayError) -> ConnectError {
-    ConnectError::new(error.is(NoUser), error.to_string())
+    let refused = [NoUser, BadLogin, PermissionDenied]
+        .into_iter()
+        .any(|kind| error.is(kind));
+    // This is how the gateway refuses a client's certificate that has a common name.
+    let unfit = matches!(error, GatewayError::Strange { status: 400, .. });
+    ConnectError::new(refused || unfit, error.to_string())
 }
 
 impl GatewayError {
@@ -210,6 +223,11 @@ impl GatewayError {
     /// Returns whether the error says that a lease has ended.
     pub(crate) fn is_lease_not_found(&self) -> bool {
         self.is(LeaseNotFound)
+    }
+
+    /// Returns whether the error says that the client must log in again.
+    pub(crate) fn is_stale_token(&self) -> bool {
+        self.is(StaleToken)
     }
 
     fn is(&self, kind: Refusal) -> bool {

@@ -2,15 +2,16 @@
 //! requests have one answer. The other requests are answered by a stream of messages, one per line. An error is an object with
 //! the fields `error`, `code` (the gRPC code) and `message`.
 
-use std::{convert::Infallible, time::Duration};
+use std::{convert::Infallible, sync::Arc, time::Duration};
 
-use kit::http;
+use control::Password;
+use kit::{ConnectError, http};
 use serde::Deserialize;
 use serde_json::Value;
 use tokio::{net::TcpStream, time::timeout};
 
-use crate::requests;
 pub use crate::{errors::GatewayError, stream::Messages};
+use crate::{requests, security::Security, stream::Connection};
 
 /// The time limit for opening a connection.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(1);
@@ -21,6 +22,8 @@ pub struct Gateway {
     http: http::Client,
     /// The address and the port of the member.
     host: String,
+    address: String,
+    security: Arc<Security>,
 }
 
 #[derive(Deserialize)]
@@ -34,42 +37,126 @@ struct Failure {
 impl Gateway {
     /// Creates a client for the member at this address. It does not connect yet.
     pub fn new(address: &str, port: u16) -> Result<Self, GatewayError> {
-        let http = http::client(CONNECT_TIMEOUT)
+        Self::secured(address, port, Arc::default())
+    }
+
+    pub(crate) fn secured(
+        address: &str,
+        port: u16,
+        security: Arc<Security>,
+    ) -> Result<Self, GatewayError> {
+        let http = security
+            .configure(http::client(CONNECT_TIMEOUT))
             .pool_max_idle_per_host(1)
             .build()
             .map_err(|e| GatewayError::Connect(kit::causes(&e)))?;
         Ok(Self {
             http,
             host: kit::host_port(address, port),
+            address: address.to_owned(),
+            security,
         })
     }
 
     /// Sends one request and returns the answer.
     pub async fn post(&self, path: &str, body: &Value) -> Result<Value, GatewayError> {
-        let request = self.http.post(format!("http://{}/v3/{path}", self.host));
-        let response = http::send::<Infallible>(request.json(body)).await;
-        let response = response.map_err(|error| match error {
-            http::Error::NotConnected(why) => GatewayError::Connect(why),
-            http::Error::NoAnswer(why) => GatewayError::Lost(why),
-            http::Error::Malformed { status, body } => GatewayError::Strange { status, body },
-        })?;
-        answer(response.status.as_u16(), &response.text)
+        match self.attempt(path, body).await {
+            // etcd checks the token before it does anything, so the request can be repeated.
+            Err(error) if error.is_stale_token() => {
+                self.security.tokens().remove(&self.host);
+                self.attempt(path, body).await
+            }
+            answer => answer,
+        }
+    }
+
+    async fn attempt(&self, path: &str, body: &Value) -> Result<Value, GatewayError> {
+        let mut request = self.http.post(self.url(&format!("v3/{path}"))).json(body);
+        if let Some(token) = self.token().await.map_err(unsent)? {
+            request = request.header(http::header::AUTHORIZATION, token.reveal());
+        }
+        send(request).await
     }
 
     /// Begins a request with these messages. Returns the response stream, on which the member may send messages at any time.
     pub async fn open(&self, path: &str, messages: &[Value]) -> Result<Messages, GatewayError> {
-        let connection = timeout(CONNECT_TIMEOUT, TcpStream::connect(&self.host)).await;
-        let connection = connection
-            .map_err(std::io::Error::from)
-            .and_then(|made| made);
-        let connection = connection.and_then(|made| made.set_nodelay(true).map(|()| made));
-        let connection = connection.map_err(|e| GatewayError::Connect(e.to_string()))?;
-        let mut stream = Messages::begin(connection, &self.host, path);
+        let token = self.token().await.map_err(unsent)?;
+        let connection = self
+            .connect()
+            .await
+            .map_err(|e| GatewayError::Connect(e.text))?;
+        let mut stream = Messages::begin(connection, &self.host, path, token.as_ref());
         for message in messages {
             stream.say(message);
         }
         Ok(stream)
     }
+
+    /// Returns the member's version. Unlike its status, this needs no permission.
+    pub(crate) async fn version(&self) -> Result<String, GatewayError> {
+        let answer = send(self.http.get(self.url("version"))).await?;
+        let version = answer["etcdserver"].as_str().map(str::to_owned);
+        version.ok_or_else(|| GatewayError::strange(&answer))
+    }
+
+    /// Opens a connection for a stream.
+    pub(crate) async fn connect(&self) -> Result<Box<dyn Connection>, ConnectError> {
+        let failed = |e: std::io::Error| ConnectError::new(false, e.to_string());
+        let opening = async {
+            let tcp = TcpStream::connect(&self.host).await.map_err(failed)?;
+            tcp.set_nodelay(true).map_err(failed)?;
+            let connection: Box<dyn Connection> = match self.security.connector() {
+                Some(tls) => Box::new(kit::handshake(tls, &self.address, tcp).await?),
+                None => Box::new(tcp),
+            };
+            Ok(connection)
+        };
+        timeout(CONNECT_TIMEOUT, opening)
+            .await
+            .map_err(|late| failed(late.into()))?
+    }
+
+    /// Returns the token for requests, if clients log in. Logs in if there is none yet.
+    pub(crate) async fn token(&self) -> Result<Option<Password>, GatewayError> {
+        let known = self.security.tokens().get(&self.host).cloned();
+        let (None, Some(login)) = (&known, self.security.login()) else {
+            return Ok(known);
+        };
+        let answer = send(
+            self.http
+                .post(self.url("v3/auth/authenticate"))
+                .json(&login),
+        )
+        .await?;
+        let token = answer["token"]
+            .as_str()
+            .map(|token| Password::new(token.to_owned()));
+        let token = token.ok_or_else(|| GatewayError::strange(&"a login without a token"))?;
+        self.security
+            .tokens()
+            .insert(self.host.clone(), token.clone());
+        Ok(Some(token))
+    }
+
+    fn url(&self, path: &str) -> String {
+        let scheme = self.security.connector().map_or("http", |_| "https");
+        format!("{scheme}://{}/{path}", self.host)
+    }
+}
+
+async fn send(request: http::RequestBuilder) -> Result<Value, GatewayError> {
+    let response = http::send::<Infallible>(request).await;
+    let response = response.map_err(|error| match error {
+        http::Error::NotConnected(why) => GatewayError::Connect(why),
+        http::Error::NoAnswer(why) => GatewayError::Lost(why),
+        http::Error::Malformed { status, body } => GatewayError::Strange { status, body },
+    })?;
+    answer(response.status.as_u16(), &response.text)
+}
+
+/// Converts the error of a login into that of the request, which was not sent.
+fn unsent(error: GatewayError) -> GatewayError {
+    GatewayError::Connect(format!("cannot log in: {error}"))
 }
 
 /// Returns the answer in an HTTP response, or the error that the response reports.

@@ -1,4 +1,4 @@
-//! Tests etcd. schism installs etcd from Debian's package, starts it over SSH, and calls it through its HTTP/JSON gateway.
+//! Tests etcd. schism starts any release of etcd over SSH, and calls it through its HTTP/JSON gateway.
 //!
 //! - [`Product`] is the entry point of `schism run etcd`.
 //! - [`Etcd`] manages the members on their nodes: it installs, starts, kills and pauses them, finds the leader, and collects logs.
@@ -21,7 +21,9 @@ mod product;
 mod registers;
 mod replicas;
 mod requests;
+mod security;
 mod set;
+mod software;
 mod stream;
 mod system;
 mod transactions;

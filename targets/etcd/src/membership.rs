@@ -1,6 +1,6 @@
 //! Removes and adds members of an etcd cluster while the other members keep serving. etcd assigns each member an ID when the
 //! member is added. A removed member can never use its old ID or its old data again, so it rejoins with a new ID and an empty
-//! data directory.
+//! data directory. It joins as a learner, which has no vote, and is promoted when it has caught up.
 
 use std::time::Duration;
 
@@ -8,6 +8,7 @@ use control::{Command, Daemons, Membership, Node, quote};
 
 use crate::{
     administration::endpoint,
+    software::ETCD,
     system::{Etcd, peer_url},
 };
 
@@ -23,7 +24,7 @@ listed() {
   done)
   [ -n "$ids" ]
 }
-# Retry, because etcd refuses to add a member until the previously added member has joined.
+# Retry, because etcd refuses to add a member until the previously added member has been promoted.
 again() {
   n=$((n + 1))
   [ $n -le 120 ] || { echo "the other members did not agree within a minute" >&2; exit 1; }
@@ -47,7 +48,7 @@ const ADD: &str = r#"
 while :; do
   if list; then
     listed "$@" && exit 0
-    etcdctl member add "$2" --peer-urls="$3" --command-timeout=3s >/dev/null 2>&1
+    etcdctl member add "$2" --learner --peer-urls="$3" --command-timeout=3s >/dev/null 2>&1
     list && listed "$@" && exit 0
   fi
   again
@@ -57,14 +58,15 @@ const MEMBERS: &str = r#"
 list || exit 1
 echo "$all" | while IFS=', ' read -r id status name rest; do echo "$name"; done
 "#;
-/// Starts a newly added member with an empty data directory. The script takes the arguments of [`LISTED`], followed by the
-/// member's own endpoint, its data directory, and the commands that kill and start the member. In the start command, the script
-/// replaces [`MEMBERS_NOW`] with the current members, because etcd refuses a new member whose list of members is out of date.
+/// Starts a new learner with an empty data directory, and promotes it. The script takes the arguments of [`LISTED`], followed by the
+/// member's own endpoint, its data directory, and the commands that kill and start the member, print its version and upgrade it.
+/// In the start command, the script replaces [`MEMBERS_NOW`] with the current members, because etcd refuses a new member whose list
+/// of members is out of date.
 const JOIN: &str = r#"
 takes_part() { ETCDCTL_ENDPOINTS=$own etcdctl endpoint health --command-timeout=1s >/dev/null 2>&1; }
 # Keep the directory itself, because schism may have mounted a filesystem on it.
 empty() { [ ! -d "$1" ] || find "$1" -mindepth 1 -delete; }
-name=$2 peer=$3 own=$4 data=$5 kill=$6 start=$7
+name=$2 peer=$3 own=$4 data=$5 kill=$6 start=$7 version=$8 upgrade=$9
 takes_part && exit 0
 until list && [ -n "$all" ]; do again; done
 now=$(echo "$all" | while IFS=', ' read -r id status called at rest; do
@@ -72,11 +74,18 @@ now=$(echo "$all" | while IFS=', ' read -r id status called at rest; do
   # A member that was never started has no name, so use its ID. Any unique name will do.
   printf '%s=%s,' "${called:-$id}" "$at"
 done)
+# If all members that stayed have the next minor version, the cluster has moved on to it, and refuses an older member.
+theirs=$(etcdctl endpoint status --command-timeout=1s 2>/dev/null | cut -d, -f3 | cut -d. -f2 | sort -n | head -n 1)
+[ "${theirs:-0}" -le "$(sh -c "$version" | cut -d. -f2)" ] || sh -c "$upgrade" || exit 1
 sh -c "$kill" && empty "$data" && sh -c "$(printf %s "$start" | sed "s|MEMBERS-NOW|${now%,}|")" || exit 1
-n=0
-until takes_part; do
-  n=$((n + 1))
-  [ $n -le 60 ] || { echo "the member is not serving requests" >&2; exit 1; }
+listed "$@"
+limit=$(($(date +%s) + 30))
+# A learner refuses the health check.
+until
+  said=$(etcdctl member promote "$ids" --command-timeout=2s 2>&1)
+  takes_part
+do
+  [ "$(date +%s)" -le $limit ] || { echo "the member is not serving requests; its promotion: ${said##*Error: }" >&2; exit 1; }
   sleep 0.25
 done
 "#;
@@ -101,6 +110,11 @@ impl Membership for Etcd {
             Self::data(),
             line(self.daemon(member).kill()),
             line(start),
+            line(self.release.script(ETCD.version, [""; 0])),
+            self.release
+                .upgrades()
+                .map(|to| line(to.select(member, true)))
+                .unwrap_or_default(),
         ]);
         join
     }

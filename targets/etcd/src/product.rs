@@ -3,11 +3,22 @@
 use std::sync::Arc;
 
 use control::{Node, System};
-use kit::{Attached, Caveat, Servers, Service, Tls, caveat::STALENESS};
+use kit::{
+    Attached, Attaching, Caveat, ClientCertificate, Release, Servers, Service, Software,
+    caveat::STALENESS,
+};
 use serde::{Deserialize, Serialize};
 use workloads::{Elections, ListAppend, Locks, Registers, RwRegister, Sets, Watches};
 
-use crate::{Etcd, access::Access, attached::RunningServers, client::Clients, watch::Watching};
+use crate::{
+    CLIENT_PORT, Etcd,
+    access::Access,
+    attached::RunningServers,
+    client::Clients,
+    security::Security,
+    software::{self, ETCD},
+    watch::Watching,
+};
 
 /// The target for etcd.
 #[derive(Debug)]
@@ -31,7 +42,7 @@ impl kit::Product for Product {
     type Options = Options;
     const NAME: &'static str = "etcd";
     const ABOUT: &'static str =
-        "etcd from Debian's package, over SSH; or any members: --at HOST:PORT, --compose FILE";
+        "etcd in any release from 3.4 on, over SSH; or any members: --at HOST:PORT, --compose FILE";
 
     const ERROR_CLASSES: &'static [kit::ErrorClass] = crate::errors::CLASSES;
 
@@ -56,37 +67,50 @@ impl kit::Product for Product {
 
     const ATTACHES: bool = true;
 
+    const ATTACHING: Attaching = Attaching {
+        schemes: &[("http", Some(false)), ("https", Some(true))],
+        ports: Some([CLIENT_PORT; 2]),
+        tls: true,
+        certificate: true,
+        password: true,
+        ..Attaching::PLAIN
+    };
+
+    const SOFTWARE: Option<&'static Software> = Some(&ETCD);
+
     fn service(options: Options, nodes: Vec<Node>) -> Result<Service, String> {
+        Self::deployed(options, Release::usual(&ETCD), nodes)
+    }
+
+    fn deployed(options: Options, release: Release, nodes: Vec<Node>) -> Result<Service, String> {
         if options.snapshot_count == Some(0) {
             return Err("snapshot_count: it must be at least 1".to_owned());
         }
         let mut etcd = Etcd::new(nodes);
         etcd.snapshot_count = options.snapshot_count;
+        let caveat = software::caveat(&release);
+        etcd.release = release;
         let compact = options.compact.or(Some(true));
-        Ok(serving(
-            etcd,
-            Access::default(),
-            Options { compact, ..options },
-        ))
+        let service = serving(etcd, Access::default(), Options { compact, ..options });
+        Ok(caveat.into_iter().fold(service, Service::explaining))
     }
 
     fn attached(options: Options, servers: Servers) -> Result<Service, String> {
+        Self::attached_as(options, servers, None)
+    }
+
+    fn attached_as(
+        options: Options,
+        servers: Servers,
+        certificate: Option<ClientCertificate>,
+    ) -> Result<Service, String> {
         let Servers { at, login, space } = servers;
-        if login.user.is_some() || login.password.is_some() {
-            return Err("user: schism cannot log in to etcd".to_owned());
-        }
-        if login.tls != Tls::Off {
-            return Err(
-                "tls: schism supports only unencrypted connections to etcd: --set target.tls=off"
-                    .to_owned(),
-            );
-        }
         if options.snapshot_count.is_some() {
             return Err(
                 "snapshot_count: schism can set this only for members that it starts".to_owned(),
             );
         }
-        let access = Access::new(at.clone(), &space);
+        let access = Access::new(at.clone(), &space, Security::new(login, certificate)?);
         let others = RunningServers {
             access: access.clone(),
             nodes: at.iter().map(|server| server.node.clone()).collect(),

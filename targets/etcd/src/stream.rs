@@ -1,15 +1,28 @@
 //! An HTTP request to etcd's gateway that stays open in both directions, as a watch needs it. Both bodies are streams of JSON
 //! messages in the chunked encoding of HTTP/1.1 (RFC 9112, section 7.1).
 
+use std::{
+    fmt::Debug,
+    future::poll_fn,
+    pin::Pin,
+    task::{Context, Poll, ready},
+};
+
+use control::Password;
 use serde_json::Value;
-use tokio::{io::Interest, net::TcpStream};
+use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 
 use crate::{errors::GatewayError, gateway::answer};
+
+/// A connection, with or without TLS.
+pub(crate) trait Connection: AsyncRead + AsyncWrite + Debug + Send + Sync + Unpin {}
+
+impl<T: AsyncRead + AsyncWrite + Debug + Send + Sync + Unpin> Connection for T {}
 
 /// An answer that arrives as a stream of messages. The client may add messages to its request meanwhile.
 #[derive(Debug)]
 pub struct Messages {
-    connection: TcpStream,
+    connection: Box<dyn Connection>,
     /// The bytes of the request that the connection has not taken yet.
     unsent: Vec<u8>,
     response: Response,
@@ -17,10 +30,17 @@ pub struct Messages {
 
 impl Messages {
     /// Begins a request on a new connection.
-    pub(crate) fn begin(connection: TcpStream, host: &str, path: &str) -> Self {
+    pub(crate) fn begin(
+        connection: Box<dyn Connection>,
+        host: &str,
+        path: &str,
+        token: Option<&Password>,
+    ) -> Self {
+        let login = token.map(|token| format!("Authorization: {}\r\n", token.reveal()));
+        let login = login.unwrap_or_default();
         // Go's HTTP server reads a request to its end before it answers, unless it will close the connection afterwards.
         let head = format!(
-            "POST /v3/{path} HTTP/1.1\r\nHost: {host}\r\nConnection: close\r\n\
+            "POST /v3/{path} HTTP/1.1\r\nHost: {host}\r\nConnection: close\r\n{login}\
              Content-Type: application/json\r\nTransfer-Encoding: chunked\r\n\r\n"
         );
         Self {
@@ -39,29 +59,29 @@ impl Messages {
 
     /// Waits for the next message. The caller may cancel the wait by dropping the future, without losing a message.
     pub async fn next(&mut self) -> Result<Value, GatewayError> {
-        let lost = |error: std::io::Error| GatewayError::Lost(error.to_string());
+        poll_fn(|context| self.poll_next(context)).await
+    }
+
+    fn poll_next(&mut self, context: &mut Context<'_>) -> Poll<Result<Value, GatewayError>> {
+        let mut connection = Pin::new(&mut self.connection);
         loop {
             // If a write fails, the connection is gone, and the next read reports that.
-            if !self.unsent.is_empty()
-                && let Ok(sent) = self.connection.try_write(&self.unsent)
+            while !self.unsent.is_empty()
+                && let Poll::Ready(Ok(sent @ 1..)) =
+                    connection.as_mut().poll_write(context, &self.unsent)
             {
                 self.unsent.drain(..sent);
             }
             if let Some(message) = self.response.message()? {
-                return Ok(message);
+                return Poll::Ready(Ok(message));
             }
-            let interest = match self.unsent.is_empty() {
-                true => Interest::READABLE,
-                false => Interest::READABLE | Interest::WRITABLE,
-            };
-            self.connection.ready(interest).await.map_err(lost)?;
-            self.response.raw.reserve(16 * 1024);
-            match self.connection.try_read_buf(&mut self.response.raw) {
-                Ok(0) => return self.response.last(),
-                Err(error) if error.kind() != std::io::ErrorKind::WouldBlock => {
-                    return Err(lost(error));
-                }
-                _ => {}
+            let mut room = [0; 16 * 1024];
+            let mut read = ReadBuf::new(&mut room);
+            ready!(connection.as_mut().poll_read(context, &mut read))
+                .map_err(|error| GatewayError::Lost(error.to_string()))?;
+            match read.filled() {
+                [] => return Poll::Ready(self.response.last()),
+                bytes => self.response.raw.extend(bytes),
             }
         }
     }

@@ -9,18 +9,22 @@ use std::{
 
 use control::{
     Administration, Cluster, Command, Daemon, Daemons, DataFiles, Error, Membership, Node,
-    Primaries, Processes, RemoteExt, Replicas, System,
+    Primaries, Processes, Remote, RemoteExt, Replicas, System, Upgrades,
 };
+use kit::Release;
 use serde_json::{Value, json};
 
-use crate::access::Access;
+use crate::{
+    access::Access,
+    software::{self, ETCD, SPELL},
+};
 
 /// The port at which members serve clients.
 pub const CLIENT_PORT: u16 = 2379;
 /// The port at which members talk to each other.
 pub const PEER_PORT: u16 = 2380;
 
-const HOME: &str = "/var/lib/schism-etcd";
+pub(crate) const HOME: &str = "/var/lib/schism-etcd";
 const LOG: &str = "/var/log/schism-etcd.log";
 const PID_FILE: &str = "/run/schism-etcd.pid";
 
@@ -56,6 +60,7 @@ pub struct Etcd {
     addresses: BTreeMap<String, IpAddr>,
     /// The number of raft entries after which a member takes a snapshot; `None` for etcd's default.
     pub(crate) snapshot_count: Option<u64>,
+    pub(crate) release: Release,
 }
 
 impl Etcd {
@@ -73,6 +78,7 @@ impl Etcd {
             nodes,
             addresses,
             snapshot_count: None,
+            release: Release::usual(&ETCD),
         }
     }
 
@@ -139,19 +145,43 @@ impl Etcd {
             "--log-outputs",
             "stderr",
         ];
-        let snapshots = self
-            .snapshot_count
-            .map(|count| format!("--snapshot-count={count}"));
+        let flags = software::flags(&self.release, self.snapshot_count);
+        let mut argv = Vec::from_iter(argv.map(str::to_owned).into_iter().chain(flags));
+        if !self.release.settings().is_empty() {
+            argv = Command::script(&format!(r#"{SPELL}exec "$@""#), argv).argv;
+        }
         Daemon {
-            argv: argv
-                .map(str::to_owned)
-                .into_iter()
-                .chain(snapshots)
-                .collect(),
+            argv: self.release.daemon(argv),
             directory: HOME.to_owned(),
             log: LOG.to_owned(),
             pid_file: PID_FILE.to_owned(),
         }
+    }
+
+    /// Checks that the release which a node has selected is new enough, and accepts the settings.
+    fn check(&self, node: &Node, remote: &dyn Remote) -> Result<(), Error> {
+        let flags = software::flags(&self.release, None);
+        let ask = self.release.script(
+            &format!(
+                r#"{SPELL}said=$(etcd "$@" --version 2>&1) && echo "$said" && exit
+echo "$said" | head -n 1 >&2; exit 1"#
+            ),
+            flags,
+        );
+        let said = remote.exec(&ask.root().idempotent())?;
+        let (what, reason) = match too_old(&said.text()) {
+            Some(version) => (
+                format!("etcd {version} is too old"),
+                "use 3.4 or newer: --set target.version=latest".to_owned(),
+            ),
+            None if said.success() => return Ok(()),
+            None => (
+                "etcd does not start with these settings".to_owned(),
+                said.complaint(),
+            ),
+        };
+        let node = node.name.clone();
+        Err(Error::Io { node, what, reason })
     }
 
     pub(crate) fn nodes(&self) -> &[Node] {
@@ -170,36 +200,35 @@ impl System for Etcd {
     }
 
     fn version(&self, cluster: &Cluster) -> Result<String, Error> {
-        let out = cluster
-            .remote(&self.nodes[0].name)
-            .run(&Command::new(["etcd", "--version"]).idempotent())?;
-        let text = out.text();
-        let first = text.lines().next().unwrap_or_default();
-        Ok(first.trim_start_matches("etcd Version: ").to_owned())
+        self.release.version(cluster)
     }
 
     fn server(&self) -> Option<&str> {
-        Some("etcd")
+        self.release.is_usual().then_some("etcd")
     }
 
     fn install(&self, cluster: &Cluster) -> Result<(), Error> {
-        let install = kit::install("etcd", "etcd", &["etcd-server", "etcd-client"]);
-        let version = Command::new(["etcd", "--version"]).root().idempotent();
-        cluster.on_all(cluster.nodes(), |node, remote| {
-            remote.run(&install)?;
-            let said = remote.exec(&version)?.text();
-            too_old(&said).map_or(Ok(()), |version| {
-                Err(Error::Io {
-                    node: node.name.clone(),
-                    what: format!("etcd {version} is too old"),
-                    reason: "put etcd and etcdctl 3.4 or newer on the PATH of this node".to_owned(),
-                })
-            })
+        let both = kit::install("etcd", "etcd", &["etcd-server", "etcd-client"]);
+        let client = kit::install("etcdctl", "etcdctl", &["etcd-client"]);
+        cluster.on_all(cluster.nodes(), |_, remote| match self.release.is_usual() {
+            true => remote.run(&both),
+            // Only some faults need `etcdctl`, and they say so if it is missing.
+            false => remote.exec(&client),
         })
     }
 
     fn start(&self, cluster: &Cluster) -> Result<(), Error> {
         kit::clear(cluster, self, &self.nodes)?;
+        self.release.prepare(cluster)?;
+        cluster.on_all(&self.nodes, |node, remote| {
+            // A setting that the second release refuses must not look like a failed upgrade.
+            if let Some(upgrades) = self.upgrades() {
+                remote.run(&upgrades.select(node, true))?;
+                self.check(node, remote)?;
+                remote.run(&upgrades.select(node, false))?;
+            }
+            self.check(node, remote)
+        })?;
         cluster.on_all(&self.nodes, |node, remote| {
             remote.run(&self.daemon(node).start())
         })
@@ -240,7 +269,8 @@ impl System for Etcd {
     }
 
     fn stop(&self, cluster: &Cluster) -> Result<(), Error> {
-        kit::clear(cluster, self, &self.nodes)
+        kit::clear(cluster, self, &self.nodes)?;
+        self.release.clear(cluster)
     }
 
     fn client_port(&self, _: &Node) -> u16 {
@@ -261,6 +291,10 @@ impl System for Etcd {
 
     fn membership(&self) -> Option<&dyn Membership> {
         Some(self)
+    }
+
+    fn upgrades(&self) -> Option<&dyn Upgrades> {
+        self.release.upgrades()
     }
 
     fn data_files(&self) -> Option<&dyn DataFiles> {

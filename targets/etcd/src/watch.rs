@@ -224,9 +224,7 @@ impl EtcdClient {
 
     async fn open_stream(&mut self) -> Result<(), GatewayError> {
         if self.watcher.settings.progress.is_none() {
-            let status = self.gateway.post("maintenance/status", &json!({})).await?;
-            let version = status.get("version").and_then(Value::as_str);
-            self.watcher.settings.progress = Some(version.is_some_and(answers_progress));
+            self.watcher.settings.progress = Some(answers_progress(&self.gateway.version().await?));
         }
         self.watcher.stream = Some(self.gateway.open("watch", &[]).await?);
         self.watcher.watches.clear();

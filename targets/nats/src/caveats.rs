@@ -8,7 +8,7 @@ use kit::{
 use crate::health::DISABLED;
 
 /// The first version with the setting `sync_interval`.
-const SYNCS: &str = "2.10";
+pub(crate) const SYNCS: &str = "2.10";
 
 /// Returns the caveats for streams with this number of replicas. `interval` is the option `sync_interval`, or `None` for servers
 /// that other people run: these do not show the setting to an ordinary client.

@@ -9,7 +9,7 @@ use crate::{
     connection::{Access, Link},
     errors::{Ended, GONE, Why},
     log::Position,
-    streams::Stream,
+    streams::{Layout, Stream},
 };
 
 /// The time limit for an answer to a request that changes nothing. Servers do not answer while there is no leader.
@@ -19,10 +19,7 @@ const ANSWER: Duration = Duration::from_secs(2);
 #[derive(Debug, Clone)]
 pub(crate) struct Clients {
     pub(crate) access: Arc<Access>,
-    /// The number of replicas of each stream.
-    pub(crate) replicas: usize,
-    /// The prefix of all names of streams.
-    pub(crate) space: Arc<str>,
+    pub(crate) layout: Arc<Layout>,
 }
 
 /// A client of one server, for one workload.
@@ -48,7 +45,7 @@ impl Connector for Clients {
             link: self.access.open(&node).await?,
             access: self.access,
             node,
-            stream: Stream::of(workload, &self.space, self.replicas),
+            stream: Stream::of(workload, &self.layout),
             revision: None,
             position: Position::default(),
             consumers: BTreeSet::new(),

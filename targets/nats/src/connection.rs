@@ -6,7 +6,7 @@ use async_nats::{
     Client, ConnectErrorKind, ConnectOptions, Event, Message, Request, RequestErrorKind,
     connection::State,
 };
-use kit::{ConnectError, Login, Node, Server, Tls};
+use kit::{ClientCertificate, ConnectError, Login, Node, Server, Tls};
 use tokio::{select, sync::watch};
 
 use crate::errors::{
@@ -22,11 +22,20 @@ const CONNECT: Duration = Duration::from_secs(1);
 pub(crate) struct Access {
     servers: Vec<Server>,
     login: Login,
+    certificate: Option<ClientCertificate>,
 }
 
 impl Access {
-    pub(crate) fn new(servers: Vec<Server>, login: Login) -> Self {
-        Self { servers, login }
+    pub(crate) fn new(
+        servers: Vec<Server>,
+        login: Login,
+        certificate: Option<ClientCertificate>,
+    ) -> Self {
+        Self {
+            servers,
+            login,
+            certificate,
+        }
     }
 
     /// Opens a connection to the server of a node. The connection never switches to another server.
@@ -48,9 +57,15 @@ impl Access {
                     }
                 }
             });
-        if let (user, Some(password)) = (&self.login.user, &self.login.password) {
-            let user = user.clone().unwrap_or_default();
-            options = options.user_and_password(user, password.reveal().to_owned());
+        if let Some(secret) = &self.login.password {
+            let secret = secret.reveal().to_owned();
+            options = match self.login.user.clone() {
+                Some(user) => options.user_and_password(user, secret),
+                None => options.token(secret),
+            };
+        }
+        if let Some(ClientCertificate { cert, key }) = self.certificate.clone() {
+            options = options.add_client_certificate(cert, key);
         }
         options = match &self.login.tls {
             Tls::Off => options,

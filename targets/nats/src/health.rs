@@ -5,7 +5,8 @@ use serde_json::{Value, json};
 use crate::{
     connection::Link,
     errors::Ended,
-    streams::{PROBE, Stream},
+    queue::make_consumer,
+    streams::{Layout, PROBE, Stream},
 };
 
 /// The prefix of all stream names on servers that schism started.
@@ -16,15 +17,15 @@ pub(crate) const DISABLED: &str = "JetStream is off on this server";
 
 /// A replica that is behind its leader.
 pub(crate) struct Behind {
-    /// The name of the replica's server, which is also the name of its node.
+    /// The name of the replica's node.
     pub(crate) server: String,
     pub(crate) stream: String,
 }
 
 /// Asks the server at the other end of `link` whether each stream has a leader, and returns a replica that is behind. Creates a
 /// probe stream first, because a new cluster has no streams to check.
-pub(crate) async fn look(link: &Link, replicas: usize) -> Result<Option<Behind>, String> {
-    let probe = Stream::of(PROBE, SPACE, replicas);
+pub(crate) async fn look(link: &Link, layout: &Layout) -> Result<Option<Behind>, String> {
+    let probe = Stream::of(PROBE, layout);
     let mut streams = link.streams().await.map_err(words)?;
     if !streams.contains(&probe.name) {
         probe.create(link).await.map_err(words)?;
@@ -42,14 +43,39 @@ pub(crate) async fn look(link: &Link, replicas: usize) -> Result<Option<Behind>,
         }
         let behind = others.iter().find(|other| other["current"] != true);
         if let Some(name) = behind.map(|other| &other["name"]) {
-            let server = name.as_str().unwrap_or_default().to_owned();
+            let server = node_of(name.as_str().unwrap_or_default());
             return Ok(Some(Behind { server, stream }));
         }
     }
     Ok(None)
 }
 
-/// Returns the name of the server that leads the stream that the clients use. If only the probe stream exists, returns the leader
+/// Creates a durable consumer of the probe stream. No client uses it, so none would create it again if it got lost.
+pub(crate) async fn make_witness(link: &Link, layout: &Layout) -> Result<(), String> {
+    let probe = Stream::of(PROBE, layout);
+    make_consumer(link, &probe.name, PROBE, &probe.subject(0))
+        .await
+        .map_err(words)
+}
+
+/// Checks that the consumer of [`make_witness`] still exists.
+pub(crate) async fn find_witness(link: &Link, layout: &Layout) -> Result<(), String> {
+    let stream = Stream::of(PROBE, layout).name;
+    let names = link
+        .ask(&format!("CONSUMER.NAMES.{stream}"), &json!({}))
+        .await;
+    match names.map_err(words)?["consumers"][0] == PROBE {
+        true => Ok(()),
+        false => Err(format!("the stream {stream} has lost its durable consumer")),
+    }
+}
+
+/// Returns the name of a server's node. A server that has replaced another is called `NODE+NUMBER`.
+fn node_of(server: &str) -> String {
+    server.split('+').next().unwrap_or_default().to_owned()
+}
+
+/// Returns the name of the node that leads the stream that the clients use. If only the probe stream exists, returns the leader
 /// of the probe stream.
 pub(crate) async fn leader(link: &Link) -> Result<String, String> {
     let streams = link.streams().await.map_err(words)?;
@@ -59,7 +85,7 @@ pub(crate) async fn leader(link: &Link) -> Result<String, String> {
     let leader = cluster(link, stream).await?["leader"].take();
     leader
         .as_str()
-        .map(str::to_owned)
+        .map(node_of)
         .ok_or_else(|| "there is no leader".to_owned())
 }
 

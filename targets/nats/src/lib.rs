@@ -6,6 +6,7 @@
 //! - [`NatsClient`] makes the calls to one server. The calls of each workload are in a file with the name of the workload.
 //! - [`errors`] says for each error whether the failed call may have taken effect.
 
+mod administration;
 mod attached;
 mod caveats;
 mod client;
@@ -21,6 +22,7 @@ mod product;
 mod queue;
 mod registers;
 mod set;
+mod software;
 mod streams;
 mod system;
 mod unique_ids;

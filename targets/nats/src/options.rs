@@ -7,7 +7,7 @@ const MOST: usize = 5;
 
 /// The settings of a run against NATS.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(default, deny_unknown_fields)]
+#[serde(default)]
 pub struct Options {
     /// The NATS setting `sync_interval`, which decides when a message reaches the disk. `always` means before the message is
     /// acknowledged, and a duration such as `2m` means up to two minutes later. If the setting is empty, `always` is used, provided
@@ -15,7 +15,7 @@ pub struct Options {
     pub sync_interval: String,
     /// The number of replicas of each stream. 0 means one replica on each server, up to five.
     pub replicas: u8,
-    /// A directory on the nodes that contains another version of `nats-server`. If the setting is empty, the program from the
+    /// A directory that contains another version of `nats-server`. If the setting is empty, the program from the
     /// operating system's package is used.
     pub binaries: String,
 }

@@ -1,14 +1,16 @@
 //! The entry point of `schism run nats`.
 
-use std::sync::Arc;
+use std::{collections::BTreeMap, sync::Arc};
 
 use control::{Node, Password, System};
-use kit::{Attached, Login, Servers, Service};
+use kit::{
+    Attached, Attaching, ClientCertificate, Deployment, Login, Release, Servers, Service, Software,
+};
 use workloads::{Logs, Queues, Registers, Sets, UniqueIds};
 
 use crate::{
-    Nats, Options, attached::RunningServers, caveats, client::Clients, connection::Access,
-    health::SPACE,
+    Nats, Options, PORT, attached::RunningServers, caveats, client::Clients, configuration,
+    connection::Access, software::NATS, streams::Layout,
 };
 
 /// The target `nats`.
@@ -18,7 +20,7 @@ pub struct Product;
 impl kit::Product for Product {
     type Options = Options;
     const NAME: &'static str = "nats";
-    const ABOUT: &'static str = "NATS with JetStream, alone or as a cluster, over SSH; or servers that are already running: --at HOST:PORT";
+    const ABOUT: &'static str = "NATS with JetStream in any release from 2.9 on, alone or as a cluster, over SSH; or servers that are already running: --at HOST:PORT";
 
     const OPTIONS: &'static [(&'static str, &'static str)] = &[
         (
@@ -29,27 +31,54 @@ impl kit::Product for Product {
             "replicas",
             "replicas of each stream; 0 for one on each server, up to five",
         ),
-        (
-            "binaries",
-            "the directory with another version of nats-server",
-        ),
     ];
 
     const ERROR_CLASSES: &'static [kit::ErrorClass] = crate::errors::CLASSES;
 
     const ATTACHES: bool = true;
 
+    const ATTACHING: Attaching = Attaching {
+        schemes: &[("nats", None), ("tls", Some(true))],
+        ports: Some([PORT; 2]),
+        tls: true,
+        certificate: true,
+        password: true,
+        ..Attaching::PLAIN
+    };
+
+    const SOFTWARE: Option<&'static Software> = Some(&NATS);
+
     fn service(options: Options, nodes: Vec<Node>) -> Result<Service, String> {
+        let release = Release::new(&NATS, Deployment::of_binaries(&options.binaries))?;
+        Self::deployed(options, release, nodes)
+    }
+
+    fn deployed(
+        mut options: Options,
+        release: Release,
+        nodes: Vec<Node>,
+    ) -> Result<Service, String> {
+        configuration::check(release.settings())?;
+        if let Some(interval) = configuration::sync_interval(release.settings()) {
+            options.sync_interval = interval.to_owned();
+        }
         options.check(nodes.len())?;
-        let replicas = options.replicas_on(nodes.len());
-        let nats = Nats::new(nodes, &options);
-        let access = Arc::clone(&nats.access);
-        let service = serving(nats, access, replicas, SPACE);
-        let caveats = caveats::all(Some(&options.sync_interval), replicas);
+        let nats = Nats::deployed(nodes, &options, release);
+        let (access, layout) = (Arc::clone(&nats.access), Arc::clone(&nats.layout));
+        let caveats = caveats::all(Some(&options.sync_interval), layout.replicas);
+        let service = serving(nats, access, layout);
         Ok(caveats.into_iter().fold(service, Service::explaining))
     }
 
     fn attached(options: Options, servers: Servers) -> Result<Service, String> {
+        Self::attached_as(options, servers, None)
+    }
+
+    fn attached_as(
+        options: Options,
+        servers: Servers,
+        certificate: Option<ClientCertificate>,
+    ) -> Result<Service, String> {
         if !options.sync_interval.is_empty() || !options.binaries.is_empty() {
             return Err(
                 "sync_interval, binaries: cannot be set for a server that is already running"
@@ -65,17 +94,22 @@ impl kit::Product for Product {
         } = servers.login;
         let login = Login {
             user: user.or_else(|| said("NATS_USER")),
-            password: password.or_else(|| said("NATS_PASSWORD").map(Password::new)),
+            password: password.or_else(|| {
+                said("NATS_PASSWORD")
+                    .or_else(|| said("NATS_TOKEN"))
+                    .map(Password::new)
+            }),
             tls,
         };
         let replicas = options.replicas_on(servers.at.len());
-        let access = Arc::new(Access::new(servers.at.clone(), login));
+        let access = Arc::new(Access::new(servers.at.clone(), login, certificate));
         let others = RunningServers {
             access: Arc::clone(&access),
             space: servers.space.clone(),
         };
         let others = Attached::new(servers.at, others);
-        let service = serving(others, access, replicas, &servers.space);
+        let layout = Layout::new(&servers.space, replicas, &BTreeMap::new());
+        let service = serving(others, access, layout.into());
         let caveats = caveats::all(None, replicas);
         Ok(caveats.into_iter().fold(service, Service::explaining))
     }
@@ -88,17 +122,9 @@ impl kit::Product for Product {
 }
 
 /// Returns the workloads that the system serves, and the guarantee that it gives for each.
-fn serving(
-    system: impl System + 'static,
-    access: Arc<Access>,
-    replicas: usize,
-    space: &str,
-) -> Service {
-    let clients = Clients {
-        access,
-        replicas,
-        space: space.into(),
-    };
+fn serving(system: impl System + 'static, access: Arc<Access>, layout: Arc<Layout>) -> Service {
+    let replicas = layout.replicas;
+    let clients = Clients { access, layout };
     let service = Service::new(system)
         .serves_with::<Registers>(&clients)
         .serves_with::<Logs>(&clients)

@@ -68,7 +68,12 @@ impl Queue for NatsClient {
 }
 
 /// Creates the consumer of a queue. If it exists already, this changes nothing.
-async fn make_consumer(link: &Link, stream: &str, name: &str, subject: &str) -> Result<(), Ended> {
+pub(crate) async fn make_consumer(
+    link: &Link,
+    stream: &str,
+    name: &str,
+    subject: &str,
+) -> Result<(), Ended> {
     let configuration = json!({
         "stream_name": stream,
         "config": {

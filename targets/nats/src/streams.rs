@@ -1,6 +1,6 @@
 //! The JetStream streams that clients use, one for each workload.
 
-use std::fmt::Display;
+use std::{collections::BTreeMap, fmt::Display};
 
 use serde_json::{Value, json};
 use workloads::{Queues, Registers, UniqueIds, Workload as _};
@@ -9,6 +9,29 @@ use crate::{connection::Link, errors::Ended};
 
 /// The name of a stream that no workload uses. The health check uses this stream to see whether the cluster is ready.
 pub(crate) const PROBE: &str = "probe";
+
+/// The beginning of a setting `stream.WORKLOAD.FIELD`, which is a field in the configuration of a workload's stream.
+pub(crate) const SETTING: &str = "stream.";
+
+/// What all streams of a run have in common.
+#[derive(Debug)]
+pub(crate) struct Layout {
+    /// The prefix of all names of streams.
+    space: String,
+    /// The number of replicas of each stream.
+    pub(crate) replicas: usize,
+    settings: BTreeMap<String, String>,
+}
+
+impl Layout {
+    pub(crate) fn new(space: &str, replicas: usize, settings: &BTreeMap<String, String>) -> Self {
+        Self {
+            space: space.to_owned(),
+            replicas,
+            settings: settings.clone(),
+        }
+    }
+}
 
 /// The stream of one workload.
 #[derive(Debug, Clone)]
@@ -22,8 +45,13 @@ pub(crate) struct Stream {
 
 impl Stream {
     /// Describes the stream of a workload. The stream is named `{space}_{workload}`, or `KV_{space}_{workload}` if it is a
-    /// key-value bucket. `space` is the name prefix that the streams of all workloads share.
-    pub(crate) fn of(workload: &str, space: &str, replicas: usize) -> Self {
+    /// key-value bucket.
+    pub(crate) fn of(workload: &str, layout: &Layout) -> Self {
+        let Layout {
+            space,
+            replicas,
+            settings,
+        } = layout;
         let name = format!("{space}_{workload}");
         let (name, prefix, more) = match workload {
             // This is a key-value bucket, with the configuration that all clients of NATS use (ADR-8). Only the leader answers
@@ -46,6 +74,16 @@ impl Stream {
         });
         if let (Value::Object(all), Value::Object(more)) = (&mut configuration, more) {
             all.extend(more);
+        }
+        let own = format!("{SETTING}{workload}.");
+        // By default, a full stream drops its oldest messages, although they were acknowledged.
+        if settings.contains_key(&format!("{own}max_bytes")) {
+            configuration["discard"] = json!("new");
+        }
+        for (name, value) in settings {
+            if let Some(field) = name.strip_prefix(&own) {
+                configuration[field] = serde_json::from_str(value).unwrap_or_else(|_| json!(value));
+            }
         }
         Self {
             name,
@@ -78,9 +116,18 @@ mod tests {
     use super::*;
 
     #[test]
+    fn a_stream_gets_its_own_settings_and_refuses_messages_when_it_is_full() {
+        let settings = [("stream.queue.max_bytes".to_owned(), "9".to_owned())].into();
+        let of = |workload| Stream::of(workload, &Layout::new("s", 3, &settings)).configuration;
+        assert_eq!(of("queue")["max_bytes"], 9);
+        assert_eq!(of("queue")["discard"], "new");
+        assert_eq!(of("log")["max_bytes"], Value::Null);
+    }
+
+    #[test]
     fn streams_are_found_again_by_their_names() {
         for workload in [Registers::NAME, Queues::NAME, "log"] {
-            let stream = Stream::of(workload, "schism_12", 3);
+            let stream = Stream::of(workload, &Layout::new("schism_12", 3, &BTreeMap::new()));
             assert!(is_in("schism_12", &stream.name), "{}", stream.name);
             assert!(!is_in("schism_1", &stream.name), "{}", stream.name);
         }

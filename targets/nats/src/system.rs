@@ -1,63 +1,65 @@
 //! Runs NATS on its nodes: one server, or a cluster whose streams have replicas.
 
-use std::{sync::Arc, time::Duration};
+use std::{
+    sync::{
+        Arc,
+        atomic::{AtomicBool, Ordering},
+    },
+    time::Duration,
+};
 
 use control::{
-    Cluster, Command, Daemon, Daemons, DataFiles, Digest, Error, Excuse, Node, Password, Primaries,
-    Processes, RemoteExt, Replicas, System,
+    Administration, Cluster, Command, Daemon, Daemons, DataFiles, Digest, Error, Excuse,
+    Membership, Node, Password, Primaries, Processes, RemoteExt, Replicas, System, Upgrades,
 };
-use kit::{Login, Server, Tls, Unhealthy};
+use kit::{Deployment, Login, Release, Server, Tls, Unhealthy, Version};
 
 use crate::{
     Options, caveats, configuration,
     connection::Access,
-    health::{self, Behind},
+    health::{self, Behind, SPACE},
     monitoring::Report,
+    software::NATS,
+    streams::Layout,
 };
 
 /// The port at which servers serve clients.
 pub const PORT: u16 = 4222;
 
-const HOME: &str = "/var/lib/schism-nats";
+pub(crate) const HOME: &str = "/var/lib/schism-nats";
 const LOG: &str = "/var/log/schism-nats.log";
 const PID_FILE: &str = "/run/schism-nats.pid";
 /// The time within which a server must answer.
 const ANSWER: Duration = Duration::from_secs(2);
 
-/// Defines the shell function `program`, which sets `server` to the path of `nats-server`. Its argument is the directory from
-/// the option `binaries`. If the argument is empty, the function looks for the distribution's `nats-server` in `PATH`.
-const PROGRAM: &str = r#"
-program() {
-  PATH=$PATH:/usr/local/sbin:/usr/sbin:/sbin
-  if [ -z "$1" ]; then server=$(command -v nats-server); return; fi
-  for server in "$1/bin/nats-server" "$1/nats-server"; do [ -x "$server" ] && return 0; done
-  echo "there is no $1/nats-server on this node" >&2
-  return 1
-}
-"#;
-
-/// Creates the directory of a node. The script reads the configuration from its standard input, and checks it with
-/// `nats-server -t`. Some versions of the server reject the setting `sync_interval` as unknown. In that case the script removes
-/// the setting, unless the user chose a value for it (`$3`).
-const PREPARE: &str = r#"
-program "$1" && umask 077 && mkdir -p "$2/data" && cat >"$2/nats.conf" || exit 1
-said=$("$server" -t -c "$2/nats.conf" 2>&1) && exit 0
-case $3$said in
+/// Sets `conf` to a configuration that the node's release accepts, or fails. `$1` is the node's directory. Some versions of the server
+/// reject the setting `sync_interval` as unknown. They get a copy without it, unless the user chose a value for it (`$2`).
+const CONFIGURED: &str = r#"
+PATH=$PATH:/usr/local/sbin:/usr/sbin:/sbin
+conf=$1/nats.conf
+said=$(nats-server -t -c "$conf" 2>&1) || case $2$said in
   nats-server:*'unknown field "sync_interval"'*)
-    sed -i '/^ *sync_interval:/d' "$2/nats.conf"
-    said=$("$server" -t -c "$2/nats.conf" 2>&1) && exit 0
+    conf=$1/unsynced.conf
+    lines=$(sed '/^ *sync_interval:/d' "$1/nats.conf")
+    [ "$lines" = "$(cat "$conf" 2>/dev/null)" ] || (umask 077 && printf '%s\n' "$lines" >"$conf")
+    said=$(nats-server -t -c "$conf" 2>&1)
     ;;
-esac
-printf '%s\n' "$said" >&2
-exit 1
+  *) false ;;
+esac || { printf '%s\n' "$said" >&2; exit 1; }
 "#;
 
-const RUN: &str = r#"program "$1" && exec "$server" -c "$2/nats.conf""#;
+/// Creates the directory of a node, with the configuration from the standard input.
+const PREPARE: &str =
+    r#"umask 077 && mkdir -p "$1/data" && cat >"$1/nats.conf" && sync "$1/nats.conf" "$1""#;
 
 /// NATS servers, one on each node.
 pub struct Nats {
-    nodes: Vec<Node>,
+    pub(crate) nodes: Vec<Node>,
     options: Options,
+    release: Release,
+    pub(crate) layout: Arc<Layout>,
+    /// Whether the consumer of [`health::make_witness`] was created.
+    witnessed: AtomicBool,
     password: Password,
     pub(crate) access: Arc<Access>,
     /// The access to the system account.
@@ -67,6 +69,15 @@ pub struct Nats {
 impl Nats {
     /// Returns the system with one server on each of these nodes, and with a new random password. Does nothing on the nodes yet.
     pub fn new(nodes: Vec<Node>, options: &Options) -> Self {
+        let release = Release::new(&NATS, Deployment::of_binaries(&options.binaries));
+        Self::deployed(
+            nodes,
+            options,
+            release.expect("the working directory exists"),
+        )
+    }
+
+    pub(crate) fn deployed(nodes: Vec<Node>, options: &Options, release: Release) -> Self {
         let password = Password::new(format!("{:032x}", rand::random::<u128>()));
         let access = |user: &str| {
             let login = Login {
@@ -75,23 +86,38 @@ impl Nats {
                 tls: Tls::Off,
             };
             let at = Server::on_each(&nodes, PORT);
-            Access::new(at, login)
+            Access::new(at, login, None)
         };
         Self {
             access: Arc::new(access(configuration::USER)),
             monitor: access(configuration::MONITOR),
             options: options.clone(),
+            layout: Layout::new(SPACE, options.replicas_on(nodes.len()), release.settings()).into(),
+            witnessed: AtomicBool::new(false),
+            release,
             nodes,
             password,
         }
     }
 
-    /// Creates a command from a script that may call the shell function `program`.
-    fn script(script: &str, args: &[&str]) -> Command {
-        let args = args.iter().map(|&arg| arg.to_owned());
-        Command::script(&format!("{PROGRAM}{script}"), args)
-            .root()
-            .idempotent()
+    /// Returns the number of replicas of each stream.
+    pub(crate) fn replicas_each(&self) -> usize {
+        self.layout.replicas
+    }
+
+    /// Checks that a durable consumer outlives all faults. Servers that sync late do not promise that.
+    async fn witness(&self, node: &Node) -> Result<(), String> {
+        let link = self.access.open(node).await?;
+        let syncs = matches!(&self.options.sync_interval[..], "" | "always")
+            && Version::new(link.version()) >= Version::new(caveats::SYNCS);
+        // A single replica may be on another node, whose damaged files would excuse the loss.
+        let replicated = self.replicas_each() > 1 || self.nodes.len() == 1;
+        if self.witnessed.load(Ordering::Relaxed) && syncs && replicated {
+            return health::find_witness(&link, &self.layout).await;
+        }
+        health::make_witness(&link, &self.layout).await?;
+        self.witnessed.store(true, Ordering::Relaxed);
+        Ok(())
     }
 
     /// Asks each server about its own state.
@@ -105,11 +131,11 @@ impl Nats {
         for (node, report) in self.reports() {
             report.map_err(Unhealthy::at(&node))?;
         }
-        let replicas = self.options.replicas_on(self.nodes.len());
-        let look = async |node: &Node| health::look(&self.access.open(node).await?, replicas).await;
+        let look =
+            async |node: &Node| health::look(&self.access.open(node).await?, &self.layout).await;
         let mut answers = kit::ask_all(&self.nodes, ANSWER, look).into_iter();
         answers.try_for_each(|(node, answer)| match answer {
-            Ok(None) => Ok(()),
+            Ok(None) => Ok::<_, Unhealthy>(()),
             Ok(Some(Behind { server, stream })) => {
                 let behind = self.nodes.iter().find(|other| other.name == server);
                 Err(match behind {
@@ -126,50 +152,103 @@ impl Nats {
                 })
             }
             Err(why) => Err((node, why).into()),
-        })
+        })?;
+        let first = &self.nodes[0];
+        kit::block_on(kit::within(ANSWER, self.witness(first))).map_err(Unhealthy::at(first))
     }
 }
 
 impl System for Nats {
-    kit::one_server_each!(PORT, LOG, Primaries);
-
     fn name(&self) -> &str {
         "nats"
     }
 
     fn version(&self, cluster: &Cluster) -> Result<String, Error> {
-        let ask = r#"program "$1" && "$server" --version"#;
-        let ask = Self::script(ask, &[&self.options.binaries]);
-        let said = cluster.remote(&self.nodes[0].name).run(&ask)?.text();
-        Ok(said.trim().trim_start_matches("nats-server: v").to_owned())
+        self.release.version(cluster)
     }
 
     fn server(&self) -> Option<&str> {
-        self.options.binaries.is_empty().then_some("nats-server")
+        self.release.is_usual().then_some("nats-server")
     }
 
     fn install(&self, cluster: &Cluster) -> Result<(), Error> {
-        let install = match &self.options.binaries[..] {
-            "" => kit::install("NATS", "nats-server", &["nats-server"]),
-            directory => Self::script(r#"program "$1""#, &[directory]),
-        };
+        if !self.release.is_usual() {
+            return Ok(());
+        }
+        let install = kit::install("NATS", "nats-server", &["nats-server"]);
         cluster.on_all(cluster.nodes(), |_, remote| remote.run(&install))
     }
 
     fn start(&self, cluster: &Cluster) -> Result<(), Error> {
         kit::clear(cluster, self, &self.nodes)?;
-        let data = format!("{HOME}/data");
+        self.release.prepare(cluster)?;
+        self.witnessed.store(false, Ordering::Relaxed);
+        let check = self
+            .release
+            .script(CONFIGURED, [HOME, &self.options.sync_interval])
+            .root()
+            .idempotent();
         cluster.on_all(&self.nodes, |node, remote| {
-            let Options {
-                binaries,
-                sync_interval,
-                ..
-            } = &self.options;
-            let prepare = Self::script(PREPARE, &[binaries, HOME, sync_interval]);
-            let text = configuration::text(node, &self.nodes, &self.options, &self.password, &data);
-            remote.run(&prepare.stdin(text))?;
+            let text = configuration::text(
+                node,
+                &self.nodes,
+                &self.options,
+                self.release.settings(),
+                &self.password,
+            );
+            remote.run(
+                &Command::script(PREPARE, [HOME])
+                    .root()
+                    .idempotent()
+                    .stdin(text),
+            )?;
+            // A setting that the second release refuses must not look like a failed upgrade.
+            if let Some(upgrades) = self.upgrades() {
+                remote.run(&upgrades.select(node, true))?;
+                remote.run(&check)?;
+                remote.run(&upgrades.select(node, false))?;
+            }
+            remote.run(&check)?;
             remote.run(&Processes::start(self, node))
         })
+    }
+
+    fn stop(&self, cluster: &Cluster) -> Result<(), Error> {
+        kit::clear(cluster, self, &self.nodes)?;
+        self.release.clear(cluster)
+    }
+
+    fn client_port(&self, _: &Node) -> u16 {
+        PORT
+    }
+
+    fn processes(&self) -> Option<&dyn Processes> {
+        Some(self)
+    }
+
+    fn primaries(&self) -> Option<&dyn Primaries> {
+        Some(self)
+    }
+
+    fn data_files(&self) -> Option<&dyn DataFiles> {
+        Some(self)
+    }
+
+    fn administration(&self) -> Option<&dyn Administration> {
+        Some(self)
+    }
+
+    fn membership(&self) -> Option<&dyn Membership> {
+        // A stream with fewer replicas has no quorum without the server that leaves.
+        (self.nodes.len() < 3 || self.replicas_each() >= 3).then_some(self)
+    }
+
+    fn upgrades(&self) -> Option<&dyn Upgrades> {
+        self.release.upgrades()
+    }
+
+    fn log_files(&self, _: &Node) -> Vec<String> {
+        vec![LOG.to_owned()]
     }
 
     /// Returns the time that a recovery may take. The followers need four to nine seconds to notice that there is no leader.
@@ -183,7 +262,7 @@ impl System for Nats {
     }
 
     fn replicas(&self) -> Option<&dyn Replicas> {
-        (self.options.replicas_on(self.nodes.len()) > 1).then_some(self)
+        (self.replicas_each() > 1).then_some(self)
     }
 
     fn excuses(&self) -> Vec<Excuse> {
@@ -205,8 +284,10 @@ impl Replicas for Nats {
 
 impl Daemons for Nats {
     fn daemon(&self, _: &Node) -> Daemon {
+        let run = format!(r#"{CONFIGURED}exec nats-server -c "$conf""#);
+        let run = Command::script(&run, [HOME, &self.options.sync_interval]);
         Daemon {
-            argv: Self::script(RUN, &[&self.options.binaries, HOME]).argv,
+            argv: self.release.daemon(run.argv),
             directory: HOME.to_owned(),
             log: LOG.to_owned(),
             pid_file: PID_FILE.to_owned(),
