@@ -2,21 +2,26 @@
 
 use std::{collections::BTreeSet, time::Duration};
 
-use kit::{ConnectError, Login, Node, Server, Tls};
+use kit::{ClientCertificate, ConnectError, Encryption, Login, Node, Server};
+use openssl::ssl::SslConnector;
 use redis::{
     AsyncConnectionConfig, Client, ConnectionAddr, IntoConnectionInfo as _, RedisConnectionInfo,
     RedisError, aio::MultiplexedConnection, cmd,
 };
+use tokio::net::TcpStream;
 
 use crate::{
     SENTINEL_PORT, Topology,
     errors::of_connection,
+    info::Info,
     slots::{self, Place, Share},
     stored::Stored,
 };
 
 /// The time within which a server must accept a connection.
 const CONNECT: Duration = Duration::from_secs(1);
+/// The time within which a server must accept a connection with TLS.
+const CONNECT_ENCRYPTED: Duration = Duration::from_secs(3);
 /// The name under which Sentinel knows the primary.
 pub(crate) const PRIMARY: &str = "schism";
 
@@ -37,6 +42,8 @@ pub(crate) struct Access {
     servers: Vec<Server>,
     login: Login,
     guide: Guide,
+    database: u16,
+    tls: Option<SslConnector>,
 }
 
 impl Guide {
@@ -56,7 +63,17 @@ impl Access {
             servers,
             login,
             guide,
+            database: 0,
+            tls: None,
         }
+    }
+
+    /// Uses another database, and encrypts the connections if the login asks for it.
+    pub(crate) fn attaching(self, database: u16, certificate: Option<ClientCertificate>) -> Result<Self, String> {
+        let tls = self.login.tls.clone();
+        let tls = Encryption { tls, certificate }.openssl()?;
+        let tls = tls.map(|tls| tls.build());
+        Ok(Self { database, tls, ..self })
     }
 
     /// Returns the source that tells a client which server to use.
@@ -83,7 +100,7 @@ impl Access {
                 let mut ask = cmd("CLUSTER");
                 let said = ask.arg("NODES").query_async(&mut server).await;
                 let said: String = said.map_err(words)?;
-                Ok(slots::shares(&said))
+                Ok(slots::shares(&said, self.tls.is_some()))
             }
         }
     }
@@ -114,36 +131,58 @@ impl Access {
         self.open(&node.address, SENTINEL_PORT).await
     }
 
+    /// Opens a connection to a server that was named as a primary. A sentinel may name a server that has stepped down, so its
+    /// clients must ask the server for its role ("Sentinel client spec").
+    pub(crate) async fn primary(
+        &self,
+        (address, port): &Place,
+    ) -> Result<MultiplexedConnection, String> {
+        let mut server = self.open(address, *port).await?;
+        if self.guide == Guide::Sentinel {
+            let replication = Info::by(&mut server, &["INFO", "replication"]).await?;
+            if !replication.has("role", "master") {
+                return Err(format!(
+                    "the sentinel names {address}, which is not a primary"
+                ));
+            }
+        }
+        Ok(server)
+    }
+
     /// Opens a connection.
     pub(crate) async fn open(
         &self,
         address: &str,
         port: u16,
     ) -> Result<MultiplexedConnection, ConnectError> {
-        let host = address.to_owned();
-        let to = match &self.login.tls {
-            Tls::Off => ConnectionAddr::Tcp(host, port),
-            Tls::Verified { .. } | Tls::Unverified => {
-                return Err(ConnectError::permanent(
-                    "schism does not support encrypted connections to Redis: set target.tls=off",
-                ));
-            }
-        };
-        let mut who = RedisConnectionInfo::default();
+        let mut who = RedisConnectionInfo::default().set_db(self.database.into());
         if let Some(user) = &self.login.user {
             who = who.set_username(user);
         }
         if let Some(password) = &self.login.password {
             who = who.set_password(password.reveal());
         }
-        let to = to.into_connection_info().map_err(words)?;
-        let client = Client::open(to.set_redis_settings(who)).map_err(words)?;
         // Set no response timeout, because schism already limits the time of each call.
         let settings = AsyncConnectionConfig::new()
             .set_connection_timeout(Some(CONNECT))
             .set_response_timeout(None);
-        let opened = client.get_multiplexed_async_connection_with_config(&settings);
-        opened.await.map_err(of_connection)
+        let Some(tls) = &self.tls else {
+            let to = ConnectionAddr::Tcp(address.to_owned(), port);
+            let to = to.into_connection_info().map_err(words)?;
+            let client = Client::open(to.set_redis_settings(who)).map_err(words)?;
+            let opened = client.get_multiplexed_async_connection_with_config(&settings);
+            return opened.await.map_err(of_connection);
+        };
+        let open = async {
+            let tcp = TcpStream::connect((address, port)).await;
+            let stream = kit::handshake(tls, address, tcp.map_err(|e| e.to_string())?).await?;
+            let opened = MultiplexedConnection::new_with_config(&who, stream, settings).await;
+            let (connection, driver) = opened.map_err(of_connection)?;
+            // The driver ends when the last copy of the connection is dropped.
+            tokio::spawn(driver);
+            Ok::<_, ConnectError>(connection)
+        };
+        kit::within(CONNECT_ENCRYPTED, async { Ok(open.await) }).await?
     }
 }
 

@@ -116,7 +116,8 @@ impl Lines {
         if let Some(open) = self.open.get(place) {
             return Ok(open.clone());
         }
-        let opened = self.access.open(&place.0, place.1).await?;
+        let opened = self.access.primary(place).await;
+        let opened = opened.inspect_err(|_| self.shares.clear())?;
         self.open.insert(place.clone(), opened.clone());
         Ok(opened)
     }

@@ -17,6 +17,8 @@ pub struct Options {
     /// Whether a queue is stored as a stream with a consumer group, instead of a list. With a stream, an unacknowledged message is
     /// redelivered to another client.
     pub streams: bool,
+    /// The number of the database on servers that are already running.
+    pub database: u16,
 }
 
 /// How several servers work together.

@@ -3,7 +3,9 @@
 use std::sync::Arc;
 
 use control::{Node, Password, System};
-use kit::{AsClient, Attached, Login, Servers, Service};
+use kit::{
+    AsClient, Attached, Attaching, ClientCertificate, Login, Release, Servers, Service, Software,
+};
 use workloads::{
     Banks, Counters, ListAppend, Locks, Logs, Queues, Registers, RwRegister, Sets, UniqueIds,
 };
@@ -12,9 +14,11 @@ use crate::{
     Flush, Options, Redis, Topology,
     attached::RunningServers,
     client::Clients,
+    configuration,
     connection::{Access, Guide},
     redlock::Redlock,
     settings::Settings,
+    software::SOFTWARE,
     system::SPACE,
 };
 
@@ -25,7 +29,7 @@ pub struct Product;
 impl kit::Product for Product {
     type Options = Options;
     const NAME: &'static str = "redis";
-    const ABOUT: &'static str = "Redis, alone, with replicas and Sentinel or as a Redis Cluster, over SSH; or any server that speaks its protocol: --at HOST:PORT";
+    const ABOUT: &'static str = "Redis or Valkey, alone, with replicas and Sentinel or as a Redis Cluster, over SSH; or any server that speaks its protocol: --at HOST:PORT";
 
     const OPTIONS: &'static [(&'static str, &'static str)] = &[
         (
@@ -48,13 +52,39 @@ impl kit::Product for Product {
             "streams",
             "whether a queue is a stream with a consumer group instead of a list",
         ),
+        ("database", "the number of the database; only with --at"),
     ];
 
     const ERROR_CLASSES: &'static [kit::ErrorClass] = crate::errors::CLASSES;
 
     const ATTACHES: bool = true;
 
+    const ATTACHING: Attaching = Attaching {
+        schemes: &[
+            ("redis", Some(false)),
+            ("rediss", Some(true)),
+            ("valkey", Some(false)),
+            ("valkeys", Some(true)),
+        ],
+        ports: Some([crate::PORT; 2]),
+        path: Some("database"),
+        tls: true,
+        certificate: true,
+        password: true,
+        ..Attaching::PLAIN
+    };
+
+    const SOFTWARE: Option<&'static Software> = Some(&SOFTWARE);
+
     fn service(options: Options, nodes: Vec<Node>) -> Result<Service, String> {
+        Self::deployed(options, Release::usual(&SOFTWARE), nodes)
+    }
+
+    fn deployed(options: Options, release: Release, nodes: Vec<Node>) -> Result<Service, String> {
+        if options.database != 0 && !nodes.is_empty() {
+            return Err("database: can be set only for a server that is already running".to_owned());
+        }
+        configuration::check(release.settings())?;
         let replicas = match nodes.len() {
             0 => 0,
             servers => options.topology.replicas(servers)?,
@@ -64,13 +94,9 @@ impl kit::Product for Product {
                 "wait, min_replicas: cannot exceed the number of replicas of each primary ({replicas})"
             ));
         }
-        let redis = Redis::new(nodes.clone(), &options, replicas);
+        let settings = Settings::chosen(options.flush, release.settings(), replicas > 0);
+        let redis = Redis::of(release, nodes.clone(), &options, replicas);
         let access = Arc::clone(&redis.access);
-        let settings = Settings {
-            flush: options.flush,
-            replicated: replicas > 0,
-            ..Settings::default()
-        };
         Ok(explained(
             serving(redis, access, &options, SPACE, nodes),
             &settings,
@@ -78,6 +104,14 @@ impl kit::Product for Product {
     }
 
     fn attached(options: Options, servers: Servers) -> Result<Service, String> {
+        Self::attached_as(options, servers, None)
+    }
+
+    fn attached_as(
+        options: Options,
+        servers: Servers,
+        certificate: Option<ClientCertificate>,
+    ) -> Result<Service, String> {
         if options.flush != Flush::default() || options.min_replicas > 0 {
             return Err(
                 "flush, min_replicas: cannot be set for a server that is already running"
@@ -94,7 +128,8 @@ impl kit::Product for Product {
         };
         // Clients talk to the server that the user named. They do not ask any sentinel.
         let guide = Guide::of(options.topology, 1);
-        let access = Arc::new(Access::new(servers.at.clone(), login, guide));
+        let access =
+            Arc::new(Access::new(servers.at.clone(), login, guide).attaching(options.database, certificate)?);
         let nodes = servers.at.iter().map(|server| server.node.clone());
         let nodes: Vec<Node> = nodes.collect();
         let settings = Settings::read(&access, &nodes);

@@ -1,6 +1,6 @@
 //! The settings of the servers that decide what Redis promises, and the weaknesses that Redis documents for them.
 
-use std::time::Duration;
+use std::{collections::BTreeMap, time::Duration};
 
 use kit::{
     Caveat, Excuse, Excused, Node,
@@ -17,7 +17,7 @@ use crate::{
 /// The time within which a server that other people run must report its settings.
 const ANSWER: Duration = Duration::from_secs(2);
 /// The kinds of fault that can end a process, apart from [`CRASHES`].
-const RESTARTS: &[&str] = &["terminate", "rolling-restart", "corrupt"];
+const RESTARTS: &[&str] = &["terminate", "rolling-restart", "upgrade", "corrupt"];
 
 /// The settings of a group of servers. If the servers differ, each field describes the weakest server.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -32,6 +32,34 @@ pub(crate) struct Settings {
 }
 
 impl Settings {
+    /// Returns the settings of servers that schism starts with the option `flush`, and with the user's own settings on top.
+    pub(crate) fn chosen(flush: Flush, own: &BTreeMap<String, String>, replicated: bool) -> Self {
+        let usual = flush
+            .lines()
+            .lines()
+            .filter_map(|line| line.split_once(' '));
+        let all = usual.chain(own.iter().map(|(name, value)| (&name[..], &value[..])));
+        let all = BTreeMap::from_iter(
+            all.map(|(name, value)| (name.to_lowercase(), value.to_lowercase())),
+        );
+        let is = |name: &str, value: &str| all.get(name).is_some_and(|set| set == value);
+        let syncs = is("appendfsync", "always") && !is("no-appendfsync-on-rewrite", "yes");
+        let limited = all.get("maxmemory").is_some_and(|limit| limit != "0");
+        let policy = all.get("maxmemory-policy");
+        Self {
+            flush: match (is("appendonly", "yes"), syncs) {
+                (false, _) => Flush::Lazy,
+                (true, false) => Flush::Second,
+                (true, true) => Flush::Commit,
+            },
+            replicated,
+            replica_reads: false,
+            evicts: policy
+                .filter(|policy| limited && policy.starts_with("allkeys"))
+                .cloned(),
+        }
+    }
+
     /// Asks running servers for their settings. A server that does not answer is left out, because the health check reports it.
     pub(crate) fn read(access: &Access, nodes: &[Node]) -> Self {
         let ask = async |node: &Node| {
@@ -119,7 +147,16 @@ pub(crate) fn excuses() -> Vec<Excuse> {
     let unsaved = Excuse::new(Excused::Exit, why)
         .after(&["descriptors", "disk", "fill", "read-only"])
         .saying("can't update cluster config file");
-    vec![damaged(Excused::Exit), damaged(Excused::Outage), unsaved]
+    let why = "a replica cannot load the snapshot of a primary with a newer format, so Redis advises to upgrade replicas first";
+    let older = Excuse::new(Excused::Outage, why)
+        .after(&["upgrade"])
+        .saying("Can't handle RDB format version");
+    vec![
+        damaged(Excused::Exit),
+        damaged(Excused::Outage),
+        unsaved,
+        older,
+    ]
 }
 
 /// Returns the patterns of log lines that suggest a bug: the crash report of a server, of its child or of its sentinel, and a
@@ -146,6 +183,21 @@ mod tests {
             "aof_enabled:1 role:master connected_slaves:0 maxmemory:0 maxmemory_policy:allkeys-lru";
         assert_eq!(of(info, Some("always"), Guide::Nobody).caveats(), []);
         assert_eq!(of(info, None, Guide::Nobody).flush, Flush::Second);
+    }
+
+    #[test]
+    fn the_users_settings_decide_what_is_promised() {
+        let flush = |flush, name: &str, value: &str| {
+            Settings::chosen(flush, &[(name.into(), value.into())].into(), false).flush
+        };
+        assert_eq!(flush(Flush::Commit, "hz", "50"), Flush::Commit);
+        assert_eq!(flush(Flush::Commit, "appendfsync", "no"), Flush::Second);
+        assert_eq!(
+            flush(Flush::Commit, "no-appendfsync-on-rewrite", "yes"),
+            Flush::Second
+        );
+        assert_eq!(flush(Flush::Commit, "AppendOnly", "No"), Flush::Lazy);
+        assert_eq!(flush(Flush::Second, "appendfsync", "always"), Flush::Commit);
     }
 
     #[test]

@@ -42,12 +42,18 @@ fn crc16(sum: u16, byte: u8) -> u16 {
 }
 
 /// Reads the answer to `CLUSTER NODES`. Each line describes a server:
-/// `ID HOST:PORT@BUS FLAGS PRIMARY PING PONG EPOCH LINK SLOT...`. Only a primary has slots.
-pub(crate) fn shares(said: &str) -> Vec<Share> {
+/// `ID HOST:PORT@BUS[,NAME] FLAGS PRIMARY PING PONG EPOCH LINK SLOT...`. Only a primary has slots. With `by_name`, a server that
+/// announces a host name is known by it, because its certificate probably has that name.
+pub(crate) fn shares(said: &str, by_name: bool) -> Vec<Share> {
     let of_line = |line: &str| -> Option<Vec<Share>> {
         let mut words = line.split_whitespace();
-        let (host, port) = words.nth(1)?.split('@').next()?.rsplit_once(':')?;
-        let primary = (host.to_owned(), port.parse().ok()?);
+        let address = words.nth(1)?;
+        let (host, port) = address.split('@').next()?.rsplit_once(':')?;
+        let name = address
+            .split(',')
+            .nth(1)
+            .filter(|name| by_name && !name.is_empty());
+        let primary = (name.unwrap_or(host).to_owned(), port.parse().ok()?);
         let share = |word: &str| {
             let (first, last) = word.split_once('-').unwrap_or((word, word));
             // A migrating slot has an extra entry in brackets, such as `[5461->-e7d1]`. That entry does not parse and is skipped.
@@ -85,8 +91,9 @@ mod tests {
             primary: (host.to_owned(), 6379),
         };
         let second = "10.77.0.2";
+        assert_eq!(shares(said, true)[2], share(0..=5460, "n1"));
         assert_eq!(
-            shares(said),
+            shares(said, false),
             [
                 share(5461..=10922, second),
                 share(16000..=16000, second),

@@ -9,16 +9,17 @@ use std::{
 };
 
 use control::{
-    Cluster, Command, Daemon, Daemons, DataFiles, Digest, Error, Excuse, Node, Password, Primaries,
-    Processes, RemoteExt, Replicas, System,
+    Administration, Cluster, Command, Daemon, Daemons, DataFiles, Digest, Error, Excuse,
+    Membership, Node, Password, Primaries, Processes, RemoteExt, Replicas, System, Upgrades,
 };
-use kit::{Login, Server, Tls, Unhealthy};
+use kit::{Login, Release, Server, Tls, Unhealthy};
 
 use crate::{
     Options, configuration,
     connection::{Access, Guide},
     digest, health, settings,
     slots::Share,
+    software::{PROGRAMS, SOFTWARE},
 };
 
 /// The port at which servers serve clients.
@@ -29,7 +30,8 @@ pub const SENTINEL_PORT: u16 = 26379;
 /// The prefix of all keys on servers that schism started.
 pub(crate) const SPACE: &str = "schism";
 
-const HOME: &str = "/var/lib/schism-redis";
+/// The directory of a server and its sentinel.
+pub(crate) const HOME: &str = "/var/lib/schism-redis";
 const LOG: &str = "/var/log/schism-redis.log";
 const PID_FILE: &str = "/run/schism-redis.pid";
 /// The time within which a server must answer.
@@ -37,7 +39,7 @@ const ANSWER: Duration = Duration::from_secs(2);
 
 /// Creates the directory `$1` on a node, with one configuration file for the server and one for the sentinel. Both configurations
 /// come from standard input, separated by `--- sentinel`. When the primary changes, the server and the sentinel each rewrite their
-/// own file.
+/// own file. The files that end in `.first` stay as they are.
 const PREPARE: &str = r#"
 umask 077
 mkdir -p "$1/data" && cd "$1" && all=$(cat) || exit 1
@@ -46,6 +48,7 @@ case $all in
   *"--- sentinel"*) printf '%s\n' "${all#*--- sentinel}" >sentinel.conf ;;
   *) : >sentinel.conf ;;
 esac
+cp redis.conf redis.first && cp sentinel.conf sentinel.first
 "#;
 
 /// Runs a server. The sentinel, if there is one, runs as a child process of the server, so that both end together. If the
@@ -53,11 +56,15 @@ esac
 const RUN: &str = r#"
 cd "$1" || exit 1
 if [ -s sentinel.conf ]; then
-  read -r old 2>/dev/null <sentinel.pid && [ "$(cat "/proc/$old/comm" 2>/dev/null)" = redis-sentinel ] && kill -9 "$old"
-  redis-sentinel "$1/sentinel.conf" &
+  read -r old 2>/dev/null <sentinel.pid && [ "$(cat "/proc/$old/comm" 2>/dev/null)" = "$family-sentinel" ] && kill -9 "$old"
+  if has "$family-sentinel"; then
+    "$family-sentinel" "$1/sentinel.conf" &
+  else
+    "$family-server" "$1/sentinel.conf" --sentinel &
+  fi
   echo $! >sentinel.pid
 fi
-exec redis-server "$1/redis.conf"
+exec "$family-server" "$1/redis.conf"
 "#;
 
 /// Joins running servers into a Redis Cluster. The script reads their password from its standard input.
@@ -65,7 +72,7 @@ const JOIN: &str = r#"
 REDISCLI_AUTH=$(cat) && export REDISCLI_AUTH
 replicas=$1
 shift
-said=$(timeout 60 redis-cli --cluster create "$@" --cluster-replicas "$replicas" --cluster-yes 2>&1) && exit 0
+said=$(timeout 60 "$family-cli" --cluster create "$@" --cluster-replicas "$replicas" --cluster-yes 2>&1) && exit 0
 printf '%s\n' "$said" | tail -n 5 >&2
 exit 1
 "#;
@@ -83,10 +90,11 @@ fn by_number(node: Node) -> Node {
 
 /// Redis servers, one on each node.
 pub struct Redis {
-    nodes: Vec<Node>,
+    pub(crate) nodes: Vec<Node>,
+    pub(crate) release: Release,
     options: Options,
     /// The number of replicas of each primary.
-    replicas: usize,
+    pub(crate) replicas: usize,
     password: Password,
     pub(crate) access: Arc<Access>,
 }
@@ -95,6 +103,16 @@ impl Redis {
     /// Returns the system with one server on each of these nodes, and with a new random password. Each primary has `replicas`
     /// replicas. Does nothing on the nodes yet.
     pub fn new(nodes: Vec<Node>, options: &Options, replicas: usize) -> Self {
+        Self::of(Release::usual(&SOFTWARE), nodes, options, replicas)
+    }
+
+    /// Returns the system like [`new`](Self::new), in this release.
+    pub(crate) fn of(
+        release: Release,
+        nodes: Vec<Node>,
+        options: &Options,
+        replicas: usize,
+    ) -> Self {
         let nodes: Vec<Node> = nodes.into_iter().map(by_number).collect();
         let password = Password::new(format!("{:032x}", rand::random::<u128>()));
         let login = Login {
@@ -108,6 +126,7 @@ impl Redis {
             access: Arc::new(Access::new(at, login, guide)),
             options: options.clone(),
             nodes,
+            release,
             replicas,
             password,
         }
@@ -119,8 +138,13 @@ impl Redis {
         self.await_that(cluster, START, answers)?;
         let places = self.nodes.iter().map(|n| format!("{}:{PORT}", n.address));
         let args = std::iter::once(self.replicas.to_string()).chain(places);
-        let join = Command::script(JOIN, args).stdin(self.password.reveal());
-        let join = join.deadline(Duration::from_secs(70));
+        let join = self
+            .release
+            .script(&format!("{PROGRAMS}{JOIN}"), args)
+            .root();
+        let join = join
+            .stdin(self.password.reveal())
+            .deadline(Duration::from_secs(70));
         cluster.remote(&self.nodes[0].name).run(&join).map(drop)
     }
 
@@ -142,27 +166,27 @@ impl Redis {
 }
 
 impl System for Redis {
-    kit::one_server_each!(PORT, LOG, Primaries);
-
     fn name(&self) -> &str {
         "redis"
     }
 
     fn version(&self, cluster: &Cluster) -> Result<String, Error> {
-        let ask = "redis-server --version | sed 's/.* v=\\([^ ]*\\).*/\\1/'";
-        let ask = Command::script(ask, [""; 0]).idempotent();
-        let said = cluster.remote(&self.nodes[0].name).run(&ask)?;
-        Ok(said.text().trim().to_owned())
+        self.release.version(cluster)
     }
 
     fn server(&self) -> Option<&str> {
-        Some(match self.access.guide() == Guide::Sentinel {
-            true => "redis-sentinel",
-            false => "redis-server",
-        })
+        self.release
+            .is_usual()
+            .then_some(match self.access.guide() == Guide::Sentinel {
+                true => "redis-sentinel",
+                false => "redis-server",
+            })
     }
 
     fn install(&self, cluster: &Cluster) -> Result<(), Error> {
+        if !self.release.is_usual() {
+            return Ok(());
+        }
         let install = match self.access.guide() == Guide::Sentinel {
             true => kit::install(
                 "Redis",
@@ -176,10 +200,13 @@ impl System for Redis {
 
     fn start(&self, cluster: &Cluster) -> Result<(), Error> {
         kit::clear(cluster, self, &self.nodes)?;
+        self.release.prepare(cluster)?;
         cluster.on_all(&self.nodes, |node, remote| {
             let prepare = Command::script(PREPARE, [HOME.to_owned()]).root();
             let (nodes, guide) = (&self.nodes, self.access.guide());
-            let text = configuration::text(node, nodes, guide, &self.options, &self.password, HOME);
+            let settings = self.release.settings();
+            let text =
+                configuration::text(node, nodes, guide, &self.options, &self.password, settings);
             remote.run(&prepare.idempotent().stdin(text))?;
             remote.run(&Processes::start(self, node))
         })?;
@@ -206,6 +233,44 @@ impl System for Redis {
         })
     }
 
+    fn stop(&self, cluster: &Cluster) -> Result<(), Error> {
+        kit::clear(cluster, self, &self.nodes)?;
+        self.release.clear(cluster)
+    }
+
+    fn client_port(&self, _: &Node) -> u16 {
+        PORT
+    }
+
+    fn log_files(&self, _: &Node) -> Vec<String> {
+        vec![LOG.to_owned()]
+    }
+
+    fn processes(&self) -> Option<&dyn Processes> {
+        Some(self)
+    }
+
+    fn primaries(&self) -> Option<&dyn Primaries> {
+        Some(self)
+    }
+
+    fn data_files(&self) -> Option<&dyn DataFiles> {
+        Some(self)
+    }
+
+    fn administration(&self) -> Option<&dyn Administration> {
+        Some(self)
+    }
+
+    /// Only a server whose data another one has can leave.
+    fn membership(&self) -> Option<&dyn Membership> {
+        (self.replicas > 0 || self.nodes.is_empty()).then_some(self)
+    }
+
+    fn upgrades(&self) -> Option<&dyn Upgrades> {
+        self.release.upgrades()
+    }
+
     fn replicas(&self) -> Option<&dyn Replicas> {
         (self.replicas > 0).then_some(self)
     }
@@ -227,8 +292,9 @@ impl Replicas for Redis {
 
 impl Daemons for Redis {
     fn daemon(&self, _: &Node) -> Daemon {
+        let run = self.release.script(&format!("{PROGRAMS}{RUN}"), [HOME]);
         Daemon {
-            argv: Command::script(RUN, [HOME.to_owned()]).argv,
+            argv: self.release.daemon(run.argv),
             directory: HOME.to_owned(),
             log: LOG.to_owned(),
             pid_file: PID_FILE.to_owned(),

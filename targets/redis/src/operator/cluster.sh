@@ -1,0 +1,69 @@
+# The tasks of an operator that depend on the topology, for a Redis Cluster with replicas. See members.sh.
+: "${me:?}" "${port:?}"
+
+# Prints a line for each server that the server at $1 knows: its ID, its address, the ID of its primary or `-`, and the number of its
+# ranges of slots.
+table() {
+  all=$(server "$1" CLUSTER NODES) || return
+  printf '%s\n' "$all" | awk 'NF { sub(/:[0-9]*@.*/, "", $2); print $1, $2, $4, NF - 8 }'
+}
+# Prints the addresses of all servers that the node at $1 knows.
+known() { all=$(table "$1") && printf '%s\n' "$all" | cut -d' ' -f2; }
+# Succeeds if the node at $1 takes this one for a primary.
+relies_on_me() { table "$1" | awk -v me="$me" '$2 == me && $4 > 0' | grep -q .; }
+
+# Makes the server at $1 a replica of the server at $2.
+replicate() { id=$(server "$2" CLUSTER MYID) && server "$1" CLUSTER REPLICATE "$id"; }
+# Makes the replica at $1 the primary in place of the server at $2. The primary holds writes back until the replica has caught up.
+promote() {
+  await 10 "$1 does not replicate from $2" follows "$1" "$2"
+  await 10 "$1 does not take over from $2" takes_over "$1"
+  await 10 "$2 does not replicate from $1" follows "$2" "$1"
+}
+# A replica gets no votes from primaries that have not yet heard whom it follows. It may then ask again.
+takes_over() {
+  server "$1" CLUSTER FAILOVER
+  for _ in 1 2 3 4 5; do
+    ! is_primary "$1" || return 0
+    sleep 0.4
+  done
+  return 1
+}
+# Makes the server at $1 the primary in place of this server. If it belongs to another shard, the two swap their shards.
+hand_over() (
+  heir=$1
+  is_primary "$me" || fail "this server is not a primary"
+  if is_primary "$heir"; then
+    theirs=$(field "$heir" slave0 | sed 's/^ip=\([^,]*\),.*/\1/' | grep .) || fail "$heir has slots, and no replica to take them"
+    promote "$theirs" "$heir"
+  fi
+  theirs=$(field "$heir" master_host) || fail "$heir does not answer"
+  [ "$theirs" = "$me" ] || await 5 "$heir cannot change its shard" replicate "$heir" "$me"
+  promote "$heir" "$me"
+  [ "$theirs" = "$me" ] || await 5 "this server cannot change its shard" replicate "$me" "$theirs"
+)
+
+# Makes the nodes at these addresses forget this one.
+forget() {
+  for one; do
+    for id in $(table "$one" | awk -v me="$me" '$2 == me { print $1 }'); do
+      server "$one" CLUSTER FORGET "$id"
+    done
+  done
+}
+# Writes the configuration of a new node.
+configure() { cat redis.first >redis.conf; }
+# Introduces this server to those at these addresses, and makes it a replica of the primary that has the fewest.
+enter() {
+  for one; do
+    await 10 "the server does not meet $one" server "$me" CLUSTER MEET "$one" "$port"
+  done
+  await 20 "the server finds no primary" adopted "$@"
+}
+adopted() {
+  for one; do
+    id=$(table "$one" | awk '{ replicas[$3]++ } $4 > 0 { owners[$1] } END { for (id in owners) print replicas[id] + 0, id }' | sort -n)
+    [ -z "$id" ] || break
+  done
+  server "$me" CLUSTER REPLICATE "$(printf '%s\n' "$id" | sed -n '1s/.* //p')"
+}
