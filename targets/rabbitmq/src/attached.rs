@@ -39,12 +39,13 @@ impl RunningServers {
 impl ExternalServers for RunningServers {
     const NAME: &'static str = "rabbitmq";
 
-    /// Logs in, and then asks for the version. A server reports its version even without a login, so the version alone would not
+    /// Asks for the version, and then logs in. A server reports its version even without a login, so the version alone would not
     /// show that the login works.
     async fn version(&self, node: &Node) -> Result<String, ConnectError> {
+        let version = self.access.version(node).await?;
         let connection = self.access.connect(node).await?;
         connection.close(200, "OK".into()).await.map_err(words)?;
-        Ok(self.access.version(node).await?)
+        Ok(version)
     }
 
     async fn remove(&self, node: &Node) -> Result<(), String> {

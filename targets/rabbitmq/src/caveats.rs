@@ -1,5 +1,7 @@
 //! The weaknesses that RabbitMQ documents, each with the findings, faults and settings for which it matters.
 
+use std::collections::BTreeMap;
+
 use kit::{Caveat, Excuse, Excused, caveat::POWER_FAILURES};
 
 use crate::{Options, PartitionHandling, Queues, expressions::SPLIT};
@@ -49,6 +51,13 @@ pub(crate) fn all(options: &Options, several: bool) -> Vec<Caveat> {
         )),
     }
     all
+}
+
+/// Returns what the user's settings give up.
+pub(crate) fn of_settings(settings: &BTreeMap<String, String>) -> Option<Caveat> {
+    let text = "with `wal_sync_method` set to `none`, quorum queues confirm messages before they reach the disk: the last ones may be lost in a power failure";
+    let method = settings.get("advanced.ra.wal_sync_method")?;
+    (method == "none").then(|| Caveat::new(text).explains(LOST_MESSAGE).after(POWER_FAILURES))
 }
 
 /// Returns the failures that are part of RabbitMQ's design.

@@ -1,16 +1,17 @@
 //! Opens connections to RabbitMQ servers and logs in. Also asks a server for its version.
 
-use kit::{ConnectError, Login, Node, Server, Tls};
+use kit::{ClientCertificate, ConnectError, Encryption, Login, Node, Server};
 use lapin::{
     Connection, ConnectionProperties, Error,
+    tcp::{AMQPUriTcpExt as _, OpensslConnector},
     uri::{AMQPAuthority, AMQPQueryString, AMQPScheme, AMQPUri, AMQPUserInfo},
 };
 use tokio::{
-    io::{AsyncReadExt as _, AsyncWriteExt as _},
+    io::{AsyncRead, AsyncReadExt as _, AsyncWrite, AsyncWriteExt as _},
     net::TcpStream,
 };
 
-use crate::errors::of_connection;
+use crate::{errors::of_connection, options::USUAL_VHOST};
 
 /// The first bytes that a client sends. The server answers with its properties.
 const GREETING: &[u8] = b"AMQP\x00\x00\x09\x01";
@@ -23,21 +24,25 @@ const HEARTBEAT: u16 = 4;
 pub(crate) struct Access {
     servers: Vec<Server>,
     login: Login,
+    vhost: String,
+    tls: Option<OpensslConnector>,
 }
 
 impl Access {
     pub(crate) fn new(servers: Vec<Server>, login: Login) -> Self {
-        Self { servers, login }
+        Self { servers, login, vhost: USUAL_VHOST.to_owned(), tls: None }
+    }
+
+    /// Uses another virtual host, and encrypts the connections if the login asks for it.
+    pub(crate) fn attaching(self, vhost: &str, certificate: Option<ClientCertificate>) -> Result<Self, String> {
+        let tls = self.login.tls.clone();
+        let tls = Encryption { tls, certificate }.openssl()?;
+        Ok(Self { vhost: vhost.to_owned(), tls: tls.map(|tls| tls.build()), ..self })
     }
 
     /// Opens a connection to a node.
     pub(crate) async fn connect(&self, node: &Node) -> Result<Connection, ConnectError> {
         let server = Server::of(&self.servers, node)?;
-        if self.login.tls != Tls::Off {
-            return Err(ConnectError::permanent(
-                "schism does not support encrypted connections to RabbitMQ: set target.tls=off",
-            ));
-        }
         // On a newly installed server, both the user name and the password are `guest`.
         let usual = || "guest".to_owned();
         let password = self.login.password.as_ref();
@@ -51,33 +56,51 @@ impl Access {
                 host: node.address.clone(),
                 port: server.port,
             },
-            vhost: "/".to_owned(),
+            vhost: self.vhost.clone(),
             query: AMQPQueryString {
                 heartbeat: Some(HEARTBEAT),
                 ..AMQPQueryString::default()
             },
         };
-        let opened = Connection::connect_uri(to, ConnectionProperties::default()).await;
-        opened.map_err(of_connection)
+        // With the scheme `amqps`, the driver would use its own settings for TLS.
+        let tls = self.tls.clone();
+        let opened = Connection::connector(
+            to,
+            lapin::runtime::default_runtime().map_err(of_connection)?,
+            async move |to, runtime| {
+                let plain = to.connect_async(&runtime).await?;
+                match &tls {
+                    Some(tls) => Ok(plain.into_openssl(tls, &to.authority.host).await?),
+                    None => Ok(plain),
+                }
+            },
+            ConnectionProperties::default(),
+        );
+        opened.await.map_err(of_connection)
     }
 
     /// Asks a node for its version. This needs no login.
-    pub(crate) async fn version(&self, node: &Node) -> Result<String, String> {
-        let server = Server::of(&self.servers, node)?;
-        let failed = |e: std::io::Error| e.to_string();
-        let to = (node.address.as_str(), server.port);
-        let mut stream = TcpStream::connect(to).await.map_err(failed)?;
-        stream.write_all(GREETING).await.map_err(failed)?;
-        let mut said = Vec::new();
-        loop {
-            if let Some(version) = version_in(&said) {
-                return Ok(version);
-            }
-            if stream.read_buf(&mut said).await.map_err(failed)? == 0 {
-                return Err(
-                    "the server closed the connection without reporting its version".to_owned(),
-                );
-            }
+    pub(crate) async fn version(&self, node: &Node) -> Result<String, ConnectError> {
+        let to = (node.address.as_str(), Server::of(&self.servers, node)?.port);
+        let tcp = TcpStream::connect(to).await.map_err(|e| e.to_string())?;
+        Ok(match &self.tls {
+            Some(tls) => greet(kit::handshake(tls, &node.address, tcp).await?).await?,
+            None => greet(tcp).await?,
+        })
+    }
+}
+
+/// Greets a server, and returns the version in its answer.
+async fn greet(mut stream: impl AsyncRead + AsyncWrite + Unpin) -> Result<String, String> {
+    let failed = |e: std::io::Error| e.to_string();
+    stream.write_all(GREETING).await.map_err(failed)?;
+    let mut said = Vec::new();
+    loop {
+        if let Some(version) = version_in(&said) {
+            return Ok(version);
+        }
+        if stream.read_buf(&mut said).await.map_err(failed)? == 0 {
+            return Err("the server closed the connection without reporting its version".to_owned());
         }
     }
 }

@@ -47,6 +47,8 @@ pub(crate) const CLASSES: &[ErrorClass] = &[
 
 /// The reply code for a wrong password or a missing permission.
 const ACCESS_REFUSED: u16 = 403;
+/// The reply code for a virtual host that does not exist, or that the user may not use.
+const NOT_ALLOWED: u16 = 530;
 
 /// A row of the table. The AMQP reply code identifies the error.
 type Row = ErrorRow<u16>;
@@ -86,7 +88,7 @@ pub(crate) const TABLE: ErrorTable<u16> = ErrorTable::new(ROWS, CLASSES);
 /// Converts an error that occurred while connecting.
 pub(crate) fn of_connection(error: Error) -> ConnectError {
     let permanent =
-        matches!(error.kind(), ErrorKind::ProtocolError(reply) if reply.get_id() == ACCESS_REFUSED);
+        matches!(error.kind(), ErrorKind::ProtocolError(reply) if [ACCESS_REFUSED, NOT_ALLOWED].contains(&reply.get_id()));
     ConnectError::new(permanent, kit::causes(&error))
 }
 
@@ -169,6 +171,6 @@ mod tests {
             let reply = lapin::protocol::AMQPError::from_id(code, "".into());
             of_connection(ErrorKind::ProtocolError(reply.expect("a reply code")).into()).permanent
         };
-        assert_eq!([403, 320, 541].map(permanent), [true, false, false]);
+        assert_eq!([403, 530, 320, 541].map(permanent), [true, true, false, false]);
     }
 }

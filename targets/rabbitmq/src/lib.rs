@@ -13,9 +13,11 @@ mod connection;
 pub mod errors;
 mod expressions;
 mod log;
+mod operator;
 mod options;
 mod product;
 mod queue;
+mod software;
 mod system;
 
 pub use client::RabbitmqClient;

@@ -3,13 +3,28 @@
 use serde::{Deserialize, Serialize};
 
 /// The settings of a run against RabbitMQ.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Options {
     /// The type of the queues.
     pub queues: Queues,
     /// What nodes do if they cannot reach all others (`cluster_partition_handling`).
     pub partition_handling: PartitionHandling,
+    /// The virtual host on servers that are already running.
+    pub vhost: String,
+}
+
+/// The virtual host that every new server has.
+pub(crate) const USUAL_VHOST: &str = "/";
+
+impl Default for Options {
+    fn default() -> Self {
+        Self {
+            queues: Queues::default(),
+            partition_handling: PartitionHandling::default(),
+            vhost: USUAL_VHOST.to_owned(),
+        }
+    }
 }
 
 /// A queue type, which determines the nodes that store the messages.
@@ -65,6 +80,12 @@ impl PartitionHandling {
             Self::Ignore => "ignore",
             Self::Autoheal => "autoheal",
         }
+    }
+
+    /// Returns the behaviour for which RabbitMQ has this name.
+    pub(crate) fn named(theirs: &str) -> Option<Self> {
+        let all = [Self::PauseMinority, Self::Ignore, Self::Autoheal];
+        all.into_iter().find(|one| one.theirs() == theirs)
     }
 
     /// Returns RabbitMQ's own name for this behaviour.

@@ -3,13 +3,15 @@
 use std::{sync::Arc, time::Duration};
 
 use control::{Node, System};
-use kit::{AsClient, Attached, Servers, Service};
+use kit::{AsClient, Attached, Attaching, ClientCertificate, Release, Servers, Service, Software};
 use workloads::{Logs, Queues as QueueWorkload};
 
 use crate::{
     Options, PartitionHandling, Queues, Rabbitmq,
     attached::RunningServers,
-    caveats,
+    caveats, configuration,
+    options::USUAL_VHOST,
+    software::SOFTWARE,
     client::{Clients, Declared},
     connection::Access,
     log::Reader,
@@ -38,23 +40,54 @@ impl kit::Product for Product {
             "partition_handling",
             "what a node does when it is cut off: pause-minority, ignore, autoheal",
         ),
+        ("vhost", "the virtual host; only with --at"),
     ];
 
     const ERROR_CLASSES: &'static [kit::ErrorClass] = crate::errors::CLASSES;
 
     const ATTACHES: bool = true;
 
+    const ATTACHING: Attaching = Attaching {
+        schemes: &[("amqp", Some(false)), ("amqps", Some(true))],
+        ports: Some([crate::PORT, 5671]),
+        path: Some("vhost"),
+        tls: true,
+        certificate: true,
+        password: true,
+        ..Attaching::PLAIN
+    };
+
+    const SOFTWARE: Option<&'static Software> = Some(&SOFTWARE);
+
     fn service(options: Options, nodes: Vec<Node>) -> Result<Service, String> {
-        let several = nodes.len() > 1;
-        let rabbitmq = Rabbitmq::new(nodes, &options);
+        Self::deployed(options, Release::usual(&SOFTWARE), nodes)
+    }
+
+    fn deployed(mut options: Options, release: Release, nodes: Vec<Node>) -> Result<Service, String> {
+        if options.vhost != USUAL_VHOST && !nodes.is_empty() {
+            return Err("vhost: can be set only for a server that is already running".to_owned());
+        }
+        let settings = release.settings();
+        configuration::check(settings)?;
+        // The health check and the caveats depend on this setting.
+        let handling = settings.get("cluster_partition_handling");
+        if let Some(handling) = handling.and_then(|name| PartitionHandling::named(name)) {
+            options.partition_handling = handling;
+        }
+        let mut caveats = caveats::all(&options, nodes.len() > 1);
+        caveats.extend(caveats::of_settings(settings));
+        let rabbitmq = Rabbitmq::of(release, nodes, &options);
         let access = Arc::clone(&rabbitmq.access);
         let declared = Arc::default();
         let service = serving(rabbitmq, access, &options, "schism", declared);
-        let caveats = caveats::all(&options, several);
         Ok(caveats.into_iter().fold(service, Service::explaining))
     }
 
     fn attached(options: Options, servers: Servers) -> Result<Service, String> {
+        Self::attached_as(options, servers, None)
+    }
+
+    fn attached_as(options: Options, servers: Servers, certificate: Option<ClientCertificate>) -> Result<Service, String> {
         if options.partition_handling != PartitionHandling::default() {
             return Err(
                 "partition_handling: cannot be set for servers that are already running".to_owned(),
@@ -66,7 +99,8 @@ impl kit::Product for Product {
                     .to_owned(),
             );
         }
-        let access = Arc::new(Access::new(servers.at.clone(), servers.login));
+        let access = Access::new(servers.at.clone(), servers.login);
+        let access = Arc::new(access.attaching(&options.vhost, certificate)?);
         let declared = Arc::<Declared>::default();
         let others = RunningServers {
             access: Arc::clone(&access),

@@ -3,21 +3,22 @@
 use std::{sync::Arc, time::Duration};
 
 use control::{
-    Cluster, Command, Daemon, Daemons, DataFiles, Digest, Error, Excuse, Node, Password, Primaries,
+    Administration, Membership, Upgrades, Cluster, Command, Daemon, Daemons, DataFiles, Digest, Error, Excuse, Node, Password, Primaries,
     Processes, RemoteExt as _, Replicas, System,
 };
-use kit::{Login, Server, Tls, Unhealthy};
+use kit::{Login, Release, Server, Tls, Unhealthy};
 
 use crate::{
     Options, PartitionHandling, Queues, caveats,
     configuration::{self, USER},
     connection::Access,
     expressions,
+    software::SOFTWARE,
 };
 
 /// The port at which servers serve clients.
 pub const PORT: u16 = 5672;
-/// The port at which servers talk to each other.
+/// The port at which servers talk to each other. `ask.sh` has it too.
 const PEERS: u16 = 25672;
 /// The port of a node's `epmd` (Erlang's port mapper), which tells other nodes the port of this node's server. The default port
 /// is avoided because another `epmd` may be using it.
@@ -28,14 +29,15 @@ const LOG: &str = "/var/log/schism-rabbitmq.log";
 const PID_FILE: &str = "/run/schism-rabbitmq.pid";
 /// The time within which the nodes of a cluster must find each other.
 const MEETING: Duration = Duration::from_secs(120);
-/// The time within which a server must answer.
-const ANSWER: Duration = Duration::from_secs(5);
+/// The seconds after which a silent node counts as down, unless the user sets `net_ticktime`.
+const TICK: &str = "10";
 
-/// Creates the directory of a node. The first line of the script's standard input is the secret that all nodes share. The rest of
-/// the input is the configuration.
+/// Creates the directory of a node. The first line of the script's standard input is the secret that all nodes share. The second line
+/// is `advanced.config`, and the rest is `rabbitmq.conf`.
 const PREPARE: &str = r#"
 umask 077
-mkdir -p "$1/data" && cd "$1" && read -r cookie || exit 1
+mkdir -p "$1/data" && cd "$1" && read -r cookie && read -r advanced || exit 1
+printf '%s\n' "$advanced" >advanced.config || exit 1
 printf %s "$cookie" >.erlang.cookie && cat >rabbitmq.conf && echo '[].' >plugins && : >environment
 "#;
 
@@ -47,7 +49,7 @@ cd "$1" || exit 1
 export HOME="$1" LANG=C.UTF-8 ERL_EPMD_PORT="$5" RABBITMQ_NODENAME="$2" RABBITMQ_USE_LONGNAME="$3" RABBITMQ_DIST_PORT="$4" \
   RABBITMQ_CONFIG_FILE="$1/rabbitmq.conf" RABBITMQ_CONF_ENV_FILE="$1/environment" RABBITMQ_ENABLED_PLUGINS_FILE="$1/plugins" \
   RABBITMQ_MNESIA_BASE="$1/data" RABBITMQ_LOG_BASE="$1" RABBITMQ_LOGS=- RUNNING_UNDER_SYSTEMD=true \
-  RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS='-kernel net_ticktime 10'
+  RABBITMQ_ADVANCED_CONFIG_FILE="$1/advanced.config" RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS="-kernel net_ticktime $6"
 setpriv --help 2>&1 | grep -q pdeathsig || { echo "schism needs setpriv from util-linux to start RabbitMQ: install it on this node" >&2; exit 1; }
 setpriv --pdeathsig KILL epmd &
 tries=0
@@ -57,17 +59,18 @@ until epmd -names >/dev/null 2>&1; do
   sleep 0.1
 done
 server=/usr/lib/rabbitmq/bin/rabbitmq-server
+[ -z "$release" ] || server=$release/lib/rabbitmq/sbin/rabbitmq-server
 [ -x "$server" ] || server=rabbitmq-server
 exec "$server"
 "#;
 
-/// Sends an Erlang expression to a running node.
-const ASK: &str = r#"HOME="$1" exec timeout "$2" erl_call -address "127.0.0.1:$3" -e"#;
+const ASK: &str = include_str!("ask.sh");
 
 /// RabbitMQ servers, one on each node.
 pub struct Rabbitmq {
-    nodes: Vec<Node>,
-    options: Options,
+    pub(crate) nodes: Vec<Node>,
+    pub(crate) release: Release,
+    pub(crate) options: Options,
     password: Password,
     cookie: Password,
     pub(crate) access: Arc<Access>,
@@ -76,6 +79,11 @@ pub struct Rabbitmq {
 impl Rabbitmq {
     /// Returns the system with one server on each of these nodes, and with a new random password. Does nothing on the nodes yet.
     pub fn new(nodes: Vec<Node>, options: &Options) -> Self {
+        Self::of(Release::usual(&SOFTWARE), nodes, options)
+    }
+
+    /// Returns the system like [`new`](Self::new), in this release.
+    pub(crate) fn of(release: Release, nodes: Vec<Node>, options: &Options) -> Self {
         let secret = || Password::new(format!("{:032x}", rand::random::<u128>()));
         let password = secret();
         let login = Login {
@@ -88,6 +96,7 @@ impl Rabbitmq {
             access: Arc::new(Access::new(at, login)),
             options: options.clone(),
             nodes,
+            release,
             password,
             cookie: secret(),
         }
@@ -97,11 +106,20 @@ impl Rabbitmq {
         self.nodes.len() > 1
     }
 
+    /// Returns whether Raft keeps the messages on several nodes.
+    pub(crate) fn is_replicated(&self) -> bool {
+        self.is_cluster() && self.options.queues == Queues::Quorum
+    }
+
+    /// Returns the command that calls a shell function of `ask.sh` or of `script`. `call` is its name and its arguments.
+    pub(crate) fn call<'a>(&self, script: &str, call: impl IntoIterator<Item = &'a str>) -> Command {
+        let args = std::iter::once(HOME).chain(call);
+        self.release.script(&format!("{ASK}{script}\"$@\""), args).root()
+    }
+
     /// Sends an Erlang expression to a node, and returns the value of the expression.
     fn ask(&self, cluster: &Cluster, node: &Node, expression: &str) -> Result<String, String> {
-        let seconds = ANSWER.as_secs().to_string();
-        let ask = Command::script(ASK, [HOME.to_owned(), seconds, PEERS.to_string()]);
-        let ask = ask.root().idempotent().stdin(expression);
+        let ask = self.call("", ["ask", "127.0.0.1", "5", expression]).idempotent();
         let said = cluster.remote(&node.name).run(&ask);
         let said = said.map_err(|_| "it does not answer".to_owned())?.text();
         let value = expressions::value(&said).map(str::to_owned);
@@ -136,24 +154,22 @@ impl Rabbitmq {
 }
 
 impl System for Rabbitmq {
-    kit::one_server_each!(PORT, LOG, Primaries);
-
     fn name(&self) -> &str {
         "rabbitmq"
     }
 
     fn version(&self, cluster: &Cluster) -> Result<String, Error> {
-        let ask = "ls /usr/lib/rabbitmq/lib | sed -n 's/^rabbitmq_server-//p' | tail -n 1";
-        let ask = Command::script(ask, [""; 0]).idempotent();
-        let said = cluster.remote(&self.nodes[0].name).run(&ask)?;
-        Ok(said.text().trim().to_owned())
+        self.release.version(cluster)
     }
 
     fn server(&self) -> Option<&str> {
-        Some("rabbitmq-server")
+        self.release.is_usual().then_some("rabbitmq-server")
     }
 
     fn install(&self, cluster: &Cluster) -> Result<(), Error> {
+        if !self.release.is_usual() {
+            return Ok(());
+        }
         let install = kit::install("RabbitMQ", "rabbitmq-server", &["rabbitmq-server"]);
         cluster.on_all(cluster.nodes(), |_, remote| remote.run(&install))
     }
@@ -162,8 +178,11 @@ impl System for Rabbitmq {
     /// last, because it needs healthy nodes.
     fn start(&self, cluster: &Cluster) -> Result<(), Error> {
         kit::clear(cluster, self, &self.nodes)?;
-        let configuration = configuration::text(&self.nodes, &self.password, &self.options);
-        let files = format!("{}\n{configuration}", self.cookie.reveal());
+        self.release.prepare(cluster)?;
+        let settings = self.release.settings();
+        let usual = configuration::text(&self.nodes, &self.password, &self.options, settings);
+        let advanced = configuration::advanced(settings);
+        let files = format!("{}\n{advanced}\n{usual}", self.cookie.reveal());
         cluster.on_all(&self.nodes, |node, remote| {
             let prepare = Command::script(PREPARE, [HOME.to_owned()]).root();
             remote.run(&prepare.idempotent().stdin(files.clone()))?;
@@ -196,8 +215,46 @@ impl System for Rabbitmq {
         kit::await_all_healthy("RabbitMQ", LOG, within, healthy, runs)
     }
 
+    fn stop(&self, cluster: &Cluster) -> Result<(), Error> {
+        kit::clear(cluster, self, &self.nodes)?;
+        self.release.clear(cluster)
+    }
+
+    fn client_port(&self, _: &Node) -> u16 {
+        PORT
+    }
+
+    fn log_files(&self, _: &Node) -> Vec<String> {
+        vec![LOG.to_owned()]
+    }
+
+    fn processes(&self) -> Option<&dyn Processes> {
+        Some(self)
+    }
+
+    fn primaries(&self) -> Option<&dyn Primaries> {
+        Some(self)
+    }
+
+    fn data_files(&self) -> Option<&dyn DataFiles> {
+        Some(self)
+    }
+
+    fn administration(&self) -> Option<&dyn Administration> {
+        Some(self)
+    }
+
+    /// A classic queue would lose its messages with its node.
+    fn membership(&self) -> Option<&dyn Membership> {
+        (self.options.queues == Queues::Quorum).then_some(self)
+    }
+
+    fn upgrades(&self) -> Option<&dyn Upgrades> {
+        self.release.upgrades()
+    }
+
     fn replicas(&self) -> Option<&dyn Replicas> {
-        (self.is_cluster() && self.options.queues == Queues::Quorum).then_some(self)
+        self.is_replicated().then_some(self)
     }
 
     fn excuses(&self) -> Vec<Excuse> {
@@ -213,15 +270,17 @@ impl Daemons for Rabbitmq {
     fn daemon(&self, node: &Node) -> Daemon {
         // Erlang treats a host name with a dot as a "long name". Nodes with long names cannot talk to nodes with short ones.
         let long = self.nodes.iter().all(|node| node.address.contains('.'));
+        let tick = self.release.settings().get("net_ticktime");
         let args = [
             HOME.to_owned(),
             configuration::name(node),
             long.to_string(),
             PEERS.to_string(),
             NAMES.to_string(),
+            tick.map_or(TICK, String::as_str).to_owned(),
         ];
         Daemon {
-            argv: Command::script(RUN, args).argv,
+            argv: self.release.daemon(self.release.script(RUN, args).argv),
             directory: HOME.to_owned(),
             log: LOG.to_owned(),
             pid_file: PID_FILE.to_owned(),

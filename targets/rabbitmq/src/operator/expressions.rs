@@ -1,0 +1,105 @@
+//! The Erlang expressions for an operator's tasks. They call what `rabbitmqctl` and `rabbitmq-queues` call. The value of a task is
+//! `done` once its result can be seen. Otherwise, the task is repeated.
+
+/// The definitions that precede each expression, after those of `Subject`, the node that the task is about, and `Names`, which maps
+/// nodes to schism's names for them. Versions before 3.12 have only the functions of Mnesia for their members.
+pub(super) const DEFINITIONS: &str = r#"
+Queues = fun () ->
+  [Q || Q <- rabbit_amqqueue:list(), lists:member(amqqueue:get_type(Q), [rabbit_quorum_queue, rabbit_stream_queue])]
+end,
+IsStream = fun (Q) -> amqqueue:get_type(Q) =:= rabbit_stream_queue end,
+Name = fun (Q) -> element(4, amqqueue:get_name(Q)) end,
+Copied = fun () -> [Q || Q <- Queues(), lists:member(Subject, maps:get(nodes, amqqueue:get_type_state(Q)))] end,
+Led = fun (Q) -> case amqqueue:get_pid(Q) of {_, At} -> At =:= Subject; Pid -> is_pid(Pid) andalso node(Pid) =:= Subject end end,
+Members = fun () -> try rabbit_nodes:list_members() catch error:undef -> rabbit_mnesia:cluster_nodes(all) end end,
+Unless = fun ([], _) -> done; (_, Why) -> lists:flatten(io_lib:format("~0P", [Why, 20])) end,
+Shrink = fun () ->
+  Said = [case IsStream(Q) of
+    true -> rabbit_stream_queue:delete_replica(<<"/">>, Name(Q), Subject);
+    false -> rabbit_quorum_queue:delete_member(<<"/">>, Name(Q), Subject)
+  end || Q <- Copied()],
+  Unless(Copied(), {keeps_replicas, Said})
+end,
+Missing = fun () -> Has = [Name(Q) || Q <- Copied()], [Q || Q <- Queues(), not lists:member(Name(Q), Has)] end,
+Grow = fun () ->
+  Said = [rabbit_quorum_queue:grow(Subject, <<".*">>, <<".*">>, all)
+    | [rabbit_stream_queue:add_replica(<<"/">>, Name(Q), Subject) || Q <- Missing(), IsStream(Q)]],
+  Unless(Missing(), {lacks_replicas, Said})
+end,
+"#;
+
+/// Takes all replicas away from the subject.
+pub(super) const SHRINK: &str = "Shrink().";
+
+/// Gives the subject a replica of each queue and stream, once it serves in a cluster.
+pub(super) const GROW: &str = r#"
+case rabbit:is_running() andalso length(Members()) > 1 of true -> Grow(); false -> not_in_a_cluster end.
+"#;
+
+/// Removes the subject, which is down, from the cluster.
+pub(super) const FORGET: &str = r#"
+done = Shrink(),
+Answer = lists:member(Subject, Members()) andalso
+  try rabbit_db_cluster:forget_member(Subject, false) catch error:undef -> rabbit_mnesia:forget_cluster_node(Subject, false) end,
+catch rabbit_stream_coordinator:forget_node(Subject),
+[_ | _] = Left = Members(),
+Unless([Member || Member <- Left, Member =:= Subject], {still_a_member, Answer}).
+"#;
+
+/// Returns the names of the members, separated by spaces.
+pub(super) const MEMBERS: &str = r#"
+true = rabbit:is_running(),
+lists:flatten(lists:join(" ", [maps:get(Member, Names, "?") || Member <- Members()])).
+"#;
+
+/// Makes the subject the leader of each queue and stream of which it has a replica.
+pub(super) const LEAD: &str = r#"
+Others = [Q || Q <- Copied(), not Led(Q)],
+Unless(Others, {led_elsewhere, [(amqqueue:get_type(Q)):transfer_leadership(Q, Subject) || Q <- Others]}).
+"#;
+
+/// Returns `leads` if [`LEAD`] is done.
+pub(super) const LEADS: &str = r#"
+case Copied() =/= [] andalso lists:all(Led, Copied()) of true -> leads; false -> follows end.
+"#;
+
+/// Replaces the subject's replicas by new ones, which copy the messages from the leaders.
+pub(super) const REPLACE_REPLICAS: &str = "case Shrink() of done -> Grow(); Kept -> Kept end.";
+
+/// Identifies the processes of the subject's replicas.
+pub(super) const REPLICAS: &str = r#"
+erlang:phash2([case IsStream(Q) of
+  true -> catch rabbit_stream_coordinator:local_pid(maps:get(name, amqqueue:get_type_state(Q)));
+  false -> whereis(element(1, amqqueue:get_pid(Q)))
+end || Q <- Copied()]).
+"#;
+
+/// Begins a new write-ahead log for the quorum queues. The old one is then moved into their segments.
+pub(super) const ROLL_LOG: &str = "rabbit_quorum_queue:wal_force_roll_over(node()), done.";
+
+/// Returns the names of the write-ahead logs.
+pub(super) const LOGS: &str = r#"
+lists:flatten(lists:join(" ", filelib:wildcard("*/quorum/*/*.wal", os:getenv("RABBITMQ_MNESIA_BASE")))).
+"#;
+
+/// Reconfigures all queues and streams, with a new size limit that no run can reach. It is an operator policy, which applies beside
+/// the policy for mirrors.
+pub(super) const CHANGE_POLICY: &str = r#"
+Limit = integer_to_binary(1000000000000 + rand:uniform(1000000000)),
+ok = rabbit_policy:parse_set_op(<<"/">>, <<"limit">>, <<".*">>, <<"{\"max-length-bytes\":", Limit/binary, "}">>,
+  <<"0">>, <<"queues">>, <<"schism">>),
+done.
+"#;
+
+/// Identifies the operator policies.
+pub(super) const POLICIES: &str = "erlang:phash2(rabbit_policy:list_op()).";
+
+/// Enables the stable feature flags that all nodes support. Nodes cannot go back to an older release afterwards.
+pub(super) const ENABLE_FEATURES: &str = r#"
+Said = [{Flag, rabbit_feature_flags:enable(Flag)} || Flag <- maps:keys(rabbit_feature_flags:list(disabled, stable))],
+Failed = [One || {_, Result} = One <- Said, Result =/= ok, Result =/= {error, unsupported}],
+Unless(Failed, Failed).
+"#;
+
+/// Returns the number of enabled feature flags.
+pub(super) const FEATURES: &str = "maps:size(rabbit_feature_flags:list(enabled)).";
