@@ -5,6 +5,8 @@ use std::time::Duration;
 
 use control::{Cluster, Command, Error, Node, RemoteExt as _};
 
+use crate::Release;
+
 /// The script that downloads missing jars. Only one such script runs at a time, and the directory of a version appears only
 /// once it is complete.
 const FETCH: &str = include_str!("install/maven.sh");
@@ -29,13 +31,17 @@ const TIDY: &str = r#"export JAVA_TOOL_OPTIONS="-XX:-UsePerfData -Djava.io.tmpdi
 const EXEC_JAVA: &str = r#"exec_java() { exec java -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:+ExitOnOutOfMemoryError "$@"; }
 "#;
 
-/// A script that prints the version of the system `$2`. It takes the version from a jar called `NAME-VERSION.jar` under the
-/// directory `$1`, where NAME is one of the remaining arguments. It fails if there is no such jar.
-const VERSION: &str = r#"
-from=$1 system=$2
-shift 2
+/// Expands to a script that prints the version of a Java server, for [`Software::version`](crate::Software::version). The arguments
+/// are the name of the system, the directory with the jars of its usual release, and names that are separated by spaces. The
+/// script takes the version from a jar called `NAME-VERSION.jar`, and fails if there is none.
+#[macro_export]
+macro_rules! jar_version {
+    ($system:expr, $usual:expr, $names:expr) => {
+        concat!(
+            "system=\"", $system, "\" from=${release:-", $usual, "} names=\"", $names, "\"",
+            r#"
 for libs in "$from/libs" "$from/lib" "$from/jars" "$from/share/hadoop/hdfs" "$from"; do
-  for name; do
+  for name in $names; do
     for jar in "$libs/$name"-[0-9]*.jar; do
       [ -e "$jar" ] || continue
       jar=${jar##*/"$name"-}
@@ -47,6 +53,18 @@ for libs in "$from/libs" "$from/lib" "$from/jars" "$from/share/hadoop/hdfs" "$fr
 done
 echo "there is no $system in $from on this node" >&2
 exit 1
+"#
+        )
+    };
+}
+
+/// A script that prints the version of the system `$2`, whose jars are under the directory `$1`. `$3` has the names of jars.
+const VERSION: &str = concat!("release=\n", jar_version!("$2", "$1", "$3"));
+
+/// A script that replaces `$1` with the directory of the node's release, unless the node runs the usual one.
+const RELEASED: &str = r#"from=${release:-$1}
+shift
+set -- "$from" "$@"
 "#;
 
 /// The jars of a server.
@@ -71,10 +89,17 @@ impl Jars {
     /// Returns the server whose jars are in the directory `binaries` of each node. If `binaries` is empty, Maven downloads the
     /// jars.
     pub fn or_in(&'static self, binaries: &str) -> JavaServer {
-        JavaServer {
-            jars: self,
-            binaries: (!binaries.is_empty()).then(|| binaries.to_owned()),
-        }
+        let origin = match binaries {
+            "" => Origin::Pinned,
+            folder => Origin::Folder(folder.to_owned()),
+        };
+        JavaServer { jars: self, origin }
+    }
+
+    /// Returns the server that runs the release which each node has selected. These jars are the usual release.
+    pub fn or_release(&'static self, release: &Release) -> JavaServer {
+        let origin = Origin::Release(release.clone());
+        JavaServer { jars: self, origin }
     }
 }
 
@@ -82,8 +107,18 @@ impl Jars {
 #[derive(Debug, Clone)]
 pub struct JavaServer {
     jars: &'static Jars,
-    /// The directory that the user named, if any.
-    binaries: Option<String>,
+    origin: Origin,
+}
+
+/// The place from which a server gets its jars.
+#[derive(Debug, Clone)]
+enum Origin {
+    /// The download that [`Jars`] describes.
+    Pinned,
+    /// A directory that the user named.
+    Folder(String),
+    /// The release that the node has selected.
+    Release(Release),
 }
 
 impl JavaServer {
@@ -94,19 +129,34 @@ impl JavaServer {
         self.command(&format!("{CLASS_PATH}{TIDY}{EXEC_JAVA}{script}"), args)
     }
 
-    fn command(&self, script: &str, args: &[&str]) -> Command {
-        let downloaded = || format!("{}/{}", self.jars.kept, self.jars.version);
-        let from = self.binaries.clone().unwrap_or_else(downloaded);
-        let args = args.iter().map(|&arg| arg.to_owned());
-        Command::script(script, [from].into_iter().chain(args))
+    /// Returns the words that start a server with a [`script`](Self::script). See [`Release::daemon`].
+    pub fn daemon(&self, script: &str, args: &[&str]) -> Vec<String> {
+        let argv = self.script(script, args).argv;
+        match &self.origin {
+            Origin::Release(release) => release.daemon(argv),
+            Origin::Pinned | Origin::Folder(_) => argv,
+        }
     }
 
-    /// Installs what the nodes lack: Java, and the jars if the user did not name a directory.
+    fn command(&self, script: &str, args: &[&str]) -> Command {
+        let from = match &self.origin {
+            Origin::Folder(folder) => folder.clone(),
+            Origin::Pinned | Origin::Release(_) => format!("{}/{}", self.jars.kept, self.jars.version),
+        };
+        let args = [&[from.as_str()], args].concat();
+        match &self.origin {
+            Origin::Release(release) => release.script(&format!("{RELEASED}{script}"), args),
+            Origin::Pinned | Origin::Folder(_) => Command::script(script, args),
+        }
+    }
+
+    /// Installs what the nodes lack: Java, and the jars if the user chose no others.
     pub fn install(&self, cluster: &Cluster) -> Result<(), Error> {
         let java = crate::install(self.jars.system, "java", &["default-jre-headless"]);
-        let commands = match self.binaries {
-            Some(_) => vec![java, self.ask_version()],
-            None => vec![
+        let commands = match &self.origin {
+            Origin::Folder(_) => vec![java, self.ask_version()],
+            Origin::Release(release) if !release.is_usual() => vec![java],
+            Origin::Pinned | Origin::Release(_) => vec![
                 java,
                 crate::install("Maven", "mvn", &["maven"]),
                 self.download(),
@@ -139,7 +189,7 @@ impl JavaServer {
     }
 
     fn ask_version(&self) -> Command {
-        let args = [&[self.jars.system], self.jars.named].concat();
+        let args = [self.jars.system, &self.jars.named.join(" ")];
         self.command(VERSION, &args).root().idempotent()
     }
 }

@@ -5,15 +5,16 @@ use control::Node;
 /// Generates the methods of `impl control::System` that are the same for every system with one server on each node. `stop` calls
 /// [`clear`](crate::clear) for the nodes in the system's field `nodes`. The other methods return the client port and the log
 /// file, and give faults access to the processes and data files. If the macro gets `Primaries` as its third argument, faults can
-/// also be aimed at the leader.
+/// also be aimed at the leader. If the arguments end with `; FIELD`, `stop` also clears the [`Release`](crate::Release) in that field.
 ///
 /// A file that uses this macro must import `Cluster`, `Error`, `Node`, `Processes` and `DataFiles` from `control`, and
 /// `Primaries` if it passes that name.
 #[macro_export]
 macro_rules! one_server_each {
-    ($port:expr, $log:expr $(, $primaries:ident)?) => {
+    ($port:expr, $log:expr $(, $primaries:ident)? $(; $release:ident)?) => {
         fn stop(&self, cluster: &Cluster) -> Result<(), Error> {
             $crate::clear(cluster, self, &self.nodes)
+                $(.and_then(|()| self.$release.clear(cluster)))?
         }
 
         fn client_port(&self, _: &Node) -> u16 {

@@ -1,5 +1,7 @@
 //! Creates the configuration file of a Cassandra server, `cassandra.yaml`.
 
+use std::collections::BTreeMap;
+
 use control::Node;
 
 use crate::{CommitlogSync, Options, PORT};
@@ -59,6 +61,22 @@ pub(crate) fn text(node: &Node, all: &[Node], options: &Options, data: &str) -> 
     text
 }
 
+/// Returns a configuration in which the user's settings replace those of the same names. Their values are YAML. Cassandra reads a
+/// name with dots as a nested setting.
+pub(crate) fn overridden(text: &str, settings: &BTreeMap<String, String>) -> String {
+    let mut is_kept = true;
+    let kept = text.split_inclusive('\n').filter(|line| {
+        // An indented line belongs to the setting before it.
+        if let Some((name, _)) = line.split_once(':').filter(|_| !line.starts_with(' ')) {
+            is_kept = !settings.contains_key(name);
+        }
+        is_kept
+    });
+    let mut text = String::from_iter(kept);
+    text.extend(settings.iter().map(|(name, value)| format!("{name}: {value}\n")));
+    text
+}
+
 fn seed(node: &Node) -> String {
     kit::host_port(&node.address, BETWEEN)
 }
@@ -81,6 +99,12 @@ mod tests {
         assert_eq!(tokens[0], i64::MIN + 1);
         assert_eq!(tokens[1].abs_diff(tokens[0]), third);
         assert_eq!(tokens[2].abs_diff(tokens[1]), third);
+    }
+
+    #[test]
+    fn a_setting_replaces_all_lines_of_its_namesake() {
+        let settings = BTreeMap::from([("b".to_owned(), "[9]".to_owned())]);
+        assert_eq!(overridden("a: 1\nb:\n  - c: 2\nc: 3\n", &settings), "a: 1\nc: 3\nb: [9]\n");
     }
 
     #[test]

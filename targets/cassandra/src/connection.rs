@@ -2,7 +2,7 @@
 
 use std::{fmt, net::SocketAddr, sync::Arc, time::Duration};
 
-use kit::{ConnectError, Login, Node, Server};
+use kit::{ClientCertificate, ConnectError, Encryption, Login, Node, Server};
 use scylla::{
     client::{
         caching_session::CachingSession, execution_profile::ExecutionProfile,
@@ -32,6 +32,7 @@ const STATEMENTS: usize = 16;
 pub(crate) struct Access {
     servers: Vec<Server>,
     login: Login,
+    encryption: Encryption,
     /// The clock from which all clients take the timestamps of their writes. Cassandra orders plain writes by these timestamps.
     /// The servers' own timestamps would not do: they have a resolution of a millisecond, and come from different clocks.
     clock: Arc<MonotonicTimestampGenerator>,
@@ -63,9 +64,17 @@ impl Access {
     pub(crate) fn new(servers: Vec<Server>, login: Login) -> Self {
         Self {
             servers,
+            encryption: Encryption { tls: login.tls.clone(), certificate: None },
             login,
             clock: Arc::new(MonotonicTimestampGenerator::new()),
         }
+    }
+
+    /// Makes clients show a certificate. Fails if a file for TLS is unfit.
+    pub(crate) fn showing(mut self, certificate: Option<ClientCertificate>) -> Result<Self, String> {
+        self.encryption.certificate = certificate;
+        self.encryption.openssl()?;
+        Ok(self)
     }
 
     /// Opens a session with the server of a node, and with no other. Tries only once.
@@ -75,7 +84,7 @@ impl Access {
         let found = tokio::net::lookup_host(&address).await;
         let mut found = found.map_err(|e| format!("{address}: {e}"))?;
         let address = found.next().ok_or("the host has no address".to_owned())?;
-        let tls = encryption(&self.login.tls, &server.node.address, address.ip());
+        let tls = encryption(&self.encryption, &server.node.address, address.ip());
         let profile = ExecutionProfile::builder()
             .retry_policy(Arc::new(FallthroughRetryPolicy::new()))
             // The driver needs no timeout. The server has its own time limits, and schism limits the time of each call.

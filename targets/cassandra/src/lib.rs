@@ -5,6 +5,7 @@
 //! - [`CassandraClient`] makes the calls. The calls of each workload are in a file with the name of the workload.
 //! - [`errors`] says for each error whether the failed call may have taken effect.
 
+mod administration;
 mod attached;
 mod client;
 mod configuration;

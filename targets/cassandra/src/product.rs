@@ -4,14 +4,14 @@ use std::sync::Arc;
 
 use control::{Node, System};
 use kit::{
-    Attached, Caveat, Servers, Service,
+    Attaching, ClientCertificate, Deployment, Release, Software, Attached, Caveat, Servers, Service,
     caveat::{CRASHES, LOSS, STALENESS},
 };
 use workloads::{Counters, Registers, Sets};
 
 use crate::{
     Cassandra, CommitlogSync, Consistency, Options, PaxosVariant, attached::RunningServers,
-    client::Clients, connection::Access, registers::Plain, settings::Settings, system::SPACE,
+    client::Clients, connection::Access, jars::SOFTWARE, registers::Plain, settings::Settings, system::SPACE,
 };
 
 /// The time within which a client must connect. It is generous, because a server that has just started is slow.
@@ -40,28 +40,57 @@ impl kit::Product for Product {
             "paxos_variant",
             "how replicas agree: v2, v1, v1_without_linearizable_reads_or_rejected_writes",
         ),
-        (
-            "binaries",
-            "the directory with another version's jars; if unset, Maven fetches Cassandra",
-        ),
     ];
 
     const ERROR_CLASSES: &'static [kit::ErrorClass] = crate::errors::CLASSES;
 
     const ATTACHES: bool = true;
 
+    const ATTACHING: Attaching = Attaching {
+        schemes: &[("cassandra", None), ("cql", None)],
+        ports: Some([crate::PORT; 2]),
+        tls: true,
+        certificate: true,
+        password: true,
+        ..Attaching::PLAIN
+    };
+
+    const SOFTWARE: Option<&'static Software> = Some(&SOFTWARE);
+
     fn service(options: Options, nodes: Vec<Node>) -> Result<Service, String> {
-        let cassandra = Cassandra::new(nodes, &options);
+        let release = Release::new(&SOFTWARE, Deployment::of_binaries(&options.binaries))?;
+        Self::deployed(options, release, nodes)
+    }
+
+    fn deployed(mut options: Options, release: Release, nodes: Vec<Node>) -> Result<Service, String> {
+        let chosen = release.settings();
+        // Only a periodic sync has a period, and it needs one.
+        match chosen.get("commitlog_sync").map(String::as_str) {
+            Some("periodic") => options.commitlog_sync = CommitlogSync::Periodic,
+            Some(_) => options.commitlog_sync = CommitlogSync::Batch,
+            None => {}
+        }
+        // As for servers that are already running, `V1` is the safe assumption.
+        let paxos = match chosen.get("paxos_variant") {
+            Some(variant) if variant != options.paxos_variant.name() => PaxosVariant::V1,
+            _ => options.paxos_variant,
+        };
+        let settings = Settings::of(&options, chosen);
+        let cassandra = Cassandra::of(nodes, &options, release);
         let clients = Clients {
             access: Arc::clone(&cassandra.access),
             consistency: options.consistency,
-            paxos: options.paxos_variant,
+            paxos,
             space: SPACE.into(),
         };
-        Ok(serving(cassandra, clients, Settings::of(&options)))
+        Ok(serving(cassandra, clients, settings))
     }
 
     fn attached(options: Options, servers: Servers) -> Result<Service, String> {
+        Self::attached_as(options, servers, None)
+    }
+
+    fn attached_as(options: Options, servers: Servers, certificate: Option<ClientCertificate>) -> Result<Service, String> {
         let usual = Options {
             consistency: options.consistency,
             ..Options::default()
@@ -72,7 +101,7 @@ impl kit::Product for Product {
                     .to_owned(),
             );
         }
-        let access = Arc::new(Access::new(servers.at.clone(), servers.login));
+        let access = Arc::new(Access::new(servers.at.clone(), servers.login).showing(certificate)?);
         let nodes: Vec<Node> = servers
             .at
             .iter()

@@ -1,6 +1,6 @@
 //! The settings of Cassandra servers that weaken their promises, and how to ask running servers for them.
 
-use std::{collections::BTreeSet, time::Duration};
+use std::{collections::{BTreeMap, BTreeSet}, time::Duration};
 
 use kit::Node;
 
@@ -21,13 +21,14 @@ pub(crate) struct Settings {
 }
 
 impl Settings {
-    /// Returns the settings of servers that schism starts.
-    pub(crate) fn of(options: &Options) -> Self {
+    /// Returns the settings of servers that schism starts. `chosen` are the user's own.
+    pub(crate) fn of(options: &Options, chosen: &BTreeMap<String, String>) -> Self {
         let mut settings = Self {
             syncs_later: options.commitlog_sync == crate::CommitlogSync::Periodic,
             ..Self::default()
         };
-        settings.add("paxos_variant", options.paxos_variant.name());
+        let variant = chosen.get("paxos_variant").map(String::as_str);
+        settings.add("paxos_variant", variant.unwrap_or(options.paxos_variant.name()));
         settings
     }
 

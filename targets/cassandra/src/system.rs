@@ -3,11 +3,11 @@
 use std::{sync::Arc, time::Duration};
 
 use control::{
-    Cluster, Command, Daemon, Daemons, DataFiles, Error, Node, Processes, RemoteExt as _, System,
+    Administration, Upgrades, Cluster, Command, Daemon, Daemons, DataFiles, Error, Node, Processes, RemoteExt as _, System,
 };
-use kit::{Excuse, Excused, JavaServer, Login, Server};
+use kit::{Deployment, Release, Excuse, Excused, JavaServer, Login, Server};
 
-use crate::{Consistency, Options, configuration, connection::Access, jars::JARS, keyspace};
+use crate::{Consistency, Options, configuration, connection::Access, jars::{JARS, SOFTWARE}, keyspace};
 
 /// The port at which servers serve clients.
 pub const PORT: u16 = 9042;
@@ -15,8 +15,11 @@ pub const PORT: u16 = 9042;
 /// The keyspace of a run on servers that schism started.
 pub(crate) const SPACE: &str = "schism";
 
-const HOME: &str = "/var/lib/schism-cassandra";
-const LOG: &str = "/var/log/schism-cassandra.log";
+/// The port on loopback at which a server takes the commands of `nodetool`.
+pub(crate) const JMX: &str = "7199";
+
+pub(crate) const HOME: &str = "/var/lib/schism-cassandra";
+pub(crate) const LOG: &str = "/var/log/schism-cassandra.log";
 const PID_FILE: &str = "/run/schism-cassandra.pid";
 /// The time within which a cluster must start. On a busy machine, starting the JVM of a server can take a minute.
 const STARTED: Duration = Duration::from_secs(240);
@@ -38,10 +41,8 @@ const LOGGING: &str = r#"<configuration>
 </configuration>
 "#;
 
-/// The script that runs a server. The JVM options favour a quick start over peak speed, because a run is too short to benefit
-/// from peak speed. The server skips the wait for gossip to settle, because it already knows all nodes.
-const RUN: &str = r#"
-cd "$2" || exit 1
+/// Sets `opened` to the options that give Cassandra access to the internals of Java.
+pub(crate) const OPENED: &str = r#"
 opened=
 for part in java.base/jdk.internal.misc java.base/jdk.internal.ref java.base/jdk.internal.util java.base/jdk.internal.loader \
   java.base/jdk.internal.math java.base/jdk.internal.module java.base/jdk.internal.util.jar java.base/sun.nio.ch java.base/java.io \
@@ -49,34 +50,50 @@ for part in java.base/jdk.internal.misc java.base/jdk.internal.ref java.base/jdk
   java.base/java.util.concurrent java.base/java.util.concurrent.atomic java.management.rmi/com.sun.jmx.remote.internal.rmi \
   java.rmi/sun.rmi.registry java.rmi/sun.rmi.server java.sql/java.sql jdk.management/com.sun.management.internal jdk.unsupported/sun.misc
 do opened="$opened --add-opens $part=ALL-UNNAMED --add-exports $part=ALL-UNNAMED"; done
+"#;
+
+/// The script that runs a server. The JVM options favour a quick start over peak speed, because a run is too short to benefit
+/// from peak speed. The server skips the wait for gossip to settle, because it already knows all nodes.
+const RUN: &str = r#"
+cd "$2" || exit 1
 for agent in "$1"/jamm-*.jar "$1"/*/jamm-*.jar; do [ ! -e "$agent" ] || break; done
 exec java -Xms192m -Xmx384m -Xss512k -XX:MaxDirectMemorySize=128m -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:+ExitOnOutOfMemoryError \
   $opened -Djdk.attach.allowAttachSelf=true -Dio.netty.tryReflectionSetAccessible=true -javaagent:"$agent" \
   -Dcassandra.config="file://$2/cassandra.yaml" -Dcassandra.storagedir="$2/data" -Dcassandra.skip_wait_for_gossip_to_settle=0 \
-  -Dcassandra-foreground=yes -Djna.tmpdir="$2" -cp "$2:$jars" org.apache.cassandra.service.CassandraDaemon
+  -Dcassandra.jmx.local.port="$3" -Dcassandra-foreground=yes -Djna.tmpdir="$2" -cp "$2:$jars" org.apache.cassandra.service.CassandraDaemon
 "#;
 
 /// Cassandra servers, one on each node.
 pub struct Cassandra {
-    nodes: Vec<Node>,
+    pub(crate) nodes: Vec<Node>,
     options: Options,
-    java: JavaServer,
+    release: Release,
+    pub(crate) java: JavaServer,
     pub(crate) access: Arc<Access>,
 }
 
 impl Cassandra {
     /// Returns the system with one server on each of these nodes. Does not touch the nodes yet.
+    ///
+    /// # Panics
+    /// Panics if `binaries` is a relative path, and the working directory is gone.
     pub fn new(nodes: Vec<Node>, options: &Options) -> Self {
+        let release = Release::new(&SOFTWARE, Deployment::of_binaries(&options.binaries));
+        Self::of(nodes, options, release.expect("there is a working directory"))
+    }
+
+    pub(crate) fn of(nodes: Vec<Node>, options: &Options, release: Release) -> Self {
         let at = Server::on_each(&nodes, PORT);
         Self {
             access: Arc::new(Access::new(at, Login::default())),
-            java: JARS.or_in(&options.binaries),
+            java: JARS.or_release(&release),
+ release,
             options: options.clone(),
             nodes,
         }
     }
 
-    fn data() -> String {
+    pub(crate) fn data() -> String {
         format!("{HOME}/data")
     }
 
@@ -136,14 +153,14 @@ fn all_well(answers: Vec<(Node, Result<(), String>)>) -> Result<(), (Node, Strin
 }
 
 impl System for Cassandra {
-    kit::one_server_each!(PORT, LOG);
+    kit::one_server_each!(PORT, LOG; release);
 
     fn name(&self) -> &str {
         "cassandra"
     }
 
     fn version(&self, cluster: &Cluster) -> Result<String, Error> {
-        self.java.version(cluster, &self.nodes[0])
+        self.release.version(cluster)
     }
 
     fn install(&self, cluster: &Cluster) -> Result<(), Error> {
@@ -152,9 +169,11 @@ impl System for Cassandra {
 
     fn start(&self, cluster: &Cluster) -> Result<(), Error> {
         kit::clear(cluster, self, &self.nodes)?;
+        self.release.prepare(cluster)?;
         let data = Self::data();
         cluster.on_all(&self.nodes, |node, remote| {
             let text = configuration::text(node, &self.nodes, &self.options, &data);
+            let text = configuration::overridden(&text, self.release.settings());
             let prepare = Command::script(PREPARE, [HOME, LOGGING].map(str::to_owned)).root();
             remote.run(&prepare.idempotent().stdin(text))?;
             remote.run(&Processes::start(self, node))
@@ -170,6 +189,14 @@ impl System for Cassandra {
 
     fn await_healthy(&self, cluster: &Cluster, within: Duration) -> Result<(), Error> {
         self.await_that(cluster, within, || self.healthy())
+    }
+
+    fn administration(&self) -> Option<&dyn Administration> {
+        Some(self)
+    }
+
+    fn upgrades(&self) -> Option<&dyn Upgrades> {
+        self.release.upgrades()
     }
 
     fn excuses(&self) -> Vec<Excuse> {
@@ -205,7 +232,7 @@ impl System for Cassandra {
 impl Daemons for Cassandra {
     fn daemon(&self, _: &Node) -> Daemon {
         Daemon {
-            argv: self.java.script(RUN, &[HOME]).argv,
+            argv: self.java.daemon(&format!("{OPENED}{RUN}"), &[HOME, JMX]),
             directory: HOME.to_owned(),
             log: LOG.to_owned(),
             pid_file: PID_FILE.to_owned(),

@@ -1,10 +1,10 @@
 //! Encrypts connections to Cassandra, and checks the certificate of the server.
 
-use std::{io, net::IpAddr, path::Path};
+use std::{io, net::IpAddr};
 
-use kit::Tls;
+use kit::{Encryption, Tls};
 use openssl::{
-    ssl::{SslConnector, SslConnectorBuilder, SslMethod, SslVerifyMode},
+    ssl::{SslConnectorBuilder, SslVerifyMode},
     x509::{X509Ref, X509VerifyResult},
 };
 use scylla::client::session::OpenSsl010Config;
@@ -17,25 +17,15 @@ const OTHER_ADDRESS: i32 = 64;
 /// Returns the settings for encrypted connections, or `None` if they are not encrypted. `host` is the server's name or address
 /// as the user gave it, and `address` is what it resolves to.
 pub(crate) fn encryption(
-    tls: &Tls,
+    encryption: &Encryption,
     host: &str,
     address: IpAddr,
 ) -> Result<Option<OpenSsl010Config>, String> {
-    if *tls == Tls::Off {
+    let Some(mut builder) = encryption.openssl()? else {
         return Ok(None);
-    }
-    let mut builder = SslConnector::builder(SslMethod::tls()).map_err(|e| e.to_string())?;
-    match tls {
-        Tls::Off | Tls::Unverified => builder.set_verify(SslVerifyMode::NONE),
-        Tls::Verified { ca } => {
-            // A statically linked OpenSSL does not know where the system keeps its certificates.
-            if let Some(file) = ca.clone().or_else(|| openssl_probe::probe().cert_file) {
-                trust(&mut builder, &file)?;
-            }
-            if host.parse::<IpAddr>().is_err() {
-                accept_name(&mut builder, host, address)?;
-            }
-        }
+    };
+    if matches!(encryption.tls, Tls::Verified { .. }) && host.parse::<IpAddr>().is_err() {
+        accept_name(&mut builder, host, address)?;
     }
     Ok(Some(OpenSsl010Config::new(builder)))
 }
@@ -46,11 +36,6 @@ pub(crate) fn is_refusal(error: &io::Error) -> bool {
         .get_ref()
         .and_then(|e| e.downcast_ref::<openssl::ssl::Error>());
     cause.is_some_and(|cause| cause.ssl_error().is_some())
-}
-
-fn trust(builder: &mut SslConnectorBuilder, ca: &Path) -> Result<(), String> {
-    let set = builder.set_ca_file(ca);
-    set.map_err(|e| format!("no certificates in {}: {e}", ca.display()))
 }
 
 /// Accepts a certificate that is for the name or for the address. By itself, the driver accepts only the address.
@@ -99,7 +84,7 @@ mod tests {
         hash::MessageDigest,
         nid::Nid,
         pkey::{PKey, Private},
-        ssl::SslAcceptor,
+        ssl::{SslAcceptor, SslMethod},
         x509::{X509, X509Name, extension::SubjectAlternativeName},
     };
 

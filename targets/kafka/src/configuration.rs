@@ -1,5 +1,7 @@
 //! Creates the configuration of a Kafka server, `server.properties`.
 
+use std::collections::BTreeMap;
+
 use control::Node;
 
 use crate::{Options, PORT};
@@ -25,7 +27,7 @@ inter.broker.listener.name=PLAINTEXT
 listener.security.protocol.map=PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT
 auto.create.topics.enable=false
 num.partitions=1
-log.retention.ms=-1
+log.retention.hours=-1
 initial.broker.registration.timeout.ms=86400000
 offsets.topic.num.partitions=1
 transaction.state.log.num.partitions=1
@@ -67,8 +69,8 @@ fn host(address: &str) -> String {
     }
 }
 
-/// Returns the configuration of the server on a node, with its data in `data`.
-pub(crate) fn text(node: &Node, all: &[Node], options: &Options, data: &str) -> String {
+/// Returns the configuration of the server on a node, with its data in `data`. The user's `settings` come last, and so override the others.
+pub(crate) fn text(node: &Node, all: &[Node], options: &Options, data: &str, settings: &BTreeMap<String, String>) -> String {
     let voter = |other: &Node| {
         format!(
             "{}@{}:{CONTROLLERS}",
@@ -99,6 +101,7 @@ pub(crate) fn text(node: &Node, all: &[Node], options: &Options, data: &str) -> 
     text.push_str(&format!(
         "min.insync.replicas={in_sync}\ntransaction.state.log.min.isr={safe}\nshare.coordinator.state.topic.min.isr={safe}\n"
     ));
+    text.extend(settings.iter().map(|(name, value)| format!("{name}={value}\n")));
     text
 }
 
@@ -110,7 +113,7 @@ mod tests {
     fn servers_know_all_voters_and_have_numbers_of_their_own() {
         let node = |n| Node::new(format!("n{n}"), format!("10.77.0.{n}"));
         let all: Vec<Node> = (1..=3).map(node).collect();
-        let text = text(&all[1], &all, &Options::default(), "/data");
+        let text = text(&all[1], &all, &Options::default(), "/data", &BTreeMap::new());
         for line in [
             "node.id=2",
             "controller.quorum.voters=1@10.77.0.1:9093,2@10.77.0.2:9093,3@10.77.0.3:9093",

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use kit::{ConnectError, Login, Node, Server, Tls};
+use kit::{ClientCertificate, ConnectError, Encryption, Login, Node, Server, Tls};
 use krafka::{
     Kafka as Connection,
     auth::{AuthConfig, TlsConfig},
@@ -21,6 +21,7 @@ pub(crate) struct Access {
     servers: Vec<Server>,
     login: Login,
     mechanism: Mechanism,
+    certificate: Option<ClientCertificate>,
 }
 
 impl Access {
@@ -29,7 +30,16 @@ impl Access {
             servers,
             login,
             mechanism,
+            certificate: None,
         }
+    }
+
+    /// Makes clients show a certificate. Fails if a file for TLS is unfit.
+    pub(crate) fn showing(self, certificate: Option<ClientCertificate>) -> Result<Self, String> {
+        let encryption = Encryption { tls: self.login.tls.clone(), certificate };
+        // The driver has its own TLS, and would only complain when it connects.
+        encryption.openssl()?;
+        Ok(Self { certificate: encryption.certificate, ..self })
     }
 
     /// Opens a connection. The server on `node` is the only bootstrap server. It tells the client which servers exist and which
@@ -56,6 +66,10 @@ impl Access {
             }
             Tls::Unverified => Some(TlsConfig::insecure()),
         };
+        let tls = tls.map(|tls| match &self.certificate {
+            Some(ClientCertificate { cert, key }) => tls.with_client_cert(cert.display().to_string(), key.display().to_string()),
+            None => tls,
+        });
         let Some(user) = &self.login.user else {
             return tls.map(AuthConfig::ssl);
         };

@@ -3,6 +3,8 @@
 
 use krafka::{BrokerInfo, Kafka as Connection, TopicInfo};
 
+use crate::administration::SCRATCH;
+
 /// The state of the cluster, as one server reports it.
 pub(crate) struct View {
     /// The servers that take part in the cluster.
@@ -42,16 +44,20 @@ impl View {
         Ok(())
     }
 
-    /// Returns the names of the topics that clients use.
-    pub(crate) fn topics(&self) -> impl Iterator<Item = &str> {
-        let used = self.topics.iter().filter(|topic| !topic.is_internal);
-        used.map(|topic| &topic.name[..])
+    /// Returns the topics that clients use. Leaves out Kafka's internal topics, and those of chores.
+    fn used(&self) -> impl Iterator<Item = &TopicInfo> {
+        let all = self.topics.iter();
+        all.filter(|topic| !topic.is_internal && !topic.name.starts_with(SCRATCH))
     }
 
-    /// Returns the ID of the leader of each partition. Leaves out Kafka's internal topics, which clients do not use.
+    /// Returns the names of the topics that clients use.
+    pub(crate) fn topics(&self) -> impl Iterator<Item = &str> {
+        self.used().map(|topic| &topic.name[..])
+    }
+
+    /// Returns the ID of the leader of each partition that clients use.
     pub(crate) fn leaders(&self) -> Vec<i32> {
-        let used = self.topics.iter().filter(|topic| !topic.is_internal);
-        let partitions = used.flat_map(TopicInfo::partitions_iter);
+        let partitions = self.used().flat_map(TopicInfo::partitions_iter);
         partitions.map(|partition| partition.leader).collect()
     }
 }

@@ -6,6 +6,7 @@
 //! - [`KafkaClient`] makes the calls. The calls of each workload are in a file named after the workload.
 //! - [`errors`] says for each error whether the failed call may have taken effect.
 
+mod administration;
 mod attached;
 mod caveats;
 mod client;

@@ -3,12 +3,12 @@
 use std::{sync::Arc, time::Duration};
 
 use control::{Node, System};
-use kit::{Attached, Caveat, Servers, Service};
+use kit::{Attached, Attaching, Caveat, ClientCertificate, Deployment, Release, Servers, Service, Software};
 use workloads::{Logs, Queues, Sets, UniqueIds};
 
 use crate::{
     Acks, Isolation, Kafka, Mechanism, Options, attached::RunningServers, caveats, client::Clients,
-    connection::Access, settings::Settings,
+    connection::Access, jars::SOFTWARE, settings::Settings,
 };
 
 /// The prefix of all topic names on servers that schism started.
@@ -49,10 +49,6 @@ impl kit::Product for Product {
             "the transaction protocol version: 0, 1 or 2; the newest by default",
         ),
         (
-            "binaries",
-            "the directory with another version's jars; if unset, Maven fetches Kafka",
-        ),
-        (
             "mechanism",
             "how clients log in to your own servers: plain, scram-sha256, scram-sha512",
         ),
@@ -62,7 +58,36 @@ impl kit::Product for Product {
 
     const ATTACHES: bool = true;
 
+    const ATTACHING: Attaching = Attaching {
+        schemes: &[
+            ("kafka", None),
+            ("kafka+ssl", Some(true)),
+            ("plaintext", Some(false)),
+            ("ssl", Some(true)),
+            ("sasl_plaintext", Some(false)),
+            ("sasl_ssl", Some(true)),
+        ],
+        ports: Some([crate::PORT, 9093]),
+        path: None,
+        parameters: &[("mechanism", "mechanism")],
+        tls: true,
+        certificate: true,
+        password: true,
+    };
+
+    const SOFTWARE: Option<&'static Software> = Some(&SOFTWARE);
+
     fn service(options: Options, nodes: Vec<Node>) -> Result<Service, String> {
+        let release = Release::new(&SOFTWARE, Deployment::of_binaries(&options.binaries))?;
+        Self::deployed(options, release, nodes)
+    }
+
+    fn deployed(mut options: Options, release: Release, nodes: Vec<Node>) -> Result<Service, String> {
+        // Each topic gets the option as its own setting, which would hide that of the servers.
+        if let Some(least) = release.settings().get("min.insync.replicas") {
+            let least = least.parse();
+            options.min_insync_replicas = least.map_err(|_| "settings: min.insync.replicas must be a number from 1 to 3")?;
+        }
         options.check()?;
         if options.mechanism != Mechanism::default() {
             return Err("mechanism: servers that schism starts need no login".to_owned());
@@ -75,17 +100,18 @@ impl kit::Product for Product {
             made: Arc::default(),
             producers: Arc::default(),
         };
-        let kafka = Kafka::new(nodes.clone(), &options);
+        let settings = Settings::of(&options, release.settings());
+        let kafka = Kafka::of(nodes.clone(), &options, release);
         let clients = clients(Arc::clone(&kafka.access));
-        let settings = Settings {
-            transaction_version: options.transaction_version.map(i16::from),
-            ..Settings::default()
-        };
         let caveats = caveats::of(&options, &settings, &["*"]);
         Ok(serving(kafka, clients, caveats))
     }
 
     fn attached(options: Options, servers: Servers) -> Result<Service, String> {
+        Self::attached_as(options, servers, None)
+    }
+
+    fn attached_as(options: Options, servers: Servers, certificate: Option<ClientCertificate>) -> Result<Service, String> {
         options.check()?;
         if !options.binaries.is_empty() || options.transaction_version.is_some() {
             return Err(
@@ -94,7 +120,7 @@ impl kit::Product for Product {
             );
         }
         let access = Access::new(servers.at.clone(), servers.login, options.mechanism);
-        let access = Arc::new(access);
+        let access = Arc::new(access.showing(certificate)?);
         let first = servers.at.first();
         let settings = first.map(|first| Settings::ask(&access, &first.node));
         // The operators of these servers may cause faults that schism does not know of.

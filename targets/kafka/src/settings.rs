@@ -1,6 +1,6 @@
 //! The settings of Kafka servers that decide which messages the servers may lose, and how to ask running servers for them.
 
-use std::time::Duration;
+use std::{collections::BTreeMap, time::Duration};
 
 use kit::Node;
 use krafka::{
@@ -8,7 +8,7 @@ use krafka::{
     admin::{ConfigResource, DescribeClusterOptions, DescribeConfigsOptions},
 };
 
-use crate::{connection::Access, features};
+use crate::{Options, connection::Access, features};
 
 /// The time within which running servers must report their settings.
 const TOLD: Duration = Duration::from_secs(3);
@@ -25,6 +25,16 @@ pub(crate) struct Settings {
 }
 
 impl Settings {
+    /// Returns the settings of servers that schism starts. `chosen` are the user's own.
+    pub(crate) fn of(options: &Options, chosen: &BTreeMap<String, String>) -> Self {
+        let mut settings = Self {
+            transaction_version: options.transaction_version.map(i16::from),
+            ..Self::default()
+        };
+        settings.add(|name| chosen.get(name).map(String::as_str));
+        settings
+    }
+
     /// Asks running servers. Settings that they do not report in time keep their defaults.
     pub(crate) fn ask(access: &Access, node: &Node) -> Self {
         let mut settings = Self::default();

@@ -1,22 +1,22 @@
 //! Runs a Kafka cluster, with one server on each node. Every server stores messages. The servers also elect one of themselves as
 //! the controller, which chooses the leader of each partition.
 
-use std::{sync::Arc, time::Duration};
+use std::{sync::{Arc, atomic::{AtomicBool, Ordering}}, time::Duration};
 
 use control::{
-    Cluster, Command, Daemon, Daemons, DataFiles, Error, Node, Primaries, Processes,
+    Administration, Membership, Upgrades, Cluster, Command, Daemon, Daemons, DataFiles, Error, Node, Primaries, Processes,
     RemoteExt as _, System,
 };
-use kit::{Digest, Excuse, Excused, JavaServer, Login, Replicas, Server};
+use kit::{Deployment, Release, Digest, Excuse, Excused, JavaServer, Login, Replicas, Server};
 
 use crate::{
-    Mechanism, Options, configuration, connection::Access, health::View, jars::JARS, replica,
+    Mechanism, Options, configuration, connection::Access, health::View, administration::OPERATOR, jars::{JARS, SOFTWARE}, replica,
 };
 
 /// The port at which servers serve clients.
 pub const PORT: u16 = 9092;
 
-const HOME: &str = "/var/lib/schism-kafka";
+pub(crate) const HOME: &str = "/var/lib/schism-kafka";
 const LOG: &str = "/var/log/schism-kafka.log";
 const PID_FILE: &str = "/run/schism-kafka.pid";
 /// The time within which a cluster must start. On a busy machine, Java needs half a minute.
@@ -24,8 +24,16 @@ const STARTED: Duration = Duration::from_secs(180);
 /// The time within which a server must answer.
 const TOLD: Duration = Duration::from_secs(3);
 
-/// Creates the directory of a node. The script reads the configuration from its standard input.
-const PREPARE: &str = r#"mkdir -p "$1" && cat >"$1/server.properties""#;
+/// Creates the directory of a node. The script reads the configuration from its standard input. `$2` is the text of the operator's
+/// program, and `$3` configures the log of Kafka's own archives before 4.0.
+const PREPARE: &str = r#"mkdir -p "$1" && cd "$1" && cat >server.properties && printf %s "$2" >Operator.java && printf %s "$3" >log4j.properties"#;
+
+const OLD_LOGGING: &str = "\
+log4j.rootLogger=INFO,out
+log4j.appender.out=org.apache.log4j.ConsoleAppender
+log4j.appender.out.layout=org.apache.log4j.PatternLayout
+log4j.appender.out.layout.ConversionPattern=%d{ISO8601} %p %c{1}: %m%n
+";
 
 /// The Log4j configuration. The server logs to standard error, and leaves out its settings, which would take thousands of lines.
 const LOGGING: &str = "\
@@ -47,6 +55,7 @@ rootLogger.appenderRef.stderr.ref=stderr
 const RUN: &str = r#"
 cd "$2" && printf %s "$3" >log4j2.properties || exit 1
 options='-Xms256m -Xmx256m -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:+ExitOnOutOfMemoryError -Dlog4j2.configurationFile=log4j2.properties'
+jars=$2:$jars
 [ -e data/meta.properties ] ||
   java $options -cp "$jars" kafka.tools.StorageTool format -t "$4" ${5:+--feature "transaction.version=$5"} \
     -c server.properties || exit 1
@@ -57,26 +66,38 @@ const CLUSTER: &str = "c2NoaXNtLXRhcmdldC0wMQ";
 
 /// Kafka servers, one on each node.
 pub struct Kafka {
-    nodes: Vec<Node>,
-    options: Options,
-    java: JavaServer,
+    pub(crate) nodes: Vec<Node>,
+    pub(crate) options: Options,
+    pub(crate) release: Release,
+    pub(crate) java: JavaServer,
+    /// Whether the servers have been started.
+    pub(crate) started: AtomicBool,
     pub(crate) access: Arc<Access>,
 }
 
 impl Kafka {
     /// Returns the system with one server on each of these nodes. Does nothing on the nodes yet.
+    ///
+    /// # Panics
+    /// Panics if `binaries` is a relative path, and the working directory is gone.
     pub fn new(nodes: Vec<Node>, options: &Options) -> Self {
+        let release = Release::new(&SOFTWARE, Deployment::of_binaries(&options.binaries));
+        Self::of(nodes, options, release.expect("there is a working directory"))
+    }
+
+    pub(crate) fn of(nodes: Vec<Node>, options: &Options, release: Release) -> Self {
         let at = Server::on_each(&nodes, PORT);
         let access = Access::new(at, Login::default(), Mechanism::default());
         Self {
             access: Arc::new(access),
-            java: JARS.or_in(&options.binaries),
+            java: JARS.or_release(&release),
+ release, started: AtomicBool::new(false),
             options: options.clone(),
             nodes,
         }
     }
 
-    fn data() -> String {
+    pub(crate) fn data() -> String {
         format!("{HOME}/data")
     }
 
@@ -111,14 +132,14 @@ impl Kafka {
 }
 
 impl System for Kafka {
-    kit::one_server_each!(PORT, LOG, Primaries);
+    kit::one_server_each!(PORT, LOG, Primaries; release);
 
     fn name(&self) -> &str {
         "kafka"
     }
 
     fn version(&self, cluster: &Cluster) -> Result<String, Error> {
-        self.java.version(cluster, &self.nodes[0])
+        self.release.version(cluster)
     }
 
     fn install(&self, cluster: &Cluster) -> Result<(), Error> {
@@ -127,10 +148,12 @@ impl System for Kafka {
 
     fn start(&self, cluster: &Cluster) -> Result<(), Error> {
         kit::clear(cluster, self, &self.nodes)?;
+        self.release.prepare(cluster)?;
+        self.started.store(true, Ordering::Relaxed);
         let data = Self::data();
         cluster.on_all(&self.nodes, |node, remote| {
-            let text = configuration::text(node, &self.nodes, &self.options, &data);
-            let prepare = Command::script(PREPARE, [HOME.to_owned()]).root();
+            let text = configuration::text(node, &self.nodes, &self.options, &data, self.release.settings());
+            let prepare = Command::script(PREPARE, [HOME, OPERATOR, OLD_LOGGING]).root();
             remote.run(&prepare.idempotent().stdin(text))?;
             remote.run(&Processes::start(self, node))
         })?;
@@ -149,6 +172,18 @@ impl System for Kafka {
 
     fn replicas(&self) -> Option<&dyn Replicas> {
         Some(self)
+    }
+
+    fn administration(&self) -> Option<&dyn Administration> {
+        Some(self)
+    }
+
+    fn membership(&self) -> Option<&dyn Membership> {
+        Some(self)
+    }
+
+    fn upgrades(&self) -> Option<&dyn Upgrades> {
+        self.release.upgrades()
     }
 
     fn excuses(&self) -> Vec<Excuse> {
@@ -189,7 +224,7 @@ impl Daemons for Kafka {
         let version = version.map_or_else(String::new, |version| version.to_string());
         let args = [HOME, LOGGING, CLUSTER, version.as_str()];
         Daemon {
-            argv: self.java.script(RUN, &args).argv,
+            argv: self.java.daemon(RUN, &args),
             directory: HOME.to_owned(),
             log: LOG.to_owned(),
             pid_file: PID_FILE.to_owned(),

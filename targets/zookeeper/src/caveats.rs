@@ -2,7 +2,7 @@
 
 use kit::{
     Caveat, Excuse, Excused,
-    caveat::{POWER_FAILURES, STALENESS},
+    caveat::{DUPLICATES, LOSS, POWER_FAILURES, STALENESS},
 };
 
 /// The kinds of fault after which a leader can be replaced while it still runs.
@@ -26,6 +26,16 @@ pub(crate) fn of_reads(sync: bool) -> Caveat {
         false => Caveat::new("each server answers reads locally, so they may be stale, as ZooKeeper documents"),
     };
     caveat.explains(STALENESS)
+}
+
+/// Why servers with `forceSync=no` may lose changes. Source: "ZooKeeper Administrator's Guide", "Unsafe Options".
+pub(crate) const UNSYNCED: &str =
+    "forceSync is no: changes are acknowledged before they reach the disk, and a power failure loses them, as ZooKeeper documents";
+
+/// Returns the caveat about servers that do not sync their transaction logs.
+pub(crate) fn of_unsynced() -> Caveat {
+    let caveat = Caveat::new(UNSYNCED).after(POWER_FAILURES);
+    caveat.explains(LOSS).explains(STALENESS).explains(DUPLICATES)
 }
 
 /// Returns the failures that are part of ZooKeeper's design.

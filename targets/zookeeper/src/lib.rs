@@ -6,6 +6,7 @@
 //! - [`ZookeeperClient`] makes the calls to one server. The calls of each workload are in a file with the name of the workload.
 //! - [`errors`] says for each error whether the failed call may have taken effect.
 
+mod administration;
 mod attached;
 mod caveats;
 mod client;
@@ -19,6 +20,8 @@ mod lock;
 mod product;
 mod queue;
 mod registers;
+mod relay;
+mod release;
 mod set;
 mod status;
 mod system;

@@ -3,13 +3,13 @@
 use std::{sync::Arc, time::Duration};
 
 use control::{Node, System};
-use kit::{Attached, Servers, Service};
+use kit::{Attached, Attaching, ClientCertificate, Release, Servers, Service, Software};
 use serde::{Deserialize, Serialize};
 use workloads::{Counters, Elections, Locks, Queues, Registers, Sets, UniqueIds};
 
 use crate::{
     Zookeeper, attached::RunningServers, caveats, client::Clients, connection::Access,
-    system::SPACE,
+    release::SOFTWARE, system::SPACE,
 };
 
 /// The time within which a server that other people run must report its status.
@@ -37,7 +37,7 @@ impl kit::Product for Product {
     type Options = Options;
     const NAME: &'static str = "zookeeper";
     const ABOUT: &'static str =
-        "ZooKeeper from Debian's package, over SSH; or any server: --at HOST:PORT";
+        "ZooKeeper from Debian's package or Maven, over SSH; or any server: --at HOST:PORT";
 
     const OPTIONS: &'static [(&'static str, &'static str)] = &[(
         "sync",
@@ -48,20 +48,43 @@ impl kit::Product for Product {
 
     const ATTACHES: bool = true;
 
+    const ATTACHING: Attaching = Attaching {
+        schemes: &[("zk", None), ("zookeeper", None)],
+        ports: Some([crate::CLIENT_PORT, 2281]),
+        tls: true,
+        certificate: true,
+        password: true,
+        ..Attaching::PLAIN
+    };
+
+    const SOFTWARE: Option<&'static Software> = Some(&SOFTWARE);
+
     fn service(options: Options, nodes: Vec<Node>) -> Result<Service, String> {
+        Self::deployed(options, Release::usual(&SOFTWARE), nodes)
+    }
+
+    fn deployed(options: Options, release: Release, nodes: Vec<Node>) -> Result<Service, String> {
         let standalone = nodes.len() == 1;
-        let ensemble = Zookeeper::new(nodes);
-        let access = Arc::clone(&ensemble.access);
-        Ok(serving(ensemble, access, options, SPACE, standalone))
+        let ensemble = Zookeeper::of(nodes, release);
+        let (access, syncs) = (Arc::clone(&ensemble.access), ensemble.syncs());
+        let service = serving(ensemble, access, options, SPACE, standalone);
+        Ok(match syncs {
+            true => service,
+            false => service.explaining(caveats::of_unsynced()),
+        })
     }
 
     fn attached(options: Options, servers: Servers) -> Result<Service, String> {
+        Self::attached_as(options, servers, None)
+    }
+
+    fn attached_as(options: Options, servers: Servers, certificate: Option<ClientCertificate>) -> Result<Service, String> {
         if servers.login.user.is_none() && servers.login.password.is_some() {
             return Err(
                 "password: ZooKeeper accepts a password only together with a user".to_owned(),
             );
         }
-        let access = Arc::new(Access::new(servers.at.clone(), servers.login));
+        let access = Arc::new(Access::new(servers.at.clone(), servers.login, certificate)?);
         let nodes = servers.at.iter().map(|server| server.node.clone());
         let nodes: Vec<Node> = nodes.collect();
         // A server that does not say otherwise may belong to an ensemble.

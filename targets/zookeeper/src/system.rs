@@ -3,59 +3,85 @@
 use std::{sync::Arc, time::Duration};
 
 use control::{
-    Cluster, Command, Daemon, Daemons, DataFiles, Digest, Error, Excuse, Node, Primaries,
+    Administration, Membership, Upgrades, Excused, Cluster, Command, Daemon, Daemons, DataFiles, Digest, Error, Excuse, Node, Primaries,
     Processes, RemoteExt as _, Replicas, System,
 };
-use kit::{Login, Server, Unhealthy};
+use kit::{Release, Server, Unhealthy, caveat::POWER_FAILURES};
 
 use crate::{
     CLIENT_PORT, caveats, configuration,
     connection::{Access, SESSION},
-    digest,
+    digest, release::{self, SOFTWARE},
 };
 
 /// The znode under the root that contains the data of a run, on servers that schism started.
 pub(crate) const SPACE: &str = "schism";
 
-const HOME: &str = "/var/lib/schism-zookeeper";
+pub(crate) const HOME: &str = "/var/lib/schism-zookeeper";
 const LOG: &str = "/var/log/schism-zookeeper.log";
 const PID_FILE: &str = "/run/schism-zookeeper.pid";
-/// The class path of the server. schism runs `java` directly, because Debian's packages install no command that starts the server.
-/// The library slf4j-simple writes the log to standard error.
-const CLASSES: &str = "/usr/share/java/zookeeper.jar:/usr/share/java/slf4j-simple.jar";
 /// A file in Debian's package `zookeeper`. schism treats the package as installed if this file exists.
 const PROGRAM: &str = "/usr/share/zookeeper/bin/zkServer.sh";
 /// The time within which a server must report its status.
 const ANSWER: Duration = Duration::from_secs(1);
 
-/// A script that creates the directory $1 on a node, and stores its standard input there as ZooKeeper's configuration.
-const PREPARE: &str = r#"mkdir -p "$1" && cat >"$1/zoo.cfg""#;
+/// A script that creates the directory $1 on a node, and stores its standard input there as ZooKeeper's configuration. The server
+/// rewrites `zoo.cfg`, so `first.cfg` keeps a copy. $2 and $3 configure the libraries through which ZooKeeper's own archives log.
+const PREPARE: &str = r#"
+mkdir -p "$1" && cd "$1" && cat >first.cfg && cp first.cfg zoo.cfg && printf %s "$2" >logback.xml && printf %s "$3" >log4j.properties
+"#;
+const LOGBACK: &str = r#"<configuration>
+  <appender name="out" class="ch.qos.logback.core.ConsoleAppender">
+    <encoder><pattern>%date{ISO8601} %level %logger{0} - %msg%n</pattern></encoder>
+  </appender>
+  <root level="INFO"><appender-ref ref="out"/></root>
+</configuration>
+"#;
+const LOG4J: &str = "\
+log4j.rootLogger=INFO,out
+log4j.appender.out=org.apache.log4j.ConsoleAppender
+log4j.appender.out.layout=org.apache.log4j.PatternLayout
+log4j.appender.out.layout.ConversionPattern=%d{ISO8601} %p %c{1} - %m%n
+";
 
-/// A script that runs a server. $1 is the server's directory, $2 is its number, and $3 is the class path.
+/// A script that runs a server. $1 is the server's directory, $2 is its number, and the other arguments are options of `java`.
 ///
 /// The script writes the number to `myid` at each start, because a fault may have removed this file along with the other data. The
 /// script also limits the interval between the server's election messages to one second. ZooKeeper's default limit is a minute.
 const RUN: &str = r#"
-mkdir -p "$1/data" && echo "$2" >"$1/data/myid" || exit 1
-exec java -Xmx256m -XX:+UseSerialGC -XX:-UsePerfData -cp "$3" -Dzookeeper.fastleader.maxNotificationInterval=1000 \
+home=$1
+mkdir -p "$home/data" && echo "$2" >"$home/data/myid" || exit 1
+shift 2
+exec java -Xmx256m -XX:+UseSerialGC -XX:-UsePerfData -cp "$home:$jars" -Dzookeeper.fastleader.maxNotificationInterval=1000 \
   -Dorg.slf4j.simpleLogger.showDateTime=true "-Dorg.slf4j.simpleLogger.dateTimeFormat=yyyy-MM-dd'T'HH:mm:ss.SSSXXX" \
-  -Dorg.slf4j.simpleLogger.showShortLogName=true org.apache.zookeeper.server.quorum.QuorumPeerMain "$1/zoo.cfg"
+  -Dorg.slf4j.simpleLogger.showShortLogName=true "$@" org.apache.zookeeper.server.quorum.QuorumPeerMain "$home/zoo.cfg"
 "#;
 
 /// ZooKeeper servers, one on each node.
 pub struct Zookeeper {
-    nodes: Vec<Node>,
+    pub(crate) nodes: Vec<Node>,
+    pub(crate) release: Release,
     pub(crate) access: Arc<Access>,
 }
 
 impl Zookeeper {
     /// Returns the system with one server on each of these nodes. Does nothing on the nodes yet.
     pub fn new(nodes: Vec<Node>) -> Self {
+        Self::of(nodes, Release::usual(&SOFTWARE))
+    }
+
+    pub(crate) fn of(nodes: Vec<Node>, release: Release) -> Self {
         let at = Server::on_each(&nodes, CLIENT_PORT);
         Self {
-            access: Arc::new(Access::new(at, Login::default())),
+            access: Arc::new(Access::plain(at)),
+            release,
             nodes,
         }
+    }
+
+    /// Returns whether the servers sync a change before they acknowledge it.
+    pub(crate) fn syncs(&self) -> bool {
+        configuration::chosen(self.release.settings(), "forceSync") != Some("no")
     }
 
     fn data() -> String {
@@ -78,38 +104,34 @@ impl Zookeeper {
 }
 
 impl System for Zookeeper {
-    kit::one_server_each!(CLIENT_PORT, LOG, Primaries);
+    kit::one_server_each!(CLIENT_PORT, LOG, Primaries; release);
 
     fn name(&self) -> &str {
         "zookeeper"
     }
 
     fn version(&self, cluster: &Cluster) -> Result<String, Error> {
-        let main = "org.apache.zookeeper.version.VersionInfoMain";
-        let ask = Command::new(["java", "-cp", CLASSES, main]).idempotent();
-        let said = cluster.remote(&self.nodes[0].name).run(&ask)?.text();
-        let version = said.split("version ").nth(1).unwrap_or_default();
-        Ok(version
-            .split_whitespace()
-            .next()
-            .unwrap_or_default()
-            .to_owned())
+        self.release.version(cluster)
     }
 
     fn server(&self) -> Option<&str> {
-        Some(PROGRAM)
+        Some(if self.release.is_usual() { PROGRAM } else { "java" })
     }
 
     fn install(&self, cluster: &Cluster) -> Result<(), Error> {
-        let install = kit::install("ZooKeeper", PROGRAM, &["zookeeper"]);
+        let install = match self.release.is_usual() {
+            true => kit::install("ZooKeeper", PROGRAM, &["zookeeper"]),
+            false => kit::install("Java", "java", &["default-jre-headless"]),
+        };
         cluster.on_all(cluster.nodes(), |_, remote| remote.run(&install))
     }
 
     fn start(&self, cluster: &Cluster) -> Result<(), Error> {
         kit::clear(cluster, self, &self.nodes)?;
-        let text = configuration::text(&self.nodes, &Self::data());
+        self.release.prepare(cluster)?;
+        let text = configuration::text(&self.nodes, &Self::data(), self.release.settings());
         cluster.on_all(&self.nodes, |node, remote| {
-            let prepare = Command::script(PREPARE, [HOME.to_owned()]).root();
+            let prepare = Command::script(PREPARE, [HOME, LOGBACK, LOG4J]).root();
             remote.run(&prepare.idempotent().stdin(text.clone()))?;
             remote.run(&Processes::start(self, node))
         })
@@ -131,8 +153,24 @@ impl System for Zookeeper {
         (self.nodes.len() > 1).then_some(self)
     }
 
+    fn administration(&self) -> Option<&dyn Administration> {
+        Some(self)
+    }
+
+    fn membership(&self) -> Option<&dyn Membership> {
+        self.reconfigures().then_some(self)
+    }
+
+    fn upgrades(&self) -> Option<&dyn Upgrades> {
+        self.release.upgrades()
+    }
+
     fn excuses(&self) -> Vec<Excuse> {
-        caveats::excuses()
+        let mut all = caveats::excuses();
+        if !self.syncs() {
+            all.push(Excuse::new(Excused::Divergence, caveats::UNSYNCED).after(POWER_FAILURES));
+        }
+        all
     }
 
     fn leads(&self) -> Vec<String> {
@@ -149,9 +187,9 @@ impl Replicas for Zookeeper {
 impl Daemons for Zookeeper {
     fn daemon(&self, node: &Node) -> Daemon {
         let number = configuration::number(&self.nodes, node).to_string();
-        let words = [HOME.to_owned(), number, CLASSES.to_owned()];
+        let words = [HOME.to_owned(), number].into_iter().chain(configuration::properties(self.release.settings()));
         Daemon {
-            argv: Command::script(RUN, words).argv,
+            argv: self.release.daemon(release::script(&self.release, RUN, words).argv),
             directory: HOME.to_owned(),
             log: LOG.to_owned(),
             pid_file: PID_FILE.to_owned(),
