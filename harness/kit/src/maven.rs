@@ -38,7 +38,13 @@ const EXEC_JAVA: &str = r#"exec_java() { exec java -XX:+UseSerialGC -XX:TieredSt
 macro_rules! jar_version {
     ($system:expr, $usual:expr, $names:expr) => {
         concat!(
-            "system=\"", $system, "\" from=${release:-", $usual, "} names=\"", $names, "\"",
+            "system=\"",
+            $system,
+            "\" from=${release:-",
+            $usual,
+            "} names=\"",
+            $names,
+            "\"",
             r#"
 for libs in "$from/libs" "$from/lib" "$from/jars" "$from/share/hadoop/hdfs" "$from"; do
   for name in $names; do
@@ -141,7 +147,9 @@ impl JavaServer {
     fn command(&self, script: &str, args: &[&str]) -> Command {
         let from = match &self.origin {
             Origin::Folder(folder) => folder.clone(),
-            Origin::Pinned | Origin::Release(_) => format!("{}/{}", self.jars.kept, self.jars.version),
+            Origin::Pinned | Origin::Release(_) => {
+                format!("{}/{}", self.jars.kept, self.jars.version)
+            }
         };
         let args = [&[from.as_str()], args].concat();
         match &self.origin {

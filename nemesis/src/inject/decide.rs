@@ -36,7 +36,9 @@ impl Injector {
         } else {
             Leaders::NotAsked
         };
-        if let (FaultSpec::Upgrade(_), Some(upgrades)) = (spec, self.system.upgrades()) {
+        if let (FaultSpec::Upgrade(_) | FaultSpec::Maintenance(_), Some(upgrades)) =
+            (spec, self.system.upgrades())
+        {
             upgrades.survey(&self.cluster);
         }
         let client_port = |node: &control::Node| self.system.client_port(node);

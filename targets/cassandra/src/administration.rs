@@ -29,8 +29,12 @@ impl Administration for Cassandra {
     fn chores(&self, _: &Node) -> Vec<Chore> {
         let chore = |name: &str, steps: &[&str], look: Command| {
             let steps = Vec::from_iter(steps.iter().map(|step| format!("{step} {SPACE}")));
-            let args = [HOME, JMX].into_iter().chain(steps.iter().map(String::as_str));
-            let run = self.java.script(&format!("{OPENED}{NODETOOL}"), &Vec::from_iter(args));
+            let args = [HOME, JMX]
+                .into_iter()
+                .chain(steps.iter().map(String::as_str));
+            let run = self
+                .java
+                .script(&format!("{OPENED}{NODETOOL}"), &Vec::from_iter(args));
             Chore {
                 name: name.to_owned(),
                 run: run.root(),
@@ -46,10 +50,18 @@ impl Administration for Cassandra {
             chore("flush", &["flush"], files("*-Data.db")),
             chore("snapshot", &["snapshot"], files("*/snapshots/*")),
             chore("compact", &["flush", "compact"], compacted()),
-            chore("rewrite", &["flush", "upgradesstables --include-all-sstables"], compacted()),
+            chore(
+                "rewrite",
+                &["flush", "upgradesstables --include-all-sstables"],
+                compacted(),
+            ),
         ];
         if self.nodes.len() > 1 {
-            chores.push(chore("repair", &["repair --full"], logged("Repair command .* finished")));
+            chores.push(chore(
+                "repair",
+                &["repair --full"],
+                logged("Repair command .* finished"),
+            ));
         }
         chores
     }

@@ -73,7 +73,11 @@ pub(crate) fn overridden(text: &str, settings: &BTreeMap<String, String>) -> Str
         is_kept
     });
     let mut text = String::from_iter(kept);
-    text.extend(settings.iter().map(|(name, value)| format!("{name}: {value}\n")));
+    text.extend(
+        settings
+            .iter()
+            .map(|(name, value)| format!("{name}: {value}\n")),
+    );
     text
 }
 
@@ -104,7 +108,10 @@ mod tests {
     #[test]
     fn a_setting_replaces_all_lines_of_its_namesake() {
         let settings = BTreeMap::from([("b".to_owned(), "[9]".to_owned())]);
-        assert_eq!(overridden("a: 1\nb:\n  - c: 2\nc: 3\n", &settings), "a: 1\nc: 3\nb: [9]\n");
+        assert_eq!(
+            overridden("a: 1\nb:\n  - c: 2\nc: 3\n", &settings),
+            "a: 1\nc: 3\nb: [9]\n"
+        );
     }
 
     #[test]

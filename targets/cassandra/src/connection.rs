@@ -64,14 +64,20 @@ impl Access {
     pub(crate) fn new(servers: Vec<Server>, login: Login) -> Self {
         Self {
             servers,
-            encryption: Encryption { tls: login.tls.clone(), certificate: None },
+            encryption: Encryption {
+                tls: login.tls.clone(),
+                certificate: None,
+            },
             login,
             clock: Arc::new(MonotonicTimestampGenerator::new()),
         }
     }
 
     /// Makes clients show a certificate. Fails if a file for TLS is unfit.
-    pub(crate) fn showing(mut self, certificate: Option<ClientCertificate>) -> Result<Self, String> {
+    pub(crate) fn showing(
+        mut self,
+        certificate: Option<ClientCertificate>,
+    ) -> Result<Self, String> {
         self.encryption.certificate = certificate;
         self.encryption.openssl()?;
         Ok(self)

@@ -4,14 +4,16 @@ use std::sync::Arc;
 
 use control::{Node, System};
 use kit::{
-    Attaching, ClientCertificate, Deployment, Release, Software, Attached, Caveat, Servers, Service,
+    Attached, Attaching, Caveat, ClientCertificate, Deployment, Release, Servers, Service,
+    Software,
     caveat::{CRASHES, LOSS, STALENESS},
 };
 use workloads::{Counters, Registers, Sets};
 
 use crate::{
     Cassandra, CommitlogSync, Consistency, Options, PaxosVariant, attached::RunningServers,
-    client::Clients, connection::Access, jars::SOFTWARE, registers::Plain, settings::Settings, system::SPACE,
+    client::Clients, connection::Access, jars::SOFTWARE, registers::Plain, settings::Settings,
+    system::SPACE,
 };
 
 /// The time within which a client must connect. It is generous, because a server that has just started is slow.
@@ -62,7 +64,11 @@ impl kit::Product for Product {
         Self::deployed(options, release, nodes)
     }
 
-    fn deployed(mut options: Options, release: Release, nodes: Vec<Node>) -> Result<Service, String> {
+    fn deployed(
+        mut options: Options,
+        release: Release,
+        nodes: Vec<Node>,
+    ) -> Result<Service, String> {
         let chosen = release.settings();
         // Only a periodic sync has a period, and it needs one.
         match chosen.get("commitlog_sync").map(String::as_str) {
@@ -90,7 +96,11 @@ impl kit::Product for Product {
         Self::attached_as(options, servers, None)
     }
 
-    fn attached_as(options: Options, servers: Servers, certificate: Option<ClientCertificate>) -> Result<Service, String> {
+    fn attached_as(
+        options: Options,
+        servers: Servers,
+        certificate: Option<ClientCertificate>,
+    ) -> Result<Service, String> {
         let usual = Options {
             consistency: options.consistency,
             ..Options::default()

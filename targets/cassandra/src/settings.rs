@@ -1,6 +1,9 @@
 //! The settings of Cassandra servers that weaken their promises, and how to ask running servers for them.
 
-use std::{collections::{BTreeMap, BTreeSet}, time::Duration};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    time::Duration,
+};
 
 use kit::Node;
 
@@ -28,7 +31,10 @@ impl Settings {
             ..Self::default()
         };
         let variant = chosen.get("paxos_variant").map(String::as_str);
-        settings.add("paxos_variant", variant.unwrap_or(options.paxos_variant.name()));
+        settings.add(
+            "paxos_variant",
+            variant.unwrap_or(options.paxos_variant.name()),
+        );
         settings
     }
 

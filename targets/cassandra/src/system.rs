@@ -3,11 +3,17 @@
 use std::{sync::Arc, time::Duration};
 
 use control::{
-    Administration, Upgrades, Cluster, Command, Daemon, Daemons, DataFiles, Error, Node, Processes, RemoteExt as _, System,
+    Administration, Cluster, Command, Daemon, Daemons, DataFiles, Error, Node, Processes,
+    RemoteExt as _, System, Upgrades,
 };
-use kit::{Deployment, Release, Excuse, Excused, JavaServer, Login, Server};
+use kit::{Deployment, Excuse, Excused, JavaServer, Login, Release, Server};
 
-use crate::{Consistency, Options, configuration, connection::Access, jars::{JARS, SOFTWARE}, keyspace};
+use crate::{
+    Consistency, Options, configuration,
+    connection::Access,
+    jars::{JARS, SOFTWARE},
+    keyspace,
+};
 
 /// The port at which servers serve clients.
 pub const PORT: u16 = 9042;
@@ -79,7 +85,11 @@ impl Cassandra {
     /// Panics if `binaries` is a relative path, and the working directory is gone.
     pub fn new(nodes: Vec<Node>, options: &Options) -> Self {
         let release = Release::new(&SOFTWARE, Deployment::of_binaries(&options.binaries));
-        Self::of(nodes, options, release.expect("there is a working directory"))
+        Self::of(
+            nodes,
+            options,
+            release.expect("there is a working directory"),
+        )
     }
 
     pub(crate) fn of(nodes: Vec<Node>, options: &Options, release: Release) -> Self {
@@ -87,7 +97,7 @@ impl Cassandra {
         Self {
             access: Arc::new(Access::new(at, Login::default())),
             java: JARS.or_release(&release),
- release,
+            release,
             options: options.clone(),
             nodes,
         }

@@ -41,12 +41,21 @@ const REPLICAS: &str = r#"cd "$1" && echo "$2"*-0"#;
 
 impl Kafka {
     /// Returns the command for a task that is about the broker on a node. `asked` are the servers that it talks to first.
-    fn task(&self, script: &str, task: &str, about: &Node, asked: &[Node], args: &[&str]) -> Command {
+    fn task(
+        &self,
+        script: &str,
+        task: &str,
+        about: &Node,
+        asked: &[Node],
+        args: &[&str],
+    ) -> Command {
         let asked = Vec::from_iter(asked.iter().map(|node| kit::host_port(&node.address, PORT)));
         let id = configuration::number(&self.nodes, about).to_string();
         let factor = self.options.replicas_on(self.nodes.len()).0.to_string();
         let fixed = [HOME, task, &asked.join(","), &id, &factor];
-        let command = self.java.script(&format!("{DEFINE}{script}"), &[&fixed, args].concat());
+        let command = self
+            .java
+            .script(&format!("{DEFINE}{script}"), &[&fixed, args].concat());
         command.root().idempotent()
     }
 
@@ -89,8 +98,14 @@ impl Administration for Kafka {
         };
         let own = format!("{SCRATCH}{}-", configuration::number(&self.nodes, node));
         let mut chores = vec![
-            chore("change-topics", Command::script(LAST_CHANGE, [Self::data()])),
-            chore("replace-topic", Command::script(REPLICAS, [Self::data(), own])),
+            chore(
+                "change-topics",
+                Command::script(LAST_CHANGE, [Self::data()]),
+            ),
+            chore(
+                "replace-topic",
+                Command::script(REPLICAS, [Self::data(), own]),
+            ),
         ];
         if self.can_finalize() {
             chores.push(chore("finalize", self.own_task("level", node)));
@@ -109,7 +124,13 @@ impl Membership for Kafka {
     }
 
     fn add(&self, member: &Node, others: &[Node]) -> Command {
-        self.task(RETURN, "return", member, others, &[&line(self.start(member))])
+        self.task(
+            RETURN,
+            "return",
+            member,
+            others,
+            &[&line(self.start(member))],
+        )
     }
 
     /// The broker has given up its replicas when it left, and [`add`](Self::add) has started it.

@@ -70,7 +70,13 @@ fn host(address: &str) -> String {
 }
 
 /// Returns the configuration of the server on a node, with its data in `data`. The user's `settings` come last, and so override the others.
-pub(crate) fn text(node: &Node, all: &[Node], options: &Options, data: &str, settings: &BTreeMap<String, String>) -> String {
+pub(crate) fn text(
+    node: &Node,
+    all: &[Node],
+    options: &Options,
+    data: &str,
+    settings: &BTreeMap<String, String>,
+) -> String {
     let voter = |other: &Node| {
         format!(
             "{}@{}:{CONTROLLERS}",
@@ -101,7 +107,11 @@ pub(crate) fn text(node: &Node, all: &[Node], options: &Options, data: &str, set
     text.push_str(&format!(
         "min.insync.replicas={in_sync}\ntransaction.state.log.min.isr={safe}\nshare.coordinator.state.topic.min.isr={safe}\n"
     ));
-    text.extend(settings.iter().map(|(name, value)| format!("{name}={value}\n")));
+    text.extend(
+        settings
+            .iter()
+            .map(|(name, value)| format!("{name}={value}\n")),
+    );
     text
 }
 
@@ -113,7 +123,13 @@ mod tests {
     fn servers_know_all_voters_and_have_numbers_of_their_own() {
         let node = |n| Node::new(format!("n{n}"), format!("10.77.0.{n}"));
         let all: Vec<Node> = (1..=3).map(node).collect();
-        let text = text(&all[1], &all, &Options::default(), "/data", &BTreeMap::new());
+        let text = text(
+            &all[1],
+            &all,
+            &Options::default(),
+            "/data",
+            &BTreeMap::new(),
+        );
         for line in [
             "node.id=2",
             "controller.quorum.voters=1@10.77.0.1:9093,2@10.77.0.2:9093,3@10.77.0.3:9093",

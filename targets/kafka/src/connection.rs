@@ -36,10 +36,16 @@ impl Access {
 
     /// Makes clients show a certificate. Fails if a file for TLS is unfit.
     pub(crate) fn showing(self, certificate: Option<ClientCertificate>) -> Result<Self, String> {
-        let encryption = Encryption { tls: self.login.tls.clone(), certificate };
+        let encryption = Encryption {
+            tls: self.login.tls.clone(),
+            certificate,
+        };
         // The driver has its own TLS, and would only complain when it connects.
         encryption.openssl()?;
-        Ok(Self { certificate: encryption.certificate, ..self })
+        Ok(Self {
+            certificate: encryption.certificate,
+            ..self
+        })
     }
 
     /// Opens a connection. The server on `node` is the only bootstrap server. It tells the client which servers exist and which
@@ -67,7 +73,9 @@ impl Access {
             Tls::Unverified => Some(TlsConfig::insecure()),
         };
         let tls = tls.map(|tls| match &self.certificate {
-            Some(ClientCertificate { cert, key }) => tls.with_client_cert(cert.display().to_string(), key.display().to_string()),
+            Some(ClientCertificate { cert, key }) => {
+                tls.with_client_cert(cert.display().to_string(), key.display().to_string())
+            }
             None => tls,
         });
         let Some(user) = &self.login.user else {

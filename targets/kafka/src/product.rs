@@ -3,7 +3,9 @@
 use std::{sync::Arc, time::Duration};
 
 use control::{Node, System};
-use kit::{Attached, Attaching, Caveat, ClientCertificate, Deployment, Release, Servers, Service, Software};
+use kit::{
+    Attached, Attaching, Caveat, ClientCertificate, Deployment, Release, Servers, Service, Software,
+};
 use workloads::{Logs, Queues, Sets, UniqueIds};
 
 use crate::{
@@ -82,11 +84,16 @@ impl kit::Product for Product {
         Self::deployed(options, release, nodes)
     }
 
-    fn deployed(mut options: Options, release: Release, nodes: Vec<Node>) -> Result<Service, String> {
+    fn deployed(
+        mut options: Options,
+        release: Release,
+        nodes: Vec<Node>,
+    ) -> Result<Service, String> {
         // Each topic gets the option as its own setting, which would hide that of the servers.
         if let Some(least) = release.settings().get("min.insync.replicas") {
             let least = least.parse();
-            options.min_insync_replicas = least.map_err(|_| "settings: min.insync.replicas must be a number from 1 to 3")?;
+            options.min_insync_replicas =
+                least.map_err(|_| "settings: min.insync.replicas must be a number from 1 to 3")?;
         }
         options.check()?;
         if options.mechanism != Mechanism::default() {
@@ -111,7 +118,11 @@ impl kit::Product for Product {
         Self::attached_as(options, servers, None)
     }
 
-    fn attached_as(options: Options, servers: Servers, certificate: Option<ClientCertificate>) -> Result<Service, String> {
+    fn attached_as(
+        options: Options,
+        servers: Servers,
+        certificate: Option<ClientCertificate>,
+    ) -> Result<Service, String> {
         options.check()?;
         if !options.binaries.is_empty() || options.transaction_version.is_some() {
             return Err(

@@ -1,16 +1,28 @@
 //! Runs a Kafka cluster, with one server on each node. Every server stores messages. The servers also elect one of themselves as
 //! the controller, which chooses the leader of each partition.
 
-use std::{sync::{Arc, atomic::{AtomicBool, Ordering}}, time::Duration};
+use std::{
+    sync::{
+        Arc,
+        atomic::{AtomicBool, Ordering},
+    },
+    time::Duration,
+};
 
 use control::{
-    Administration, Membership, Upgrades, Cluster, Command, Daemon, Daemons, DataFiles, Error, Node, Primaries, Processes,
-    RemoteExt as _, System,
+    Administration, Cluster, Command, Daemon, Daemons, DataFiles, Error, Membership, Node,
+    Primaries, Processes, RemoteExt as _, System, Upgrades,
 };
-use kit::{Deployment, Release, Digest, Excuse, Excused, JavaServer, Login, Replicas, Server};
+use kit::{Deployment, Digest, Excuse, Excused, JavaServer, Login, Release, Replicas, Server};
 
 use crate::{
-    Mechanism, Options, configuration, connection::Access, health::View, administration::OPERATOR, jars::{JARS, SOFTWARE}, replica,
+    Mechanism, Options,
+    administration::OPERATOR,
+    configuration,
+    connection::Access,
+    health::View,
+    jars::{JARS, SOFTWARE},
+    replica,
 };
 
 /// The port at which servers serve clients.
@@ -82,7 +94,11 @@ impl Kafka {
     /// Panics if `binaries` is a relative path, and the working directory is gone.
     pub fn new(nodes: Vec<Node>, options: &Options) -> Self {
         let release = Release::new(&SOFTWARE, Deployment::of_binaries(&options.binaries));
-        Self::of(nodes, options, release.expect("there is a working directory"))
+        Self::of(
+            nodes,
+            options,
+            release.expect("there is a working directory"),
+        )
     }
 
     pub(crate) fn of(nodes: Vec<Node>, options: &Options, release: Release) -> Self {
@@ -91,7 +107,8 @@ impl Kafka {
         Self {
             access: Arc::new(access),
             java: JARS.or_release(&release),
- release, started: AtomicBool::new(false),
+            release,
+            started: AtomicBool::new(false),
             options: options.clone(),
             nodes,
         }
@@ -152,7 +169,13 @@ impl System for Kafka {
         self.started.store(true, Ordering::Relaxed);
         let data = Self::data();
         cluster.on_all(&self.nodes, |node, remote| {
-            let text = configuration::text(node, &self.nodes, &self.options, &data, self.release.settings());
+            let text = configuration::text(
+                node,
+                &self.nodes,
+                &self.options,
+                &data,
+                self.release.settings(),
+            );
             let prepare = Command::script(PREPARE, [HOME, OPERATOR, OLD_LOGGING]).root();
             remote.run(&prepare.idempotent().stdin(text))?;
             remote.run(&Processes::start(self, node))

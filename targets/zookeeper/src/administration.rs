@@ -41,7 +41,9 @@ impl Administration for Zookeeper {
         let count = configuration::chosen(self.release.settings(), "snapCount");
         let often = count.is_some_and(|count| count.parse().is_ok_and(|count: u64| count <= OFTEN));
         let purge = often.then(|| chore("purge", "oldest_snapshot"));
-        let reconfigure = self.reconfigures().then(|| chore("reconfigure", "list_version"));
+        let reconfigure = self
+            .reconfigures()
+            .then(|| chore("reconfigure", "list_version"));
         purge.into_iter().chain(reconfigure).collect()
     }
 }

@@ -29,13 +29,15 @@ pub(crate) fn of_reads(sync: bool) -> Caveat {
 }
 
 /// Why servers with `forceSync=no` may lose changes. Source: "ZooKeeper Administrator's Guide", "Unsafe Options".
-pub(crate) const UNSYNCED: &str =
-    "forceSync is no: changes are acknowledged before they reach the disk, and a power failure loses them, as ZooKeeper documents";
+pub(crate) const UNSYNCED: &str = "forceSync is no: changes are acknowledged before they reach the disk, and a power failure loses them, as ZooKeeper documents";
 
 /// Returns the caveat about servers that do not sync their transaction logs.
 pub(crate) fn of_unsynced() -> Caveat {
     let caveat = Caveat::new(UNSYNCED).after(POWER_FAILURES);
-    caveat.explains(LOSS).explains(STALENESS).explains(DUPLICATES)
+    caveat
+        .explains(LOSS)
+        .explains(STALENESS)
+        .explains(DUPLICATES)
 }
 
 /// Returns the failures that are part of ZooKeeper's design.

@@ -87,10 +87,20 @@ mod tests {
 
     #[test]
     fn a_setting_goes_where_the_server_reads_it() {
-        let settings = [("jute.maxbuffer", "9"), ("snapCount", "50"), ("zookeeper.snapCount", "7")];
+        let settings = [
+            ("jute.maxbuffer", "9"),
+            ("snapCount", "50"),
+            ("zookeeper.snapCount", "7"),
+        ];
         let settings = Settings::from(settings.map(|(name, value)| (name.into(), value.into())));
         let file = text(&[], "/data", &settings);
-        assert!(file.ends_with("\nsnapCount=7\n") && !file.contains("jute"), "{file}");
-        assert_eq!(Vec::from_iter(properties(&settings)), ["-Djute.maxbuffer=9", "-Dzookeeper.snapCount=7"]);
+        assert!(
+            file.ends_with("\nsnapCount=7\n") && !file.contains("jute"),
+            "{file}"
+        );
+        assert_eq!(
+            Vec::from_iter(properties(&settings)),
+            ["-Djute.maxbuffer=9", "-Dzookeeper.snapCount=7"]
+        );
     }
 }

@@ -27,11 +27,22 @@ pub(crate) struct Access {
 impl Access {
     /// Returns the access to servers that need no login and no encryption.
     pub(crate) fn plain(servers: Vec<Server>) -> Self {
-        Self { servers, login: Login::default(), relays: BTreeMap::new() }
+        Self {
+            servers,
+            login: Login::default(),
+            relays: BTreeMap::new(),
+        }
     }
 
-    pub(crate) fn new(servers: Vec<Server>, login: Login, certificate: Option<ClientCertificate>) -> Result<Self, String> {
-        let encryption = Encryption { tls: login.tls.clone(), certificate };
+    pub(crate) fn new(
+        servers: Vec<Server>,
+        login: Login,
+        certificate: Option<ClientCertificate>,
+    ) -> Result<Self, String> {
+        let encryption = Encryption {
+            tls: login.tls.clone(),
+            certificate,
+        };
         let mut relays = BTreeMap::new();
         if let Some(tls) = encryption.openssl()?.map(SslConnectorBuilder::build) {
             for server in &servers {
@@ -40,7 +51,11 @@ impl Access {
                 relays.insert(server.node.name.clone(), relay);
             }
         }
-        Ok(Self { servers, login, relays })
+        Ok(Self {
+            servers,
+            login,
+            relays,
+        })
     }
 
     /// Returns the address that leads to the server of a node.
@@ -61,10 +76,12 @@ impl Access {
             connector = connector.with_auth("digest", format!("{user}:{password}").as_bytes());
         }
         let opened = connector.connect(&self.address(node)?).await;
-        opened.map_err(|e| match self.relays.get(&node.name).and_then(Relay::failure) {
-            Some(failure) if e != Error::AuthFailed => failure,
-            _ => ConnectError::new(e == Error::AuthFailed, e.to_string()),
-        })
+        opened.map_err(
+            |e| match self.relays.get(&node.name).and_then(Relay::failure) {
+                Some(failure) if e != Error::AuthFailed => failure,
+                _ => ConnectError::new(e == Error::AuthFailed, e.to_string()),
+            },
+        )
     }
 
     /// Asks the server of a node for its status.

@@ -78,7 +78,11 @@ impl kit::Product for Product {
         Self::attached_as(options, servers, None)
     }
 
-    fn attached_as(options: Options, servers: Servers, certificate: Option<ClientCertificate>) -> Result<Service, String> {
+    fn attached_as(
+        options: Options,
+        servers: Servers,
+        certificate: Option<ClientCertificate>,
+    ) -> Result<Service, String> {
         if servers.login.user.is_none() && servers.login.password.is_some() {
             return Err(
                 "password: ZooKeeper accepts a password only together with a user".to_owned(),

@@ -73,10 +73,16 @@ impl Relay {
     }
 }
 
-async fn pass(driver: &mut TcpStream, server: &Server, tls: &SslConnector) -> Result<(), ConnectError> {
+async fn pass(
+    driver: &mut TcpStream,
+    server: &Server,
+    tls: &SslConnector,
+) -> Result<(), ConnectError> {
     let words = |e: io::Error| e.to_string();
     let tcp = TcpStream::connect(server.address()).await.map_err(words)?;
-    tcp.set_nodelay(true).and(driver.set_nodelay(true)).map_err(words)?;
+    tcp.set_nodelay(true)
+        .and(driver.set_nodelay(true))
+        .map_err(words)?;
     let mut encrypted = kit::handshake(tls, &server.node.address, tcp).await?;
     let passed = tokio::io::copy_bidirectional(driver, &mut encrypted).await;
     // In TLS 1.3, a server refuses the client's certificate only after the handshake.
@@ -113,7 +119,13 @@ mod tests {
         let line = |from: u16, to: u16, user| {
             format!("0: 0100007F:{from:04X} 0100007F:{to:04X} 01 0:0 00:0 0 {user} 0 1\n")
         };
-        let sockets = [line(9, 20, 1000), line(20, 9, 1000), line(9, 21, 1000), line(21, 9, 33)].concat();
+        let sockets = [
+            line(9, 20, 1000),
+            line(20, 9, 1000),
+            line(9, 21, 1000),
+            line(21, 9, 33),
+        ]
+        .concat();
         let passed = [20, 21, 22].map(|from| is_same_user(&sockets, from, 9));
         assert_eq!(passed, [true, false, false]);
     }

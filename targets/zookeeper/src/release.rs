@@ -6,7 +6,8 @@ use control::Command;
 use kit::{Release, Software, Source, Tiny};
 
 /// Refuses a release that lacks the requests which the driver sends.
-const SUPPORTED: &str = r#"case $1 in 3.[0-4].*) echo "schism needs ZooKeeper 3.5 or later" >&2; exit 1 ;; esac"#;
+const SUPPORTED: &str =
+    r#"case $1 in 3.[0-4].*) echo "schism needs ZooKeeper 3.5 or later" >&2; exit 1 ;; esac"#;
 
 pub(crate) const SOFTWARE: Software = Software {
     name: "zookeeper",
@@ -21,7 +22,11 @@ pub(crate) const SOFTWARE: Software = Software {
         Tiny::new("snapCount", "50", "snapshots"),
         Tiny::new("preAllocSize", "16", "growth of the transaction log"),
         Tiny::new("txnLogSizeLimitInKb", "2", "log rolls"),
-        Tiny::new("maxResponseCacheSize", "2", "evictions from the cache of responses"),
+        Tiny::new(
+            "maxResponseCacheSize",
+            "2",
+            "evictions from the cache of responses",
+        ),
     ],
     restarts_within: Duration::from_secs(5),
     ..Software::USUAL

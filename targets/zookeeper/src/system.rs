@@ -3,15 +3,16 @@
 use std::{sync::Arc, time::Duration};
 
 use control::{
-    Administration, Membership, Upgrades, Excused, Cluster, Command, Daemon, Daemons, DataFiles, Digest, Error, Excuse, Node, Primaries,
-    Processes, RemoteExt as _, Replicas, System,
+    Administration, Cluster, Command, Daemon, Daemons, DataFiles, Digest, Error, Excuse, Excused,
+    Membership, Node, Primaries, Processes, RemoteExt as _, Replicas, System, Upgrades,
 };
 use kit::{Release, Server, Unhealthy, caveat::POWER_FAILURES};
 
 use crate::{
     CLIENT_PORT, caveats, configuration,
     connection::{Access, SESSION},
-    digest, release::{self, SOFTWARE},
+    digest,
+    release::{self, SOFTWARE},
 };
 
 /// The znode under the root that contains the data of a run, on servers that schism started.
@@ -115,7 +116,11 @@ impl System for Zookeeper {
     }
 
     fn server(&self) -> Option<&str> {
-        Some(if self.release.is_usual() { PROGRAM } else { "java" })
+        Some(if self.release.is_usual() {
+            PROGRAM
+        } else {
+            "java"
+        })
     }
 
     fn install(&self, cluster: &Cluster) -> Result<(), Error> {
@@ -187,9 +192,13 @@ impl Replicas for Zookeeper {
 impl Daemons for Zookeeper {
     fn daemon(&self, node: &Node) -> Daemon {
         let number = configuration::number(&self.nodes, node).to_string();
-        let words = [HOME.to_owned(), number].into_iter().chain(configuration::properties(self.release.settings()));
+        let words = [HOME.to_owned(), number]
+            .into_iter()
+            .chain(configuration::properties(self.release.settings()));
         Daemon {
-            argv: self.release.daemon(release::script(&self.release, RUN, words).argv),
+            argv: self
+                .release
+                .daemon(release::script(&self.release, RUN, words).argv),
             directory: HOME.to_owned(),
             log: LOG.to_owned(),
             pid_file: PID_FILE.to_owned(),
