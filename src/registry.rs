@@ -122,7 +122,7 @@ impl RegisteredTarget {
             product: Some(ErasedProduct {
                 service: |options, nodes| match P::SOFTWARE {
                     Some(software) => P::deployed(
-                        options_of::<P>(options)?,
+                        read_own::<P>(options)?,
                         Release::new(software, read(options)?)?,
                         nodes,
                     ),
@@ -140,15 +140,15 @@ impl RegisteredTarget {
                             "{}: cannot be set for a server that is already running",
                             name.as_str().unwrap_or_default()
                         )),
-                        None => P::attached_as(options_of::<P>(options)?, servers, certificate),
+                        None => P::attached_as(read_own::<P>(options)?, servers, certificate),
                     }
                 },
-                variant: |options| P::variant(&options_of::<P>(options).ok()?),
+                variant: |options| P::variant(&read_own::<P>(options).ok()?),
                 check: |options| {
                     if P::SOFTWARE.is_some() {
                         read::<Deployment>(options)?;
                     }
-                    options_of::<P>(options).map(drop)
+                    read_own::<P>(options).map(drop)
                 },
                 default_options,
                 descriptions: P::OPTIONS,
@@ -305,18 +305,15 @@ fn defaults<T: Default + serde::Serialize>() -> Mapping {
     }
 }
 
-/// Reads the product's own options. They may refuse unknown keys, so those that only a [`Deployment`] has are left out.
-fn options_of<P: Product>(options: &Mapping) -> Result<P::Options, String> {
-    let (own, shared) = (defaults::<P::Options>(), defaults::<Deployment>());
-    let mut options = options.clone();
-    if P::SOFTWARE.is_some() {
-        options.retain(|name, _| own.contains_key(name) || !shared.contains_key(name));
-    }
-    read(&options)
-}
-
 fn read<T: DeserializeOwned>(options: &Mapping) -> Result<T, String> {
     serde_yaml::from_value(Value::Mapping(options.clone())).map_err(|e| e.to_string())
+}
+
+/// Reads the options that a product declares itself. Those of [`Deployment`] are left out, because the product may refuse them.
+fn read_own<P: Product>(options: &Mapping) -> Result<P::Options, String> {
+    let (known, mut own) = (defaults::<P::Options>(), options.clone());
+    own.retain(|name, _| known.contains_key(name));
+    read(&own)
 }
 
 /// Returns the command that installs this program with the cargo feature of a target.
