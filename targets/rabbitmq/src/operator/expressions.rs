@@ -3,22 +3,32 @@
 
 /// The definitions that precede each expression, after those of `Subject`, the node that the task is about, and `Names`, which maps
 /// nodes to schism's names for them. Versions before 3.12 have only the functions of Mnesia for their members.
+///
+/// A replica hands over before it is removed. Otherwise, the next change would be sent to the removed leader, and wait in vain.
 pub(super) const DEFINITIONS: &str = r#"
 Queues = fun () ->
   [Q || Q <- rabbit_amqqueue:list(), lists:member(amqqueue:get_type(Q), [rabbit_quorum_queue, rabbit_stream_queue])]
 end,
 IsStream = fun (Q) -> amqqueue:get_type(Q) =:= rabbit_stream_queue end,
 Name = fun (Q) -> element(4, amqqueue:get_name(Q)) end,
-Copied = fun () -> [Q || Q <- Queues(), lists:member(Subject, maps:get(nodes, amqqueue:get_type_state(Q)))] end,
+Holders = fun (Q) -> maps:get(nodes, amqqueue:get_type_state(Q)) end,
+Copied = fun () -> [Q || Q <- Queues(), lists:member(Subject, Holders(Q))] end,
 Led = fun (Q) -> case amqqueue:get_pid(Q) of {_, At} -> At =:= Subject; Pid -> is_pid(Pid) andalso node(Pid) =:= Subject end end,
 Members = fun () -> try rabbit_nodes:list_members() catch error:undef -> rabbit_mnesia:cluster_nodes(all) end end,
 Unless = fun ([], _) -> done; (_, Why) -> lists:flatten(io_lib:format("~0P", [Why, 20])) end,
-Shrink = fun () ->
+Drop = fun () ->
   Said = [case IsStream(Q) of
     true -> rabbit_stream_queue:delete_replica(<<"/">>, Name(Q), Subject);
     false -> rabbit_quorum_queue:delete_member(<<"/">>, Name(Q), Subject)
   end || Q <- Copied()],
   Unless(Copied(), {keeps_replicas, Said})
+end,
+Shrink = fun () ->
+  Heir = fun (Q) -> Rest = Holders(Q) -- [Subject], lists:nth(rand:uniform(length(Rest)), Rest) end,
+  case [rabbit_quorum_queue:transfer_leadership(Q, Heir(Q)) || Q <- Copied(), not IsStream(Q), Led(Q)] of
+    [] -> Drop();
+    Moved -> Unless(Moved, {still_leads, Moved})
+  end
 end,
 Missing = fun () -> Has = [Name(Q) || Q <- Copied()], [Q || Q <- Queues(), not lists:member(Name(Q), Has)] end,
 Grow = fun () ->
@@ -55,7 +65,10 @@ lists:flatten(lists:join(" ", [maps:get(Member, Names, "?") || Member <- Members
 /// Makes the subject the leader of each queue and stream of which it has a replica.
 pub(super) const LEAD: &str = r#"
 Others = [Q || Q <- Copied(), not Led(Q)],
-Unless(Others, {led_elsewhere, [(amqqueue:get_type(Q)):transfer_leadership(Q, Subject) || Q <- Others]}).
+case Copied() of
+  [] -> has_no_replicas;
+  _ -> Unless(Others, {led_elsewhere, [(amqqueue:get_type(Q)):transfer_leadership(Q, Subject) || Q <- Others]})
+end.
 "#;
 
 /// Returns `leads` if [`LEAD`] is done.
