@@ -85,7 +85,11 @@ impl Fetcher<'_> {
                     offers = vec![(source, versions)];
                     break;
                 }
-                Ok(versions) => offers.push((source, versions)),
+                Ok(mut versions) => {
+                    // A candidate for a release must not stand in for the release, which may only be missing from the list.
+                    versions.retain(|one| one.is_final() || lists_all(source.registry));
+                    offers.push((source, versions));
+                }
                 Err(error) => unasked = unasked.or(Some(error)),
             }
         }
@@ -100,8 +104,7 @@ impl Fetcher<'_> {
         let meant = meant.unwrap_or_else(|| Version::new(bare));
         let whole = Version::new(format!("{prefix}{meant}"));
         for (source, listed) in &offers {
-            // A Go proxy or a Maven mirror may have versions that it does not list.
-            let unlisted = matches!(source.registry, Registry::Go | Registry::Maven);
+            let unlisted = !lists_all(source.registry);
             let worth = listed.contains(&meant) || unlisted && !offered.contains(&meant);
             if worth && !meant.numbers().is_empty() && self.fetch(source, &meant, &whole)? {
                 return Ok(whole);
@@ -283,6 +286,11 @@ impl Fetcher<'_> {
             std::thread::sleep(Duration::from_millis(100));
         }
     }
+}
+
+/// Returns whether a registry lists all its versions. A Go proxy or a Maven mirror may have more.
+fn lists_all(registry: Registry) -> bool {
+    !matches!(registry, Registry::Go | Registry::Maven)
 }
 
 fn tool(registry: Registry) -> &'static str {

@@ -41,7 +41,7 @@ impl Version {
     }
 
     /// Returns whether nothing follows the numbers, as `-rc.1` would.
-    fn is_final(&self) -> bool {
+    pub(super) fn is_final(&self) -> bool {
         self.prefix().len() + self.plain().len() == self.0.len()
     }
 
