@@ -2,13 +2,13 @@
 
 use std::{
     collections::BTreeMap,
-    sync::{Mutex, MutexGuard, PoisonError},
+    sync::{LazyLock, Mutex, MutexGuard, PoisonError},
 };
 
 use control::Password;
 use kit::{ClientCertificate, Encryption, Login, Tls, http::ClientBuilder};
+use native_tls::{Certificate, Identity, TlsConnector};
 use openssl::ssl::SslConnector;
-use reqwest::{Certificate, Identity};
 use serde_json::{Value, json};
 
 /// What all clients of a run need to be let in. The default is plain text without a login.
@@ -24,9 +24,7 @@ pub(crate) struct Security {
 #[derive(Debug)]
 struct Encrypted {
     connector: SslConnector,
-    verified: bool,
-    authorities: Option<Vec<Certificate>>,
-    identity: Option<Identity>,
+    http: TlsConnector,
 }
 
 impl Security {
@@ -56,19 +54,19 @@ impl Security {
         self.tls.as_ref().map(|tls| &tls.connector)
     }
 
-    /// Adds the settings of TLS to those of an HTTP client.
-    pub(crate) fn configure(&self, mut http: ClientBuilder) -> ClientBuilder {
-        let Some(tls) = &self.tls else {
-            return http;
-        };
-        if let Some(authorities) = &tls.authorities {
-            http = http.tls_certs_only(authorities.clone());
+    /// Adds the settings of TLS to those of an HTTP client. Without them, each client would read all certificate authorities of this
+    /// machine, even for plain text. That takes tenths of a second.
+    pub(crate) fn configure(&self, http: ClientBuilder) -> ClientBuilder {
+        static UNUSED: LazyLock<Option<TlsConnector>> = LazyLock::new(|| TlsConnector::new().ok());
+        match self
+            .tls
+            .as_ref()
+            .map(|tls| &tls.http)
+            .or_else(|| UNUSED.as_ref())
+        {
+            Some(tls) => http.tls_backend_preconfigured(tls.clone()),
+            None => http,
         }
-        if let Some(identity) = &tls.identity {
-            http = http.identity(identity.clone());
-        }
-        http.tls_backend_native()
-            .tls_danger_accept_invalid_certs(!tls.verified)
     }
 
     /// Returns the body of `POST auth/authenticate`, or `None` if clients do not log in.
@@ -84,34 +82,28 @@ impl Security {
 
 impl Encrypted {
     fn new(encryption: &Encryption) -> Result<Option<Self>, String> {
-        type Failure = Box<dyn std::error::Error>;
         let Some(connector) = encryption.openssl()?.map(|settings| settings.build()) else {
             return Ok(None);
         };
-        let authorities = || -> Result<_, Failure> {
-            let Tls::Verified { ca: Some(ca) } = &encryption.tls else {
-                return Ok(None);
-            };
-            Ok(Some(Certificate::from_pem_bundle(&std::fs::read(ca)?)?))
-        };
-        let identity = || -> Result<_, Failure> {
-            let (Some(own), Some(key)) =
+        let http = || -> Result<_, Box<dyn std::error::Error>> {
+            let mut http = TlsConnector::builder();
+            http.danger_accept_invalid_certs(encryption.tls == Tls::Unverified);
+            if let Tls::Verified { ca: Some(ca) } = &encryption.tls {
+                http.disable_built_in_roots(true);
+                for authority in Certificate::stack_from_pem(&std::fs::read(ca)?)? {
+                    http.add_root_certificate(authority);
+                }
+            }
+            if let (Some(own), Some(key)) =
                 (&encryption.certificate, connector.context().private_key())
-            else {
-                return Ok(None);
-            };
-            // The HTTP client reads a key only in this format.
-            let key = key.private_key_to_pem_pkcs8()?;
-            Ok(Some(Identity::from_pkcs8_pem(
-                &std::fs::read(&own.cert)?,
-                &key,
-            )?))
+            {
+                // The HTTP client reads a key only in this format.
+                let key = key.private_key_to_pem_pkcs8()?;
+                http.identity(Identity::from_pkcs8(&std::fs::read(&own.cert)?, &key)?);
+            }
+            Ok(http.build()?)
         };
-        Ok(Some(Self {
-            verified: encryption.tls != Tls::Unverified,
-            authorities: authorities().map_err(|e| format!("ca: {}", kit::causes(&*e)))?,
-            identity: identity().map_err(|e| format!("cert: {}", kit::causes(&*e)))?,
-            connector,
-        }))
+        let http = http().map_err(|e| format!("tls: {e}"))?;
+        Ok(Some(Self { connector, http }))
     }
 }
