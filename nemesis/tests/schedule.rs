@@ -36,13 +36,14 @@ fn fine(order: &Order) -> Outcome<Carried> {
             what: String::new(),
             verified: true,
         },
-        Order::Repeat { .. } => Carried::Injected {
+        Order::Repeat { .. } | Order::At { .. } => Carried::Injected {
             what: String::new(),
             verified: true,
         },
         Order::Watch { event, .. } => match event {
             Awaited::Leader { .. } => Carried::Leads(vec!["n1".to_owned()]),
             Awaited::Ops { at_least, .. } => Carried::Ops(*at_least),
+            Awaited::Moment(_) => Carried::Reached("n1".to_owned()),
         },
         Order::Heal { .. } => Carried::Healed { verified: true },
     })
@@ -52,7 +53,9 @@ fn told(dealt: &[(Nanos, Order)]) -> Vec<String> {
     dealt
         .iter()
         .map(|(time, order)| match order {
-            Order::Inject { fault, spec, .. } => format!("{time} f{} {spec}", fault.0),
+            Order::Inject { fault, spec, .. } | Order::At { fault, spec, .. } => {
+                format!("{time} f{} {spec}", fault.0)
+            }
             Order::Repeat {
                 fault, spec, seed, ..
             } => format!("{time} f{} {spec} from {seed}", fault.0),
@@ -60,6 +63,7 @@ fn told(dealt: &[(Nanos, Order)]) -> Vec<String> {
                 Awaited::Leader { besides } => {
                     format!("{time} f{} look: who leads besides {besides:?}", fault.0)
                 }
+                Awaited::Moment(_) => format!("{time} f{} look: moment", fault.0),
                 Awaited::Ops { at_least, ok } => {
                     format!("{time} f{} look: {at_least} calls, ok {ok}", fault.0)
                 }
@@ -501,12 +505,42 @@ fn invalid_schedules_are_refused_with_advice() {
         ),
         (
             "sometimes",
-            "unknown variant `sometimes`, expected one of `overlapping`, `one-at-a-time`, `mix`",
+            "unknown variant `sometimes`, expected one of `overlapping`, `one-at-a-time`, `mix`, `search`",
+        ),
+        (
+            "{ search: { blind: 2 } }",
+            "search: `blind` is a share: write a number from 0 to 1",
+        ),
+        (
+            "{ script: [{ on: { log: x, op: sync }, inject: kill, for: 1s }] }",
+            "script[0].on: `op` and `while` can only be used with `file` at line 1 column 18",
         ),
     ];
     for (spec, words) in cases {
         assert_eq!(refused("kill:", spec), words, "{spec}");
     }
+}
+
+#[test]
+fn a_line_with_a_moment_waits_from_its_time_and_strikes_there_only_if_the_moment_comes() {
+    let yaml = "script: [{ at: 2s, on: { file: '*.tmp', op: rename }, inject: kill, for: 1s }]";
+    let mut spec: ScheduleSpec = serde_yaml::from_str(yaml).unwrap();
+    let mut faults = Faults::default();
+    spec.settle(&mut faults);
+    assert_eq!(faults.0[0].fault.to_string(), "kill@one");
+    let schedule = Schedule::arranged(&spec, &faults, Nanos::from_secs(10), 1).unwrap();
+    let orders = |ends: &dyn Fn(&Order) -> Outcome<Carried>| {
+        let dealt = simulate(&schedule, |_| Nanos(0), ends);
+        assert_eq!(dealt[0].0, Nanos::from_secs(2));
+        let told = told(&dealt).into_iter();
+        told.map(|line| line.split_once("f0 ").unwrap().1.to_owned())
+            .collect::<Vec<_>>()
+    };
+    assert_eq!(orders(&fine), ["look: moment", "kill@there", "heal"]);
+    assert_eq!(
+        orders(&|_| Outcome::Ok(Carried::NotReached)),
+        ["look: moment"]
+    );
 }
 
 #[test]

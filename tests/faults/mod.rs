@@ -18,6 +18,7 @@ mod health;
 mod installs;
 mod libfaketime;
 mod members;
+mod moments;
 mod nodes;
 mod overlaps;
 mod refusals;

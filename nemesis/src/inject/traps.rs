@@ -99,6 +99,9 @@ impl Injector {
         let Sight { files, names, .. } = self.traps.sight;
         self.cluster.on_all(self.cluster.nodes(), |node, remote| {
             let pid_file = self.system.processes().and_then(|p| p.pid_file(node));
+            // A filesystem that read a file of its own would wait for itself.
+            let is_inside = |file: &String| self.directories(node).iter().any(|dir| std::path::Path::new(file).starts_with(dir));
+            let pid_file = pid_file.filter(|file| !is_inside(file));
             let wish = json!({ "dirs": self.directories(node), "wish": { "observe": { "pid_file": pid_file } } });
             if let Some(observe) = self.request(node, "tell", &wish).filter(|_| files) {
                 remote.run(&observe)?;

@@ -1,1 +1,200 @@
-//! Tests.
+//! Tests the decisions of a search against an imagined system.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use history::Nanos;
+
+use super::{
+    Coverage, Episode, Search,
+    choose::{Chooser, Ground, Opening, Plot, Shown},
+};
+
+const WAL: &str = "sync wal";
+const SNAPSHOT: &str = "rename snap/#.tmp";
+const REPLAY: &str = "truncate wal while starting";
+/// Only a crash at [`SNAPSHOT`] leads to this moment.
+const CLEAN_UP: &str = "remove snap/#.tmp while starting";
+/// Only a follower that has lagged reaches this moment.
+const TRANSFER: &str = "log receiving snapshot";
+/// This moment comes once, and never again.
+const FLUKE: &str = "create lock";
+
+/// Returns what the imagined system shows in an episode.
+fn imagine(plot: &Plot, number: u64) -> Shown {
+    let mut seen = BTreeSet::from([WAL]);
+    seen.extend((number == 0).then_some(FLUKE));
+    match &plot.opening {
+        Opening::Lag(..) => seen.extend([TRANSFER]),
+        Opening::Together(blows) => {
+            seen.extend(blows.iter().filter_map(|blow| match blow.cause.as_str() {
+                "maintenance snapshot" => Some(SNAPSHOT),
+                "kill" | "lose-unsynced" => Some(REPLAY),
+                _ => None,
+            }))
+        }
+    }
+    let mut struck = Vec::new();
+    for strike in &plot.strikes {
+        let moment = strike.cue.moment();
+        struck.push(seen.contains(moment.as_str()));
+        if struck.contains(&false) {
+            break;
+        }
+        if matches!(strike.blow.cause.as_str(), "kill" | "lose-unsynced") {
+            seen.insert(REPLAY);
+            seen.extend((moment == SNAPSHOT).then_some(CLEAN_UP));
+        }
+    }
+    let seen = seen
+        .into_iter()
+        .map(|moment| (moment.to_owned(), if moment == WAL { 90 } else { 1 }));
+    let episode = Episode {
+        from: Nanos::from_secs(number),
+        until: Nanos::from_secs(number + 1),
+        ..Episode::default()
+    };
+    Shown {
+        episode,
+        struck,
+        seen: seen.collect::<BTreeMap<_, _>>(),
+    }
+}
+
+fn search(
+    faults: &str,
+    options: &Search,
+    memory: &Coverage,
+    (episodes, seed): (u64, u64),
+) -> (Vec<Plot>, Coverage) {
+    let chores = vec!["compact".to_owned(), "snapshot".to_owned()];
+    let ground = Ground {
+        nodes: 3,
+        has_leader: true,
+        chores,
+        sees: (true, true),
+    };
+    let mut chooser = Chooser::new(
+        options,
+        memory.clone(),
+        &faults.parse().unwrap(),
+        ground,
+        seed,
+    );
+    let plots = (0..episodes).map(|number| {
+        let plot = chooser.next();
+        chooser.learn(&plot, imagine(&plot, number));
+        plot
+    });
+    (plots.collect(), chooser.run)
+}
+
+fn plain(faults: &str, episodes: u64, seed: u64) -> (Vec<Plot>, Coverage) {
+    search(
+        faults,
+        &Search::default(),
+        &Coverage::default(),
+        (episodes, seed),
+    )
+}
+
+#[test]
+fn every_moment_is_struck_with_its_cause_and_one_that_does_not_come_is_put_off() {
+    for seed in 0..20 {
+        let (plots, coverage) = plain("kill,lose-unsynced,maintenance,partition", 150, seed);
+        for moment in [WAL, SNAPSHOT, REPLAY] {
+            for way in ["kill", "power-loss", "lost-names"] {
+                assert!(
+                    coverage.moments[moment].ways[way].struck > 0,
+                    "{seed}: {way} at {moment}"
+                );
+            }
+        }
+        let tries = |moment: &str| coverage.moments[moment].tries();
+        assert!(
+            tries(CLEAN_UP).struck > 0 && tries(TRANSFER).struck > 0,
+            "{seed}: {coverage:?}"
+        );
+        assert!(
+            tries(FLUKE).not_reached * 2 < tries(SNAPSHOT).struck,
+            "{seed}: {coverage:?}"
+        );
+        assert!(plots.iter().any(|plot| plot.strikes.len() == 2), "{seed}");
+        let nths: BTreeSet<_> = plots
+            .iter()
+            .flat_map(|plot| &plot.strikes)
+            .map(|strike| strike.cue.nth)
+            .collect();
+        assert!(nths.len() > 2, "{seed}");
+        let blind = plots.iter().filter(|plot| plot.strikes.is_empty()).count();
+        assert!((15..55).contains(&blind), "{seed}: {blind}");
+    }
+}
+
+#[test]
+fn the_same_seed_gives_the_same_search() {
+    assert_eq!(
+        plain("kill,disk,maintenance", 40, 1),
+        plain("kill,disk,maintenance", 40, 1)
+    );
+    assert_ne!(
+        plain("kill,disk,maintenance", 40, 1),
+        plain("kill,disk,maintenance", 40, 2)
+    );
+}
+
+#[test]
+fn a_search_uses_only_the_given_faults_and_aims() {
+    let (plots, _) = plain("lose-unsynced@leader", 100, 1);
+    for plot in &plots {
+        let Opening::Together(blows) = &plot.opening else {
+            panic!("{plot:?}");
+        };
+        assert!(
+            blows
+                .iter()
+                .all(|blow| blow.fault.to_string() == "lose-unsynced@leader")
+        );
+        assert!(
+            plot.strikes
+                .iter()
+                .all(|strike| strike.blow.fault.to_string() == "lose-unsynced@there")
+        );
+    }
+    let is_blackout = |plot: &Plot| matches!(&plot.opening, Opening::Together(blows) if blows.iter().any(|blow| blow.fault.aims() == ["all"]));
+    assert!(plain("lose-unsynced", 100, 1).0.iter().any(is_blackout));
+    for faults in ["none", "maintenance", "clock"] {
+        assert!(
+            plain(faults, 20, 1)
+                .0
+                .iter()
+                .all(|plot| plot.strikes.is_empty())
+        );
+    }
+}
+
+#[test]
+fn a_search_goes_on_from_its_memory_and_avoids_what_it_is_told_to() {
+    let mut memory = Coverage::default();
+    memory
+        .moments
+        .entry(WAL.to_owned())
+        .or_default()
+        .ways
+        .entry("kill".to_owned())
+        .or_default()
+        .struck = 100;
+    let options = Search {
+        avoid: vec![SNAPSHOT.to_owned()],
+        ..Search::default()
+    };
+    let (_, coverage) = search("kill,maintenance", &options, &memory, (40, 1));
+    let struck = |moment: &str| coverage.moments[moment].tries().struck;
+    assert_eq!((struck(WAL), struck(SNAPSHOT)), (0, 0));
+    assert!(struck(REPLAY) > 0);
+
+    memory.merge(&coverage);
+    assert_eq!(memory.moments[WAL].tries().struck, 100);
+    assert_eq!(memory.moments[WAL].seen, 40 * 90);
+    assert_eq!(memory.moments[SNAPSHOT].first, Nanos::from_secs(3));
+    assert!(memory.episodes.is_empty());
+}
