@@ -111,6 +111,7 @@ struct Card<'a> {
     /// The steps of the dependency cycle, each with the order (`T1 before T2`), the kind of the dependency (`ww`) and the reason.
     steps: Vec<(String, &'static str, &'a str)>,
     size: String,
+    logs: Option<logs::Excerpt>,
 }
 
 fn card<'a>(report: &Report, view: &'a FindingView) -> Card<'a> {
@@ -129,6 +130,7 @@ fn card<'a>(report: &Report, view: &'a FindingView) -> Card<'a> {
             .collect(),
         drawing: timeline::drawing(view, &report.faults).filter(|_| report.timed),
         size: view.size(report.stats.counts),
+        logs: logs::Excerpt::of(report, view),
     }
 }
 

@@ -4,7 +4,7 @@
 //! The crate has two halves. [`Report::new`] turns typed operations into plain data: words, numbers, rows, and the
 //! sentences that can only be computed from the history. The renderers turn this data into bytes and decide nothing:
 //! [`html::page`], [`served`], [`text::summary`] and [`text::card`], [`junit::document`], [`summary::page`],
-//! [`VerdictFile`].
+//! [`bug::page`], [`VerdictFile`].
 //!
 //! All text from a system under test may be hostile. It is sanitized when it enters the report ([`escape`]), and escaped again
 //! for each output format, such as HTML. So a mistake in only one of these two steps does no harm.
@@ -13,6 +13,7 @@ pub mod across;
 mod availability;
 mod brief;
 pub mod broken;
+pub mod bug;
 mod cap;
 mod charts;
 mod circle;

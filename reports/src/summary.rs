@@ -264,7 +264,8 @@ fn details(report: &Report, view: &FindingView, run: Option<&str>) -> String {
     out
 }
 
-fn proof(report: &Report, view: &FindingView) -> String {
+/// Returns the explanation of a finding, its time, and the calls that prove it.
+pub(crate) fn proof(report: &Report, view: &FindingView) -> String {
     let mut out = format!(
         "{}\n\n**When.** {}\n\n",
         markdown(&view.finding.explanation),

@@ -6,6 +6,7 @@ use history::Nanos;
 pub use crate::terminal::Style;
 use crate::{
     Conclusion, FindingView, OpRow, Report, RunMeta,
+    logs::Excerpt,
     number::{count, grouped, nanos, percent},
     property,
     terminal::{Ink, finish, row, width, wrap},
@@ -105,6 +106,16 @@ pub fn card(report: &Report, number: usize, style: Style) -> Option<String> {
     }
     if view.rows.iter().any(|r| r.outcome.word() == "info") {
         wrap(&mut out, GLOSS, INDENT, style);
+    }
+
+    if let Some(excerpt) = Excerpt::of(report, view) {
+        out.push('\n');
+        section(&mut out, style, "Logs");
+        wrap(&mut out, &excerpt.caption, INDENT, style);
+        // A line of a log is never broken, so that it can be searched for.
+        for line in &excerpt.lines {
+            out.push_str(&format!("     {line}\n"));
+        }
     }
 
     out.push('\n');

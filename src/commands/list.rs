@@ -29,7 +29,7 @@ pub(crate) fn list(args: &ListArgs, terminal: &Terminal) -> Result<Exit, Failure
 fn refuse_foreign(args: &ListArgs) -> Result<(), Failure> {
     let (target, faults) = match args.what {
         Listed::Faults => (true, true),
-        Listed::Cases => (true, false),
+        Listed::Cases | Listed::Targets => (true, false),
         _ => (false, false),
     };
     let wrong = |what: &str, of: &str| Err(Failure::usage(format!("{what} works only with {of}")));
@@ -38,7 +38,7 @@ fn refuse_foreign(args: &ListArgs) -> Result<(), Failure> {
             target: Some(name), ..
         } if !target => wrong(
             name,
-            "`schism list faults TARGET` and `schism list cases FILE`",
+            "`schism list targets TARGET`, `schism list faults TARGET` and `schism list cases FILE`",
         ),
         _ if !faults && (args.lab.is_some() || !args.node.is_empty()) => {
             wrong("a cluster", "`schism list faults TARGET --lab 3`")

@@ -4,6 +4,7 @@ pub(crate) mod accept;
 pub(crate) mod adapter;
 pub(crate) mod campaign;
 mod campaign_report;
+mod capabilities;
 pub(crate) mod case;
 mod certificate;
 pub(crate) mod check;

@@ -10,6 +10,7 @@ use crate::{
         rate::Rate,
         replay::{Interrupts, Replay, Tried},
     },
+    results::{bug, rejudge},
 };
 
 /// Repeats the run.
@@ -72,6 +73,16 @@ pub(crate) fn repro(args: &ReproArgs, terminal: &Terminal) -> Result<Exit, Failu
         (None, 0) if rate.tries == 0 => Exit::Infrastructure,
         (None, 0) => Exit::Unknown,
     };
+    // Tries that end at the first hit, or that look for something else, give no rate for the run's bug report.
+    if rate.tries > 0
+        && !args.first
+        && !std::path::Path::new(&args.what).is_file()
+        && args.class.is_none()
+        && let Ok(dir) = terminal.store()?.resolve(&replay.name)
+        && let Err(failure) = bug::rewrite(&dir, rejudge::split(&args.what).1, rate, None, terminal)
+    {
+        terminal.say(&format!("{} does not have the rate: {failure}\n", bug::BUG));
+    }
     if args.json {
         let (low, high) = rate.interval();
         let result = json!({

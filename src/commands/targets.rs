@@ -1,10 +1,11 @@
-//! `schism list targets`: prints every supported system with its workloads, faults and settings. If this build of schism lacks
-//! a system, the list shows the command that installs a build with that system.
+//! `schism list targets`: prints every supported system with its workloads, faults, capabilities and settings. If this build of
+//! schism lacks a system, the list shows the command that installs a build with that system.
 
 use control::{Node, System};
 use kit::Service;
 use serde_json::{Value, json};
 
+use super::capabilities::Capabilities;
 use crate::{
     args::ListArgs,
     exit::{Exit, Failure},
@@ -26,6 +27,7 @@ struct Known {
     settings: Vec<(String, String, &'static str)>,
     /// A summary of the recorded runs against the real system, from the track record.
     tried: Tried,
+    capabilities: Capabilities,
 }
 
 /// Lists the targets.
@@ -33,12 +35,18 @@ pub(crate) fn list(args: &ListArgs, terminal: &Terminal) -> Result<Exit, Failure
     let record = TrackRecord::published();
     let known: Result<Vec<Known>, Failure> = registry::targets()
         .iter()
+        .filter(|entry| args.target.as_ref().is_none_or(|name| name == entry.name))
         .map(|entry| known(entry, &record))
         .collect();
     let known = known?;
+    let lacking = match &args.target {
+        Some(name) if known.is_empty() => return Err(Failure::usage(registry::unknown(name))),
+        Some(_) => &[],
+        None => registry::LACKING,
+    };
     terminal.print(&match args.json {
-        true => format!("{}\n", as_json(&known)),
-        false => as_text(&known),
+        true => format!("{}\n", as_json(&known, lacking)),
+        false => as_text(&known, lacking),
     });
     Ok(Exit::Pass)
 }
@@ -57,6 +65,7 @@ fn known(entry: &'static RegisteredTarget, record: &TrackRecord) -> Result<Known
         entry,
         workloads,
         faults,
+        capabilities: Capabilities::of(entry),
         tried: record.tried(entry.name),
         settings: settings
             .map(|(name, usual, about)| {
@@ -95,26 +104,27 @@ fn faults(system: &dyn System) -> Vec<&'static str> {
     can.map(|(_, what)| what).collect()
 }
 
-fn as_json(known: &[Known]) -> Value {
+fn as_json(known: &[Known], lacking: &[&str]) -> Value {
     let here = known.iter().map(|known| {
         let workloads = known.workloads.iter();
         let settings = known.settings.iter();
         json!({
             "target": known.entry.name, "about": known.entry.about, "built": true, "faults_of": known.faults,
-            "tried": known.tried,
+            "tried": known.tried, "capabilities": known.capabilities,
             "workloads": workloads.map(|(name, promise)| json!({ "workload": name, "promise": promise })).collect::<Vec<_>>(),
             "settings": settings
                 .map(|(name, usual, about)| json!({ "setting": name, "usual": usual, "about": about }))
                 .collect::<Vec<_>>(),
         })
     });
-    let lacking = registry::LACKING
+    let lacking = lacking
         .iter()
         .map(|name| json!({ "target": name, "built": false, "added_by": registry::adding(name) }));
     here.chain(lacking).collect()
 }
 
-fn as_text(known: &[Known]) -> String {
+fn as_text(known: &[Known], lacking: &[&str]) -> String {
+    let is_alone = known.len() == 1;
     let mut page = String::new();
     for known in known {
         page.push_str(&format!("{}: {}\n", known.entry.name, known.entry.about));
@@ -127,13 +137,17 @@ fn as_text(known: &[Known]) -> String {
             "    faults     of the network, the machines and the clocks; also of {}\n",
             known.faults.join(", ")
         ));
+        let can = &known.capabilities;
+        page.push_str(&rows("has", can.line()));
         page.push_str(&format!("    tried      {}\n", known.tried));
-        for (at, (name, usual, about)) in known.settings.iter().enumerate() {
-            let head = if at == 0 { "settings" } else { "" };
-            page.push_str(&format!("    {head:<9}  {name}={usual}: {about}\n"));
+        let settings = known.settings.iter();
+        page.push_str(&rows("settings", settings.map(|(name, usual, about)| format!("{name}={usual}: {about}"))));
+        if is_alone {
+            page.push_str(&rows("chores", can.chores()));
+            page.push_str(&rows("tiny", can.tiny()));
         }
     }
-    for name in registry::LACKING {
+    for name in lacking {
         page.push_str(&format!(
             "{name}: not in this build\n    to add it  {}\n",
             registry::adding(name)
@@ -143,7 +157,15 @@ fn as_text(known: &[Known]) -> String {
         "\nIn parentheses: the consistency level that the target promises with default settings. It is checked unless --expect \
          names another.\n\
          Tried: the runs against the real system that docs/reference/track-record.md lists.\n\
+         To see the chores and the tiny values of a target: schism list targets TARGET\n\
          To test your own system: schism new. To list all faults of a target: schism list faults TARGET --lab 3\n",
     );
     page
+}
+
+/// Returns indented lines, of which the first has a head.
+fn rows(head: &str, lines: impl IntoIterator<Item = String>) -> String {
+    let heads = std::iter::once(head).chain(std::iter::repeat(""));
+    let rows = heads.zip(lines).map(|(head, line)| format!("    {head:<9}  {line}\n"));
+    rows.collect()
 }

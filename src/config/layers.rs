@@ -490,7 +490,7 @@ const WAYS: [&str; 6] = ["lab", "nodes", "docker", "podman", "compose", "pods"];
 const WITH_ENGINE: [&str; 3] = ["docker", "podman", "compose"];
 
 /// Maps that are replaced as a whole.
-const WHOLE: [&str; 2] = ["faults", "schedule"];
+pub(super) const WHOLE: [&str; 2] = ["faults", "schedule"];
 
 /// Merges `over` into `tree`. Lists are replaced as a whole, and so are `faults` and `schedule`, because nobody wants half of
 /// one list and half of another. The keys in [`WAYS`] exclude each other, so setting one of them removes the others. A value

@@ -8,6 +8,7 @@
 mod at;
 mod attach;
 mod cases;
+mod changed;
 mod complaint;
 mod keyed;
 mod layers;

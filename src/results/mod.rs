@@ -2,7 +2,9 @@
 
 pub(crate) mod baseline;
 pub(crate) mod broken_run;
+pub(crate) mod bug;
 pub(crate) mod ci;
+mod fault_words;
 pub(crate) mod index;
 pub(crate) mod pages;
 pub(crate) mod rejudge;

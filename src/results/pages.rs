@@ -15,7 +15,7 @@ use crate::{
     exit::{Exit, Failure},
     output::ui::Ui,
     process::bug_report,
-    results::index,
+    results::{bug, index},
     subject::{self, Judged, Notation},
 };
 
@@ -80,6 +80,9 @@ pub(crate) fn render(
         }),
     ];
     let mut exit = exit.worst(of_findings);
+    if !report.findings.is_empty() && !report.meta.imported {
+        exit = exit.worst(page(dir, bug::BUG, &|| bug::page(dir, report).unwrap_or_default(), ui));
+    }
     for (name, render) in pages {
         exit = exit.worst(page(dir, name, render, ui));
     }

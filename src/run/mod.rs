@@ -331,6 +331,8 @@ fn attempt(
         places.push(("report", format!("{} ({megabytes:.1} MB)", page.display())));
     }
     if !report.findings.is_empty() {
+        let bug = dir.path().join(crate::results::bug::BUG);
+        places.extend(bug.exists().then(|| ("bug", bug.display().to_string())));
         let id = dir.id();
         let again = format!("schism repro {id}   ·   schism shrink {id}");
         places.push(("reproduce", again));

@@ -104,6 +104,14 @@ fn targets_say_what_they_serve_and_promise_and_how_they_are_set() {
         .schism(&["list", "targets"])
         .code(0)
         .says("isolation=serializable: the isolation level of all transactions");
+    let can = |target: &str| of(&all, "target", target)["capabilities"].clone();
+    assert_eq!(can("etcd")["membership"], true);
+    assert_eq!(can("etcd")["at"], true);
+    assert_eq!(can("embedded")["at"], false);
+    let one = shell.schism(&["list", "targets", "etcd"]).code(0);
+    assert!(one.out.contains("defragment") && !one.out.contains("\npostgres:"));
+    let unknown = shell.schism(&["list", "targets", "etdc"]);
+    unknown.code(2).says("did you mean etcd?");
 }
 
 /// Checks the track record, a Markdown page that has one table of results for each system.

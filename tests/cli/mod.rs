@@ -12,6 +12,7 @@ mod ordinary_files;
 mod others;
 mod ssh_config;
 mod stores;
+mod urls;
 use support::Shell;
 
 use crate::support;

@@ -5,6 +5,7 @@
 //! the log files.
 
 mod align;
+mod around;
 mod line;
 mod pick;
 mod words;
@@ -14,7 +15,7 @@ use std::collections::BTreeMap;
 use history::Nanos;
 use serde::Serialize;
 
-pub(crate) use self::words::{clock, picked, time};
+pub(crate) use self::{around::{Excerpt, wall_clock}, words::{clock, picked, time}};
 use self::{align::Alignment, line::Line};
 pub use self::{align::NodeClock, line::LogKind};
 use crate::{
@@ -126,6 +127,9 @@ pub struct NodeLines {
     /// The time and the kind of each line that is marked on the time axis.
     #[serde(skip)]
     pub(crate) marks: Vec<(Nanos, LogKind)>,
+    /// The lines around each finding, by the finding's number.
+    #[serde(skip)]
+    around: BTreeMap<usize, Vec<LogLine>>,
 }
 
 /// The logs of all nodes.
@@ -204,11 +208,13 @@ fn of_node(report: &Report, node: &str, logs: &[&NodeLog]) -> (NodeLines, Vec<Lo
     let name = inert(node, VALUE);
     let zero = report.meta.zero.and_then(|zero| zero.timestamp_nanos_opt());
     let mut all: Vec<LogLine> = Vec::new();
+    let mut texts = Vec::new();
     let mut undated = 0;
     for log in logs {
         let mut alignment = zero.map(|zero| Alignment::new(&name, zero, log.clock, &report.faults));
         let begin = all.len();
         for raw in log.text.lines().filter(|raw| !raw.trim().is_empty()) {
+            texts.push(raw);
             let line = Line::read(raw);
             undated += u64::from(line.stamp.is_none());
             let placed = alignment
@@ -233,6 +239,7 @@ fn of_node(report: &Report, node: &str, logs: &[&NodeLog]) -> (NodeLines, Vec<Lo
     }
     let marks = marks(&all, report.series.until);
     let lines = all.len() as u64;
+    let around = around::select(report, &all, &texts);
     let told = pick::pick(all, report);
     let summary = NodeLines {
         node: name,
@@ -244,6 +251,7 @@ fn of_node(report: &Report, node: &str, logs: &[&NodeLog]) -> (NodeLines, Vec<Lo
         undated,
         clock: logs.iter().find_map(|log| log.clock),
         marks,
+        around,
     };
     (summary, told)
 }

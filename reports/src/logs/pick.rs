@@ -16,7 +16,7 @@ const SAME: u64 = 3;
 /// higher, because each of these lines reports a new event.
 const SAME_NEWS: u64 = 12;
 /// The number of lines after a panic that count as its stack trace.
-const TRACE: usize = 12;
+pub(super) const TRACE: usize = 12;
 /// The number of lines to show from the end of the log if no other line is selected.
 const LAST: usize = 5;
 
@@ -144,7 +144,7 @@ impl Times {
 }
 
 /// Returns the start of a text with a `#` in place of each number. Lines are similar if this result is the same.
-fn shape(text: &str) -> String {
+pub(super) fn shape(text: &str) -> String {
     let mut shape = String::new();
     let mut in_number = false;
     for c in text.chars().take(120) {

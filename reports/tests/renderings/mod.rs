@@ -1,6 +1,7 @@
 //! Tests whole reports, end to end: builds histories in code, and checks each rendered output.
 
 mod attacks;
+mod bug;
 mod consistency;
 mod elsewhere;
 mod faults;

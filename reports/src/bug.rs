@@ -1,0 +1,278 @@
+//! Writes `bug.md`: the findings of a run as a bug report for the maintainers of the tested system, who do not know schism.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use history::{Nanos, fault::FaultId};
+
+use crate::{
+    FaultView, FindingView, Report,
+    escape::{DOCUMENT, PROSE, inert, inert_lines, markdown, mute_commands},
+    finding::rerun,
+    logs::{Excerpt, wall_clock},
+    models::words,
+    number::{count, list, nanos, span},
+    summary::proof,
+    text::GLOSS,
+};
+
+/// The largest number of findings that are described. Each is of another kind.
+const MAX_FINDINGS: usize = 3;
+/// The largest number of faults in the steps.
+const MAX_STEPS: usize = 20;
+/// The largest number of other findings that are named.
+const MAX_OTHERS: usize = 10;
+
+/// What a bug report says beyond the [`Report`]. All texts are plain.
+#[derive(Debug, Clone, Default)]
+#[non_exhaustive]
+pub struct Facts {
+    /// Where the nodes ran: `containers`.
+    pub cluster: String,
+    /// The settings of the server that the user changed, each as `NAME=VALUE`.
+    pub settings: Vec<String>,
+    /// The options of the target that the user changed, each as `NAME=VALUE` with its meaning.
+    pub options: Vec<(String, String)>,
+    /// What the clients do.
+    pub load: String,
+    /// The words for each kind of fault.
+    pub faults: BTreeMap<String, FaultWords>,
+    /// The notes on single faults, such as the moment at which one struck.
+    pub notes: BTreeMap<FaultId, String>,
+    /// The number of the finding that comes first. By default, it is 1.
+    pub finding: Option<usize>,
+    /// How often the finding came again: `4 of 5 tries`.
+    pub rate: Option<String>,
+    /// A configuration that repeats the run, as YAML.
+    pub recipe: Option<String>,
+}
+
+/// A kind of fault, in words for someone who would cause it by hand.
+#[derive(Debug, Clone, Copy)]
+pub struct FaultWords {
+    /// The order that causes the fault. `{nodes}` stands for the nodes.
+    pub cause: &'static str,
+    /// The order that ends the fault; empty if there is nothing to end.
+    pub end: &'static str,
+    /// What the fault takes to be possible in production.
+    pub assumes: &'static str,
+}
+
+/// Returns the bug report, or `None` if the run has no finding.
+pub fn page(report: &Report, facts: &Facts) -> Option<String> {
+    let mut all = Vec::from_iter(&report.findings);
+    all.sort_by_key(|view| Some(view.number) != facts.finding);
+    let mut codes = BTreeSet::new();
+    let (shown, others): (Vec<&FindingView>, Vec<&FindingView>) = all
+        .into_iter()
+        .partition(|view| codes.len() < MAX_FINDINGS && codes.insert(view.finding.code.clone()));
+    let (first, further) = shown.split_first()?;
+    let meta = &report.meta;
+    let mut out = format!("# {}: {}\n\n", markdown(&meta.target), markdown(&first.finding.title));
+    out.push_str(&setup(report, facts));
+    out.push_str(&format!("\n## Steps\n\n{}", steps(report, facts, first)));
+    out.push_str(&finding(report, first, "##"));
+    for view in further {
+        out.push_str(&format!("\n## Also in this run: {}\n", markdown(&view.finding.title)));
+        out.push_str(&finding(report, view, "###"));
+    }
+    if !others.is_empty() {
+        out.push_str(&format!("\n## {}\n\n", count(others.len() as u64, "further finding", "further findings")));
+        for view in others.iter().take(MAX_OTHERS) {
+            out.push_str(&format!("- {}: {}\n", view.finding.until, markdown(&view.finding.title)));
+        }
+    }
+    let until = shown.iter().map(|view| view.finding.until).max()?;
+    out.push_str(&assumptions(report, facts, until));
+    out.push_str(&repeating(report, facts));
+    Some(mute_commands(&out))
+}
+
+/// Escapes a text that has not been through the [`Report`].
+fn text(plain: &str) -> String {
+    markdown(&inert(plain, PROSE))
+}
+
+/// Returns a run of backticks that is longer than any in the text.
+fn ticks(text: &str, least: usize) -> String {
+    let longest = text.split(|c| c != '`').map(str::len).max().unwrap_or(0);
+    "`".repeat(least.max(longest + 1))
+}
+
+/// Returns a text as code within a line.
+fn code(plain: &str) -> String {
+    let plain = inert(plain, PROSE);
+    match ticks(&plain, 1) {
+        one if one.len() == 1 && !plain.is_empty() => format!("`{plain}`"),
+        ticks => format!("{ticks} {plain} {ticks}"),
+    }
+}
+
+/// Returns a block of code, which the text cannot end.
+fn block(language: &str, plain: &str) -> String {
+    let plain = inert_lines(plain.trim_end(), DOCUMENT);
+    let fence = ticks(&plain, 3);
+    format!("{fence}{language}\n{plain}\n{fence}\n")
+}
+
+fn setup(report: &Report, facts: &Facts) -> String {
+    let meta = &report.meta;
+    let version = meta.target_version.as_deref().map_or("not known".to_owned(), code);
+    let mut cluster = format!("{} ({})", count(meta.nodes.len() as u64, "node", "nodes"), meta.nodes.join(" "));
+    if !facts.cluster.is_empty() {
+        cluster.push_str(&format!(": {}", facts.cluster));
+    }
+    let mut out = format!("- **Version:** {version}\n- **Cluster:** {}\n", text(&cluster));
+    if !facts.settings.is_empty() {
+        let settings = Vec::from_iter(facts.settings.iter().map(|one| code(one)));
+        out.push_str(&format!("- **Changed settings of the server:** {}\n", settings.join(", ")));
+    }
+    if !facts.options.is_empty() {
+        out.push_str("- **Changed options of the test:**\n");
+    }
+    for (option, meaning) in &facts.options {
+        out.push_str(&format!("  - {}: {}\n", code(option), text(meaning)));
+    }
+    let rate = facts.rate.as_deref().map_or("seen once; not yet repeated".to_owned(), |rate| {
+        format!("it came again in {}", text(rate))
+    });
+    out.push_str(&format!("- **How often:** {rate}\n"));
+    out
+}
+
+/// Returns the faults that may have had an effect until this time, in the order in which they began.
+fn faults_until(report: &Report, until: Nanos) -> Vec<&FaultView> {
+    let all = report.faults.iter();
+    let mut faults = Vec::from_iter(all.filter(|fault| fault.span.overlaps(Nanos(0), until)));
+    faults.sort_by_key(|fault| fault.span.began);
+    faults
+}
+
+fn moment(report: &Report, at: Nanos) -> String {
+    let wall = i64::try_from(at.0).ok().and_then(|at| wall_clock(report, at));
+    wall.map_or_else(|| format!("At {at}"), |wall| format!("At {at} ({wall} UTC)"))
+}
+
+fn steps(report: &Report, facts: &Facts, view: &FindingView) -> String {
+    let (meta, until) = (&report.meta, view.finding.until);
+    let made = count(report.stats.counts.total(), "request", "requests");
+    let mut steps = vec![
+        format!("Start {} as described above.", markdown(&meta.target)),
+        format!(
+            "Start clients, and keep them running. {} In this run, they made {made} in {}.",
+            text(&facts.load),
+            nanos(meta.duration)
+        ),
+    ];
+    let faults = faults_until(report, until);
+    let (earlier, last) = faults.split_at(faults.len().saturating_sub(MAX_STEPS));
+    if !earlier.is_empty() {
+        let earlier = count(earlier.len() as u64, "earlier fault", "earlier faults");
+        steps.push(format!("Cause {earlier}; see `faults.jsonl` in the run's folder."));
+    }
+    steps.extend(last.iter().map(|fault| step(report, facts, fault, until)));
+    steps.push(format!("{}, the result is: **{}**.", moment(report, until), markdown(&view.finding.title)));
+    let numbered = (1..).zip(steps).map(|(n, step): (u32, _)| format!("{n}. {step}\n"));
+    numbered.collect()
+}
+
+fn step(report: &Report, facts: &Facts, fault: &FaultView, until: Nanos) -> String {
+    let (record, words) = (&fault.span, facts.faults.get(&fault.span.kind));
+    let nodes = match record.nodes.is_empty() {
+        true => "the nodes".to_owned(),
+        false => list(&record.nodes),
+    };
+    let cause = words.map_or("cause this fault", |words| words.cause);
+    let mut out = format!(
+        "{}, {}: {}",
+        moment(report, record.began),
+        markdown(&cause.replace("{nodes}", &nodes)),
+        code(&fault.label)
+    );
+    if let Some(note) = facts.notes.get(&record.id) {
+        out.push_str(&format!(" ({})", text(note)));
+    }
+    out.push('.');
+    match (words.map_or("end it", |words| words.end), record.healed) {
+        ("", _) => {}
+        (end, Some(healed)) if healed <= until => {
+            out.push_str(&format!(" After {}, {end}.", span(healed.since(record.began))));
+        }
+        _ => out.push_str(" Leave it so."),
+    }
+    if !record.took_effect() {
+        out.push_str(" The test could not confirm that this fault took effect.");
+    }
+    out
+}
+
+/// Returns the promise, the evidence and the logs. `heading` is the mark of their headings.
+fn finding(report: &Report, view: &FindingView, heading: &str) -> String {
+    let mut out = format!("\n{heading} Expected\n\nThe promise: **{}**.", markdown(&words(&view.finding.property)));
+    let mut checks = report.checks.iter();
+    if let Some(check) = checks.find(|check| check.findings.contains(&view.number)) {
+        out.push_str(&format!(" What the test checks: {}.", markdown(check.decides.trim_end_matches('.'))));
+    }
+    out.push_str(&format!("\n\n{heading} Seen\n\n{}", proof(report, view).trim_end()));
+    out.push('\n');
+    if !view.rows.is_empty() {
+        out.push_str(&format!("\nA process is one client. ok = acknowledged; fail = certainly had no effect; {GLOSS}.\n"));
+    }
+    for doubt in view.doubts.iter().filter(|doubt| !doubt.settled) {
+        out.push_str(&format!("\n**Caveat.** {}\n", markdown(&doubt.text)));
+    }
+    if let Some(excerpt) = Excerpt::of(report, view) {
+        let lines = block("text", &excerpt.lines.join("\n"));
+        out.push_str(&format!("\n{heading} Logs\n\n{}\n\n{lines}", excerpt.caption));
+    }
+    out
+}
+
+fn assumptions(report: &Report, facts: &Facts, until: Nanos) -> String {
+    let faults = faults_until(report, until);
+    if faults.is_empty() {
+        return "\n## What the test assumes\n\nNo fault was injected before this happened.\n".to_owned();
+    }
+    let mut out = "\n## What the faults assume\n\n".to_owned();
+    for kind in BTreeSet::from_iter(faults.iter().map(|fault| &fault.span.kind)) {
+        if let Some(words) = facts.faults.get(kind) {
+            out.push_str(&format!("- {}: {}\n", code(kind), words.assumes));
+        }
+    }
+    out
+}
+
+fn repeating(report: &Report, facts: &Facts) -> String {
+    let meta = &report.meta;
+    let mut out = format!(
+        "\n## How to repeat it\n\nThe test is schism {}, a fault-injection harness, on {}.",
+        markdown(&meta.schism),
+        markdown(&meta.kernel)
+    );
+    if let Some(recipe) = &facts.recipe {
+        out.push_str(&format!(
+            " Save this as `bug.yaml`, and run `schism run bug.yaml`. The system's timing differs between runs, so it may take \
+             several.\n\n{}",
+            block("yaml", recipe)
+        ));
+    } else if let Some((command, _)) = rerun(meta) {
+        out.push_str(&format!("\n\n{}", block("sh", &command)));
+    }
+    out.push_str(&format!(
+        "\nThe folder of the run has the whole logs (`nodes/`), every request (`history.jsonl`) and every fault (`faults.jsonl`). \
+         With it, {} repeats the same faults.\n",
+        code(&format!("schism repro {}", meta.run))
+    ));
+    out
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn no_text_ends_its_code() {
+        assert_eq!(block("text", "a\n````\n# b"), "`````text\na\n````\n# b\n`````\n");
+        assert_eq!(code("`a` <b>\nc"), "`` `a` <b>␊c ``");
+        assert_eq!(code("a|b"), "`a|b`");
+    }
+}

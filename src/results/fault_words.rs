@@ -1,0 +1,124 @@
+//! Says how to cause each kind of fault by hand, and what it assumes, for the readers of a bug report.
+
+use nemesis::Kind;
+use reports::bug::FaultWords;
+
+/// Returns the words for a kind of fault.
+pub(super) fn of(kind: Kind) -> FaultWords {
+    const START: &str = "start the server again with its data";
+    let (cause, end, assumes) = match kind {
+        Kind::Partition => (
+            "cut network links",
+            "restore the links",
+            "The network may lose all packets on some links for a while.",
+        ),
+        Kind::Packets => (
+            "disturb the packets of {nodes}",
+            "restore the network",
+            "The network may delay, lose, repeat, reorder or damage packets.",
+        ),
+        Kind::Wan => (
+            "delay packets as between distant regions",
+            "restore the network",
+            "Nodes may be far apart.",
+        ),
+        Kind::Kill => (
+            "kill the server on {nodes}",
+            START,
+            "A process may end at any instruction. The kernel keeps running, so all that was written stays, synced or not.",
+        ),
+        Kind::CrashLoop => (
+            "kill and start the server on {nodes} again and again",
+            "let it run",
+            "A process may end at any instruction, also while it recovers. All that was written stays, synced or not.",
+        ),
+        Kind::Terminate => (
+            "ask the server on {nodes} to stop",
+            START,
+            "An operator may stop a server. Its disk is not touched.",
+        ),
+        Kind::RollingRestart => (
+            "restart the server on {nodes}",
+            "",
+            "An operator may restart servers one after the other. Their disks are not touched.",
+        ),
+        Kind::Upgrade => (
+            "restart the server on {nodes} with another release and the same data",
+            "",
+            "The two releases may run in one cluster, and each reads the data that it is started with.",
+        ),
+        Kind::Pause | Kind::Freeze => (
+            "suspend the server on {nodes}",
+            "let it continue",
+            "A process may stand still for any time, as in a garbage collection or in a suspended virtual machine. Clocks go on.",
+        ),
+        Kind::Power => (
+            "cut the power of {nodes}",
+            START,
+            "A machine may lose power. In a cluster of namespaces, unsynced data survives; on real machines, the disks decide.",
+        ),
+        Kind::LoseUnsynced => (
+            "kill the server on {nodes}, and drop what it had not synced",
+            START,
+            "As in a power failure, whatever was not synced may be lost, wholly or in part. The disk keeps all that was synced. A \
+             FUSE filesystem simulates this.",
+        ),
+        Kind::Disk => (
+            "make the disk of {nodes} misbehave",
+            "repair the disk, and start the server if it has ended",
+            "A file operation may be slow or return an error. A FUSE filesystem simulates this.",
+        ),
+        Kind::Corrupt => (
+            "damage data files on {nodes}",
+            "restore the bytes that were not overwritten, and start the server if it has ended",
+            "A disk may return other bytes than were written, even after a sync. Not every system promises to survive this.",
+        ),
+        Kind::ReadOnly => (
+            "make the data of {nodes} read-only",
+            "make it writable again",
+            "A filesystem may refuse all writes for a while. Stored data is not changed.",
+        ),
+        Kind::Fill => (
+            "fill the disk of {nodes}",
+            "free the space",
+            "A disk may be full. Stored data is not changed.",
+        ),
+        Kind::WrongClock => (
+            "make the clock of {nodes} wrong",
+            "correct the clock",
+            "Clocks may differ between nodes, jump or drift, by the amounts in the steps. A system that requires a bound on \
+             clock errors promises nothing beyond that bound.",
+        ),
+        Kind::Cpu => (
+            "load the processors of {nodes}",
+            "end the load",
+            "A server may be short of processor time.",
+        ),
+        Kind::Memory => (
+            "take memory away on {nodes}",
+            "free the memory",
+            "A server may be short of memory.",
+        ),
+        Kind::Descriptors => (
+            "lower the limit on open files on {nodes}",
+            "restore the limit",
+            "Opening a file or accepting a connection may fail for lack of descriptors.",
+        ),
+        Kind::MoveLeader => (
+            "move the leadership with the system's own command",
+            "",
+            "An operator may move the leadership while clients work.",
+        ),
+        Kind::Maintenance => (
+            "run an operator's task on {nodes}",
+            "",
+            "An operator may run the system's maintenance commands while clients work.",
+        ),
+        Kind::Membership => (
+            "remove {nodes} from the cluster with the system's own command",
+            "add it again, with no data",
+            "An operator may replace a member while clients work.",
+        ),
+    };
+    FaultWords { cause, end, assumes }
+}
