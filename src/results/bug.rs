@@ -2,10 +2,10 @@
 
 use std::path::PathBuf;
 
-use history::fault::{FaultEvent, FaultStep};
+use history::fault::FaultStep;
 use nemesis::Kind;
 use reports::{Report, bug::Facts};
-use runner::store::{FAULTS, RunDir};
+use runner::store::RunDir;
 use serde::{Deserialize, Serialize};
 use serde_yaml::Value;
 
@@ -16,6 +16,7 @@ use crate::{
     output::terminal::Terminal,
     registry::{self, TargetKind},
     repeat::rate::Rate,
+    runs::record::{FAULTS, fault_events},
     subject,
 };
 
@@ -73,8 +74,7 @@ pub(super) fn page(dir: &RunDir, report: &Report) -> Option<String> {
     }
     let words = |kind: &Kind| (kind.word().to_owned(), fault_words::of(*kind));
     facts.faults = Kind::ALL.iter().map(words).collect();
-    let events = std::fs::read_to_string(dir.path().join(FAULTS)).unwrap_or_default();
-    let events = events.lines().filter_map(|line| serde_json::from_str::<FaultEvent>(line).ok());
+    let events = fault_events(&dir.path().join(FAULTS)).unwrap_or_default().into_iter();
     let plans = events.filter(|e| e.step == FaultStep::Plan && e.ok && !e.detail.is_empty());
     facts.notes = plans.map(|plan| (plan.fault, plan.detail)).collect();
     if let Some(Repeats { finding, hits, tries, recipe }) = repeats(dir) {

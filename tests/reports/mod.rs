@@ -70,13 +70,25 @@ fn the_report_of_a_stale_read_shows_its_proof_its_faults_and_the_node_logs() {
         assert!(time.contains(part), "{part:?} is not in\n{time}");
     }
     the_pages_are_made_again(&shell);
+    let bug = || std::fs::read_to_string(shell.path().join("runs/latest/bug.md")).expect("a bug report");
+    for part in ["`read_quorum=1`", "## Steps", "## Logs", "not yet repeated"] {
+        assert!(bug().contains(part), "{part:?} is not in\n{}", bug());
+    }
+    let page = bug();
+    let recipe = page.split_once("```yaml\n").and_then(|(_, rest)| rest.split_once("```"));
+    shell.write("bug.yaml", recipe.expect("a recipe").0);
+    let shown = shell.schism(&["config", "show", "bug.yaml"]).code(0).out;
+    let meta = std::fs::read(shell.path().join("runs/latest/meta.json")).expect("a record");
+    let meta: Value = serde_json::from_slice(&meta).expect("JSON");
+    let values = |yaml: &str| serde_yaml::from_str::<Value>(yaml).expect("YAML");
+    assert_eq!(values(&shown), values(&text(&meta["config"])));
 }
 
 /// Checks that the pages can be rebuilt from the stored findings, without judging the run again, and that they have the same
 /// bytes as before.
 fn the_pages_are_made_again(shell: &Shell) {
     let run = shell.path().join("runs/latest");
-    let pages = ["report.html", "summary.md", "junit.xml"].map(|name| run.join(name));
+    let pages = ["report.html", "summary.md", "junit.xml", "bug.md"].map(|name| run.join(name));
     let before = pages
         .each_ref()
         .map(|page| std::fs::read(page).expect("written"));
